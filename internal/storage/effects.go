@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Effects is a context that records what a request has changed, so that its error can report that.
-// Every Tx that commits with this context, or with one derived from it, is counted. Safe for concurrent use.
+// Effects is a context that records what a request has changed, so that an error response can report it.
+// It counts every Tx that commits with it or a derived context. Safe for concurrent use.
 type Effects struct {
 	context.Context
 	Committed atomic.Int64 // transactions that were written
@@ -17,7 +17,6 @@ type Effects struct {
 
 type effectsKey struct{}
 
-// Value implements context.Context.
 func (e *Effects) Value(key any) any {
 	if key == (effectsKey{}) {
 		return e

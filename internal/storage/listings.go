@@ -6,22 +6,22 @@ import (
 	"sync"
 )
 
-// Listings caches the names in folders, and updates them with the changes that the store reports. Safe for concurrent use.
+// Listings caches folder listings, and updates them with the changes that the store reports. Safe for concurrent use.
 type Listings struct {
-	limit int // bytes of a generation
+	limit int // bytes per generation
 
 	mu         sync.Mutex
-	young, old map[Folder]listed // by the whole path; two generations, as in Cache
-	size       int               // bytes of young
+	young, old map[Folder]listed // by full path; two generations, as in Cache
+	size       int               // bytes in young
 }
 
-// listed holds every change of a folder up to version. It may hold later ones, which can be applied again without harm.
+// listed includes every change of a folder up to version. It may include later ones, which are safe to apply again.
 type listed struct {
 	version uint64
 	names   Names
 }
 
-// NewListings keeps at most limit bytes.
+// NewListings returns a cache of at most limit bytes.
 func NewListings(limit int) *Listings {
 	return &Listings{limit: limit / 2, young: map[Folder]listed{}}
 }
@@ -29,7 +29,7 @@ func NewListings(limit int) *Listings {
 // Get returns all names of f, as v.Names does.
 func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 	f.Path = v.prefix + f.Path
-	kept := l.find(f) // first, so that the changes reach at least as far as what it holds
+	kept := l.find(f) // before FolderChanges, so that the changes are at least as new as the listing
 	changes, err := v.tx.FolderChanges(ctx, f.Path, kept.version)
 	if err != nil {
 		return Names{}, err
@@ -58,8 +58,8 @@ func refresh(ctx context.Context, tx *Tx, f Folder, old Names, changes Changes) 
 	return tx.View("").Names(ctx, f, "", 0)
 }
 
-// presence tells for each changed name whether it exists at changes.Version. Only the store knows whether a sub-folder
-// has lost its last key. If the folder changes during that question, sure is false.
+// presence reports whether each changed name exists at changes.Version. It must ask the store whether a subfolder has lost
+// its last key. If the folder changes meanwhile, sure is false.
 func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present map[string]bool, sure bool, err error) {
 	present = make(map[string]bool, len(changes.Moves))
 	for _, move := range changes.Moves {
@@ -83,7 +83,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 	return present, now.Version == changes.Version, err
 }
 
-// find returns the cached listing of f, or one of version 0.
+// find returns version 0 if f is not cached.
 func (l *Listings) find(f Folder) listed {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -96,7 +96,7 @@ func (l *Listings) find(f Folder) listed {
 	return found
 }
 
-// keep caches made, if it fits.
+// keep caches a listing if it fits.
 func (l *Listings) keep(f Folder, made listed) {
 	if len(made.names.text) > l.limit {
 		return // not worth a copy
@@ -107,10 +107,10 @@ func (l *Listings) keep(f Folder, made listed) {
 	l.add(f, made)
 }
 
-// listedOverhead is about what an entry takes besides its texts.
+// listedOverhead estimates the bytes of an entry besides its strings.
 const listedOverhead = 128
 
-// add puts made into the young generation. A full one becomes the old generation first.
+// add inserts into the young generation, and first rotates the generations if it is full.
 func (l *Listings) add(f Folder, made listed) {
 	size := func(m listed) int { return listedOverhead + len(f.Path) + m.names.size() }
 	if size(made) > l.limit {

@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// Merge is a batch of any size. Like a Batch, all of it becomes visible at once, or nothing does.
+// Merge is an atomic batch of any size.
 type Merge struct {
-	// Puts yields the keys to write, in ascending order. A value is valid until the next one.
-	// A key that exists already is a conflict, unless Checks names it: a merge never overwrites what it has not read.
+	// Puts yields the writes in ascending key order. A value is valid until the next one is yielded.
+	// An existing key is a conflict unless Checks names it: a merge never overwrites what it has not read.
 	Puts iter.Seq2[Write, error]
-	// Deletes are keys to delete. Checks must name them, and Puts must not.
+	// Deletes must be in Checks, and must not be in Puts.
 	Deletes []string
 	Checks  []Check
 	// Empty are prefixes under which no key may exist before the merge.
 	Empty []string
 }
 
-// Merger is a Store that applies a Merge. Its errors promise the same as those of Store.Apply.
+// Merger is a Store that applies a Merge. Its errors give the same guarantees as those of Store.Apply.
 type Merger interface {
 	Merge(ctx context.Context, m Merge) error
 }
@@ -34,7 +34,7 @@ func ApplyMerge(ctx context.Context, store Store, m Merge) error {
 	return merger.Merge(ctx, m)
 }
 
-// Batch is the checks and deletes of m.
+// Batch returns only the checks and deletes of m.
 func (m Merge) Batch() Batch {
 	b := Batch{Checks: m.Checks}
 	for _, key := range m.Deletes {

@@ -14,10 +14,10 @@ import (
 // Folder selects the keys of a listing.
 type Folder struct {
 	Path string // "" or ending in a slash
-	Deep bool   // list the keys in sub-folders instead of the sub-folders
+	Deep bool   // list the keys in subfolders, not the subfolders
 }
 
-// name is what stands for key in a listing of f.
+// name returns the entry for key in a listing of f.
 func (f Folder) name(key string) string {
 	name := key[len(f.Path):]
 	if i := strings.IndexByte(name, '/'); i >= 0 && !f.Deep {
@@ -26,16 +26,16 @@ func (f Folder) name(key string) string {
 	return name
 }
 
-// Names is a sorted listing, encoded as the answer to a LIST. It never changes, so requests can share it.
+// Names is a sorted listing, encoded as a LIST response. It is immutable, so requests can share it.
 type Names struct {
 	text   []byte
-	starts []uint32 // of each name in text, then the place after the last name's separator
-	lossy  bool     // a name is not UTF-8, so its JSON form does not keep the order
+	starts []uint32 // offset of each name in text, then the offset after the last separator
+	lossy  bool     // a name is not UTF-8, so its JSON form may sort differently
 }
 
 const namesHead = `{"keys":[`
 
-// Names lists the names of f that are greater than after, at most limit (all if under 1).
+// Names lists up to limit names of f that are greater than after. A limit below 1 lists all.
 func (v View) Names(ctx context.Context, f Folder, after string, limit int) (Names, error) {
 	n := beginNames(256, 16)
 	for name, err := range v.names(ctx, f, after) {
@@ -56,13 +56,12 @@ func (v View) names(ctx context.Context, f Folder, after string) iter.Seq2[strin
 	return v.Children(ctx, f.Path, after)
 }
 
-// Len is the number of names.
 func (n Names) Len() int { return max(0, len(n.starts)-1) }
 
 // JSON returns {"keys":[...]}. The caller must not change it.
 func (n Names) JSON() json.RawMessage { return slices.Clip(n.text) }
 
-// size is the memory of the listing and its index, in bytes.
+// size returns the allocated bytes.
 func (n Names) size() int { return cap(n.text) + 4*cap(n.starts) }
 
 // trimmed returns n, or a smaller copy if much of its memory is unused.
@@ -79,11 +78,11 @@ func (n Names) at(i int) (name string) {
 	if !slices.Contains(quoted, '\\') {
 		return string(quoted[1 : len(quoted)-1])
 	}
-	_ = json.Unmarshal(quoted, &name) // add has encoded it
+	_ = json.Unmarshal(quoted, &name) // add encoded it, so it is valid
 	return name
 }
 
-// with returns a copy of n that has the names that are true in present, and lacks those that are false. n is not lossy.
+// with returns a copy of n that adds the names that are true in present, and drops the false ones. n must not be lossy.
 func (n Names) with(present map[string]bool) Names {
 	room := len(n.text)
 	for name := range present {
@@ -147,7 +146,7 @@ func (w *namesWriter) end() Names {
 	return w.Names
 }
 
-// needsEscapes tells whether encoding/json may write s differently than between two quotes.
+// needsEscapes reports whether encoding/json may escape any part of s.
 func needsEscapes(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c >= utf8.RuneSelf || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {

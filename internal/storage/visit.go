@@ -30,8 +30,8 @@ func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key strin
 	}
 }
 
-// Visit is VisitKeys for all committed entries of the view, with their values.
-// It is for reports: the entries do not become conditions of the transaction, and need not be of one moment.
+// Visit is like VisitKeys, but passes every committed entry of the view with its value.
+// It is for reports: the reads add no checks to the transaction, and are not a consistent snapshot.
 func (v View) Visit(ctx context.Context, visit func(key string, value []byte) error) error {
 	return v.VisitKeys(ctx, "", func(key string) error {
 		e, err := v.tx.store.Get(ctx, v.prefix+key)

@@ -2,7 +2,7 @@ package barrier
 
 import "context"
 
-// Encrypt makes the box that is to be stored at key, for a batch that goes below the barrier.
+// Encrypt returns the ciphertext to store at key, for a batch that bypasses the barrier.
 func (b *Barrier) Encrypt(key string, value []byte) ([]byte, error) {
 	r := b.ring.Load()
 	if r == nil {
@@ -11,8 +11,7 @@ func (b *Barrier) Encrypt(key string, value []byte) ([]byte, error) {
 	return r.seal(key, value), nil
 }
 
-// EncryptFirst is Encrypt under the oldest key of the keyring: what it makes opens with
-// every keyring that this barrier has ever had, an older one that was restored too.
+// EncryptFirst is like Encrypt, but uses the oldest key. Every keyring of this barrier has that key, even a restored older one.
 func (b *Barrier) EncryptFirst(key string, value []byte) ([]byte, error) {
 	r := b.ring.Load()
 	if r == nil {
@@ -21,7 +20,7 @@ func (b *Barrier) EncryptFirst(key string, value []byte) ([]byte, error) {
 	return r.sealUnder(r.first, key, value), nil
 }
 
-// Decrypt opens what Encrypt, EncryptFirst or Apply made for key; otherwise ErrCorrupt.
+// Decrypt decrypts what Encrypt, EncryptFirst or Apply produced for key. Any other ciphertext is ErrCorrupt.
 func (b *Barrier) Decrypt(key string, box []byte) ([]byte, error) {
 	r := b.ring.Load()
 	for {
@@ -32,7 +31,7 @@ func (b *Barrier) Decrypt(key string, box []byte) ([]byte, error) {
 		if err == nil {
 			return plain, nil
 		}
-		next, failed := b.refresh(context.Background()) // reads this node's own state
+		next, failed := b.refresh(context.Background()) // reads only local state
 		if failed != nil {
 			return nil, failed
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Merge implements storage.Merger. As in Apply, the keyring's version is one of the checks, so a rotation meanwhile is a conflict.
+// Merge implements storage.Merger. Like Apply, it checks the keyring's version, so a concurrent rotation is a conflict.
 func (b *Barrier) Merge(ctx context.Context, m storage.Merge) error {
 	if b.Sealed() {
 		return ErrSealed

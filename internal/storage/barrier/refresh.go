@@ -9,15 +9,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Refresh takes over the stored keyring if it has changed since it was opened: one
-// Version call if not. If it cannot be opened any more the barrier seals itself and
-// the error is ErrReplaced.
+// Refresh reloads the stored keyring if it has changed, and otherwise costs one Version call.
+// If the new keyring cannot be decrypted, the barrier seals itself and returns ErrReplaced.
 func (b *Barrier) Refresh(ctx context.Context) error {
 	_, err := b.refresh(ctx)
 	return err
 }
 
-// refresh is Refresh; it returns the present ring, and no error only with one.
+// refresh is like Refresh, but also returns the ring, which is nil only with an error.
 func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	r, err := b.current(ctx)
 	if r != nil || err != nil {
@@ -42,12 +41,12 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 			k.zero()
 			root.Zero()
 		}
-		switch verr := tx.Commit(ctx); { // nothing to write: were both read at one moment?
+		switch verr := tx.Commit(ctx); { // writes nothing, but checks that both reads are still current
 		case errors.Is(verr, storage.ErrConflict):
 		case verr != nil:
 			return nil, verr
 		case err == nil:
-			b.ring.CompareAndSwap(r, next) // or it was sealed, or unsealed anew, meanwhile
+			b.ring.CompareAndSwap(r, next) // fails after a concurrent seal or unseal
 		case errors.Is(err, ErrReplaced):
 			b.ring.CompareAndSwap(r, nil)
 			return nil, err
@@ -57,7 +56,7 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	}
 }
 
-// current is the ring if the stored keyring is still the one it was made from; nil if not.
+// current returns the ring, or nil if the stored keyring has changed.
 func (b *Barrier) current(ctx context.Context) (*ring, error) {
 	r := b.ring.Load()
 	if r == nil {
@@ -73,8 +72,7 @@ func (b *Barrier) current(ctx context.Context) (*ring, error) {
 	return r, nil
 }
 
-// read opens the keyring that tx finds stored with the root key that r opens;
-// ErrReplaced if it does not fit.
+// read decrypts the stored root key with r, and the stored keyring with that root key. It returns ErrReplaced if either fails.
 func (b *Barrier) read(ctx context.Context, tx *storage.Tx, r *ring) (*ring, *keyring, secret.Bytes, error) {
 	rootBox, err := tx.Get(ctx, RootKeyPath)
 	if err != nil {

@@ -8,12 +8,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// RootKeyPath is where, inside the barrier, the root key is: whoever reads it there
-// has the keyring anyway. It is boxed under the oldest key of the keyring, which every
-// node has, however many rotations it has missed (docs/adr/0008).
+// RootKeyPath stores the root key inside the barrier. That is safe: whoever can read it already has the keyring.
+// It is encrypted with the oldest key, which a node has however many rotations it missed (docs/adr/0008).
 const RootKeyPath = "core/root-key"
 
-// RootKey is the root key, for whoever wraps it anew. The caller owns and zeroes it.
+// RootKey returns the root key for rewrapping. The caller must zero it.
 func (b *Barrier) RootKey(ctx context.Context) (secret.Bytes, error) {
 	e, err := b.Get(ctx, RootKeyPath)
 	if err != nil {
@@ -25,9 +24,8 @@ func (b *Barrier) RootKey(ctx context.Context) (secret.Bytes, error) {
 	return e.Value, nil
 }
 
-// Rotate makes a new active key, in one batch, and returns its term. Of two
-// rotations at once one gets storage.ErrConflict. Everything stays readable: older
-// keys go on opening what they sealed.
+// Rotate adds a new active key in one batch, and returns its term. Older keys remain for decryption.
+// One of two concurrent rotations fails with storage.ErrConflict.
 func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 	tx := storage.Begin(b.store)
 	k, root, err := readStoredKeys(ctx, b, tx)
@@ -48,9 +46,8 @@ func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 	return k.Active, b.Refresh(ctx)
 }
 
-// Rekey adds to tx, a transaction on the store below, what puts the keyring under
-// newRoot: the keyring and the root key inside the barrier, and checks that neither
-// has changed. After the commit the caller calls Refresh.
+// Rekey writes newRoot, and the keyring encrypted with it, to tx, a transaction on the underlying store.
+// The commit fails if either record has changed. The caller calls Refresh after the commit.
 func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Bytes) error {
 	k, root, err := readStoredKeys(ctx, b, tx)
 	if err != nil {
@@ -71,7 +68,7 @@ func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Byte
 	return nil
 }
 
-// readStoredKeys reads the keyring and the root key of b in tx. The caller zeroes both.
+// readStoredKeys returns the keyring and the root key. The caller must zero both.
 func readStoredKeys(ctx context.Context, b *Barrier, tx *storage.Tx) (*keyring, secret.Bytes, error) {
 	r, err := b.refresh(ctx)
 	if err != nil {

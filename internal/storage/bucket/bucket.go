@@ -18,7 +18,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
-// attempts is how often a request is sent before a temporary failure is returned.
+// attempts limits the tries of a request that fails temporarily.
 const attempts = 3
 
 // Bucket is safe for concurrent use.
@@ -61,7 +61,6 @@ func Open(c Config) (*Bucket, error) {
 	return b, err
 }
 
-// Close closes idle connections.
 func (b *Bucket) Close() { b.transport.base.CloseIdleConnections() }
 
 // Prefix returns the configured prefix with one trailing slash, or "" for the whole bucket.
@@ -72,7 +71,6 @@ func (b *Bucket) Prefix() string {
 	return b.config.Prefix + "/"
 }
 
-// URL returns s3://BUCKET/key.
 func (b *Bucket) URL(key string) string { return "s3://" + b.config.Bucket + "/" + key }
 
 // retry runs request until it succeeds, fails permanently or has used its attempts.

@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Config says where a bucket is and how to use it. Only Bucket is required.
-// Comments name the matching parameters of Vault Enterprise's automated snapshots.
+// Config locates a bucket. Only Bucket is required.
+// The field comments name the matching parameters of Vault Enterprise's automated snapshots.
 type Config struct {
 	Bucket   string // aws_s3_bucket
 	Prefix   string // path_prefix; slashes around it are ignored
@@ -41,7 +41,7 @@ type Config struct {
 	Getenv       func(string) string // reads the AWS_* variables; nil means os.Getenv
 }
 
-// Format prints the location only, so that no log line can hold the credentials.
+// Format prints only the location, to keep credentials out of logs.
 func (c Config) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "s3://%s/%s", c.Bucket, c.Prefix) }
 
 // env returns the first of the variables that is set.
@@ -58,11 +58,11 @@ func (c Config) env(names ...string) string {
 	return ""
 }
 
-// trim removes what editors and `echo` leave around a value.
+// trim removes the byte order mark and whitespace that editors and `echo` add.
 func trim(s string) string { return strings.TrimSpace(strings.TrimPrefix(s, "\ufeff")) }
 
-// FromEnv returns c with its unset endpoint, region and CA certificate taken from AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL,
-// AWS_REGION, AWS_DEFAULT_REGION and AWS_CA_BUNDLE. It does not copy credentials: a [Bucket] finds those itself.
+// FromEnv fills in the unset endpoint, region and CA certificate from the AWS_* variables.
+// It does not copy credentials: a [Bucket] finds those itself.
 func FromEnv(c Config) (Config, error) {
 	c.Endpoint = cmp.Or(trim(c.Endpoint), c.env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINTS", "AWS_S3_ENDPOINT"))
 	// R2 has one region, so a region in the environment is meant for another service.
@@ -120,7 +120,6 @@ func cleanPrefix(prefix string) (string, error) {
 	return prefix, nil
 }
 
-// normalize trims c, fills in its defaults and checks it.
 func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
 	for _, field := range []*string{&c.Bucket, &c.Region, &c.AccessKeyID, &c.SecretAccessKey, &c.SessionToken, &c.KMSKey} {
 		*field = trim(*field)
@@ -149,7 +148,7 @@ func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
 	return c, endpoint, err
 }
 
-// endpoint returns the scheme and host of the S3 API.
+// endpoint returns only the scheme and host.
 func (c Config) endpoint() (*url.URL, error) {
 	raw := cmp.Or(trim(c.Endpoint), "s3.amazonaws.com")
 	if !strings.Contains(raw, "://") {
@@ -178,7 +177,7 @@ func isR2(endpoint *url.URL) bool {
 	return strings.HasSuffix(endpoint.Hostname(), ".r2.cloudflarestorage.com")
 }
 
-// defaultRegion is never empty. With an empty region, the library would call GetBucketLocation, which narrow tokens may not.
+// defaultRegion is never empty, or the library would call GetBucketLocation, which a restricted token may not allow.
 func defaultRegion(endpoint *url.URL) string {
 	if isR2(endpoint) {
 		return "auto"

@@ -88,12 +88,11 @@ func checkCredentials(v credentials.Value) error {
 	return nil
 }
 
-// source names where the credentials in use came from.
 func (c *credentialChain) source() string {
 	return cmp.Or(c.last.Load(), &foundCredentials{source: "the configuration"}).source
 }
 
-// sanitize removes the credentials in use from foreign text, and shortens it.
+// sanitize redacts the current credentials from untrusted text, and shortens it.
 func (c *credentialChain) sanitize(text string) string {
 	v := cmp.Or(c.last.Load(), &foundCredentials{}).value
 	return sanitize(text, v.SessionToken, v.SecretAccessKey, v.AccessKeyID)
@@ -159,7 +158,7 @@ func (c *credentialChain) webIdentity(ctx context.Context) (credentials.Value, e
 	return value, err
 }
 
-// container asks the agent of ECS or EKS Pod Identity.
+// container gets credentials from the ECS or EKS Pod Identity agent.
 func (c *credentialChain) container(ctx context.Context) (credentials.Value, error) {
 	env := c.config.env
 	address, token := env("AWS_CONTAINER_CREDENTIALS_FULL_URI"), env("AWS_CONTAINER_AUTHORIZATION_TOKEN")
@@ -204,14 +203,14 @@ func isContainerEndpoint(u *url.URL) bool {
 	return u.Scheme == "https" || u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip == netip.MustParseAddr("fd00:ec2::23")
 }
 
-// node asks EC2's instance metadata service. Most machines have none, so a failure means that there are no credentials.
+// node queries EC2's instance metadata service. Most machines have none, so a failure means "not configured".
 func (c *credentialChain) node(ctx context.Context) (credentials.Value, error) {
 	if strings.EqualFold(c.config.env("AWS_EC2_METADATA_DISABLED"), "true") {
 		return credentials.Value{}, errNotConfigured
 	}
 	endpoint := c.config.env("AWS_EC2_METADATA_SERVICE_ENDPOINT")
 	if endpoint == "" && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
-		return credentials.Value{}, errNotConfigured // Getenv cannot lift the process's ban on the default address
+		return credentials.Value{}, errNotConfigured // Config.Getenv cannot override the process's setting for the default address
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -222,7 +221,7 @@ func (c *credentialChain) node(ctx context.Context) (credentials.Value, error) {
 	return value, nil
 }
 
-// credentialContext has a client that follows no redirects and bounds response bodies.
+// credentialContext returns a context whose client follows no redirects and limits response bodies.
 func credentialContext(ctx context.Context, proxy func(*http.Request) (*url.URL, error)) *credentials.CredContext {
 	return &credentials.CredContext{Context: ctx, Client: &http.Client{
 		Transport:     boundedTransport{&http.Transport{Proxy: proxy, DisableKeepAlives: true}},

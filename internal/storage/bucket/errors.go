@@ -46,7 +46,7 @@ func notS3(host string, status int) *causeError {
 		"set the endpoint to the address of the S3 API, not of a console or public URL", host, status)}
 }
 
-// explain replaces an error of the library. It does not wrap it, because its text comes from a foreign server.
+// explain replaces a library error. It does not wrap it, because the text comes from an untrusted server.
 func (b *Bucket) explain(ctx context.Context, verb, key string, err error) error {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -147,7 +147,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	return &causeError{ErrUnavailable, fmt.Sprintf("the connection to %s failed; %s (%s)", host, remedy, detail)}
 }
 
-// sanitize returns foreign text as one short line without the given secrets.
+// sanitize returns untrusted text as one short line, with the secrets redacted.
 func sanitize(text string, secrets ...string) string {
 	for _, secret := range secrets {
 		if len(secret) >= 4 { // a shorter one would garble every word

@@ -10,12 +10,12 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// maxResumes limits how often one download continues after a broken connection.
+// maxResumes limits the reconnections of one download.
 const maxResumes = 100
 
-// Reader streams an object. After a broken connection it continues where it was, unless the object has changed.
+// Reader streams an object. It resumes after a broken connection, unless the object has changed.
 type Reader struct {
-	Size int64 // of the object; -1 if the server did not say
+	Size int64 // -1 if the server did not report it
 
 	ctx       context.Context
 	bucket    *Bucket
@@ -98,7 +98,6 @@ func (r *Reader) resume(cause error) error {
 	return r.open()
 }
 
-// Close releases the connection.
 func (r *Reader) Close() error { return r.body.Close() }
 
 // ReadAll returns the first limit bytes of an object.

@@ -29,7 +29,6 @@ func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 	return warnings, err
 }
 
-// findProbe checks that the object can be read and listed.
 func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 	got, err := b.ReadAll(ctx, key, int64(len(content))+1)
 	if errors.Is(err, ErrNotFound) || err == nil && string(got) != content {
@@ -38,7 +37,7 @@ func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 	if err != nil {
 		return err
 	}
-	// A policy may allow listing exactly the prefix, so this asks for no more than a catalog does.
+	// A policy may allow listing only the exact prefix, so send the same request as a catalog.
 	for object, err := range b.List(ctx, b.Prefix()) {
 		if err != nil || object.Key == key {
 			return err

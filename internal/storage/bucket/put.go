@@ -14,13 +14,12 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// PartSize is the size of the largest object that Put sends in one request, and of the parts of larger ones.
+// PartSize is the largest object that Put sends in one request, and the minimum part size for larger ones.
 const PartSize = 16 << 20
 
 const maxParts = 10_000
 
-// Put stores size bytes of content as an object. It streams them, and holds no part in memory.
-// If a multipart upload fails, Put aborts it.
+// Put streams size bytes of content to an object, without buffering a part. It aborts a multipart upload that fails.
 func (b *Bucket) Put(ctx context.Context, key string, content io.ReaderAt, size int64) error {
 	options := minio.PutObjectOptions{ServerSideEncryption: b.encryption, DisableContentSha256: true}
 	if size <= PartSize {
@@ -82,7 +81,7 @@ func (b *Bucket) send(ctx context.Context, key string, section *io.SectionReader
 		return fmt.Errorf("read the content for %s: %w", b.URL(key), err)
 	}
 	return b.retry(ctx, "write", key, func() error {
-		body := io.NewSectionReader(section, 0, section.Size()) // the previous attempt may still be reading its own
+		body := io.NewSectionReader(section, 0, section.Size()) // the previous attempt may still be using its reader
 		return request(body, base64.StdEncoding.EncodeToString(md5Hash.Sum(nil)), hex.EncodeToString(sha256Hash.Sum(nil)))
 	})
 }

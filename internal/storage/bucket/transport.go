@@ -87,8 +87,8 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// checkResponse buffers every body but an object's. The library would take any web page for an empty listing,
-// and any 404 for a missing object. A cluster that finds no snapshot may initialize itself, so both must be errors.
+// checkResponse buffers every body except that of an object's current version. The library treats any web page as an empty listing,
+// and any 404 as a missing object. A cluster that finds no snapshot may initialize itself, so both must be errors.
 func checkResponse(req *http.Request, resp *http.Response) error {
 	failed, listing := resp.StatusCode >= 300, req.URL.Query().Has("list-type")
 	object := req.Method == http.MethodGet && req.URL.RawQuery == ""
@@ -117,7 +117,6 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	return nil
 }
 
-// requestBody reports each read as progress.
 type requestBody struct {
 	io.ReadCloser
 	progress func()

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// These constants limit how much of a snapshot is read into memory at a time.
+// These limits bound the memory used to read a snapshot.
 const (
 	maxMetadataFile = 1 << 20  // maximum bytes in each archive file other than state.bin
 	maxRecord       = 32 << 20 // maximum bytes in one record; Vault's default limit is 1 MiB
@@ -35,7 +35,6 @@ const (
 // nativeSnapshotMagic is the start of state.bin in Strongroom's own snapshots.
 const nativeSnapshotMagic = "SRSTATE"
 
-// archiveError converts an error from gzip or tar to an ErrDamaged.
 func archiveError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return damagedSnapshot("it is truncated")
@@ -59,9 +58,8 @@ func (s *errorTrackingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open copies a snapshot from r to an unlinked file in dir, and verifies it. If dir is "", Open uses the system's temporary directory. If
-// the snapshot is invalid, the error matches ErrDamaged. The values stay encrypted on disk, and cannot be read until the snapshot is
-// unsealed.
+// Open copies a snapshot from r to an unlinked file in dir ("" is the system's temporary directory), and verifies it.
+// An invalid snapshot is ErrDamaged. Values stay encrypted on disk, and cannot be read until the snapshot is unsealed.
 func Open(r io.Reader, dir string) (*Snapshot, error) {
 	src := &errorTrackingReader{reader: r}
 	s, err := openArchive(src, dir)
@@ -109,7 +107,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	return s, nil
 }
 
-// readArchive reads the files in the archive. It returns their computed checksums, and the checksums that SHA256SUMS declares.
+// readArchive returns the computed checksums of the archive's files, and those that SHA256SUMS declares.
 func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]string, err error) {
 	sums, declared = map[string]string{}, map[string]string{}
 	for {
@@ -136,7 +134,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 	}
 }
 
-// readMetadataFile reads one of the snapshot's files other than state.bin, such as meta.json or SHA256SUMS.
+// readMetadataFile reads any file other than state.bin.
 func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Hash, declared map[string]string) error {
 	if h.Size > maxMetadataFile {
 		return damagedSnapshot("%q is too large (%d bytes)", h.Name, h.Size)
@@ -215,7 +213,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	return nil
 }
 
-// indexRecord adds a record to the index. If the current block is full, the record starts a new block.
+// indexRecord counts a record, and starts a new block if the current one is full.
 func (s *recordFile) indexRecord(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
@@ -240,7 +238,7 @@ func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	return b, nil
 }
 
-// parseEntry parses a record of state.bin. A record is a Protocol Buffers message with the key in field 1 and the value in field 2.
+// parseEntry parses a record of state.bin: a protobuf message with the key in field 1 and the value in field 2.
 func parseEntry(b []byte) (key string, value []byte, err error) {
 	for len(b) > 0 {
 		number, wireType, n := protowire.ConsumeTag(b)

@@ -22,7 +22,7 @@ type Wrapped struct {
 	Encoded    []byte // the whole Protocol Buffers message that the other fields come from
 }
 
-// Sealed returns the bytes that the seal's key service must decrypt: DataKey if there is one, and otherwise Ciphertext.
+// Sealed returns what the key service must decrypt: DataKey if there is one, and otherwise Ciphertext.
 func (w Wrapped) Sealed() []byte {
 	if len(w.DataKey) > 0 {
 		return w.DataKey
@@ -30,7 +30,7 @@ func (w Wrapped) Sealed() []byte {
 	return w.Ciphertext
 }
 
-// Accepts reports whether the unwrapped argument yields a root key for w. The caller passes the plaintext of w.Sealed().
+// Accepts reports whether unwrapped, the plaintext of w.Sealed(), yields a root key.
 func (w Wrapped) Accepts(unwrapped []byte) bool {
 	plain, err := WithKey(unwrapped)(context.Background(), w)
 	defer plain.Zero()
@@ -42,7 +42,7 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 	return err == nil
 }
 
-// isAutoSealed reports whether an auto seal encrypted the value. If an unseal key encrypted the value instead, KeyID, IV and DataKey are empty.
+// isAutoSealed reports whether an auto seal encrypted the value. With an unseal key, KeyID, IV and DataKey are empty.
 func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
@@ -54,7 +54,7 @@ var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, 
 var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a feature of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
 	"Wait until Vault has rewrapped its data, then copy the data again. Alternatively, import from the running server with 'vault operator import -from'", ErrSeal)
 
-// Credentials holds the keys for unsealing a snapshot: either unseal key shares, or the key that the auto seal has unwrapped.
+// Credentials unseal a snapshot. Set either Shares or Unwrapped.
 type Credentials struct {
 	Shares    [][]byte
 	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
@@ -71,7 +71,7 @@ func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
 type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
 
-// parseWrapped parses an encrypted value. All seal types use the same Protocol Buffers message for these values.
+// parseWrapped parses the protobuf message that all seal types use for an encrypted value.
 func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
@@ -84,7 +84,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	return w, nil
 }
 
-// WithSeal returns an Unwrapper that decrypts with a seal. That seal must have the old cluster's key.
+// WithSeal returns an Unwrapper that decrypts with auto, which must have the old cluster's key.
 func WithSeal(auto seal.Auto) Unwrapper {
 	return func(ctx context.Context, w Wrapped) (secret.Bytes, error) {
 		unwrapped, err := w.DecryptSealed(ctx, auto)
@@ -129,8 +129,7 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	return plain, nil
 }
 
-// WithKey returns an Unwrapper for a key that was decrypted outside this server. Pass the plaintext of the data key or,
-// if there is no data key, the plaintext of Wrapped.Ciphertext.
+// WithKey returns an Unwrapper for the plaintext of Wrapped.Sealed, which may have been decrypted outside this server.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
@@ -188,7 +187,7 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	return err
 }
 
-// Recovery returns the number and threshold of an auto seal's recovery shares. It returns the zero Seal if the cluster has no recovery shares.
+// Recovery returns the number and threshold of an auto seal's recovery shares, or the zero Seal if there are none.
 func (s *Snapshot) Recovery() (Seal, error) {
 	r, found, err := s.getRaw(recoveryConfigPath)
 	if err != nil || !found {
@@ -197,7 +196,7 @@ func (s *Snapshot) Recovery() (Seal, error) {
 	return parseSeal(r.value)
 }
 
-// RecoveryKey returns the cluster's recovery key. The caller must zero the key.
+// RecoveryKey returns the recovery key. The caller must zero it.
 func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
 	w, err := s.readWrapped(recoveryKeyPath)
 	if err != nil {
@@ -206,8 +205,7 @@ func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.By
 	return unwrap(ctx, w)
 }
 
-// VerifyRecovery reconstructs the recovery key from shares, and returns it. If the shares are wrong,
-// the error matches ErrKeys. The caller must zero the key.
+// VerifyRecovery reconstructs the recovery key from shares. Wrong shares are ErrKeys. The caller must zero the key.
 func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
 	c, err := s.Recovery()
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"io"
 )
 
-// This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. So with that library, a damaged page
-// causes a memory fault, and a cycle of pages overflows the stack. Each page that the library reads also adds to the process's memory
-// use. The reader in this file checks each offset, and keeps in memory only the pages from the root to the current leaf.
+// This file reads bbolt databases without the bbolt library, which memory-maps the file and trusts it. There, a damaged page causes a
+// memory fault, a cycle of pages overflows the stack, and every page read adds to the process's memory.
+// This reader checks each offset, and keeps only the pages from the root to the current leaf.
 
 const (
 	boltMagic     = 0xED0CDAED
@@ -37,10 +37,10 @@ type boltFile struct {
 	txid     uint64
 }
 
-// pairFunc is called with a key and its value, and returns false to stop.
+// pairFunc returns false to stop a scan.
 type pairFunc func(key, value []byte) (bool, error)
 
-// openBolt opens a database. Like bbolt, it reads both meta pages and uses the newest one that is valid.
+// openBolt uses the newer of the valid meta pages, as bbolt does.
 func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	db := readBoltMeta(reader, 0)
 	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
@@ -182,8 +182,7 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	return true, nil
 }
 
-// boltElement is an entry in a page. A leaf page's entry has a key and a value. A branch page's entry has a child's page ID
-// and the child's first key.
+// boltElement is an entry in a page: a key and a value in a leaf, or a child's first key and page ID in a branch.
 type boltElement struct {
 	key, value []byte
 	child      uint64
@@ -200,7 +199,7 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	}
 	elements = make([]boltElement, count)
 	for i := range elements {
-		e := page[boltHeader*(i+1):] // the offset in an element is counted from the start of that element
+		e := page[boltHeader*(i+1):] // an element's offset is relative to the element
 		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
 		offset, keySize, valueSize := field(1), field(2), field(3)
 		if pageType == boltBranch {

@@ -9,9 +9,8 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// decompress reverses the compression that Vault applies to some records. Vault marks a compressed record with a first byte that is
-// invalid at the start of JSON. A value that is not JSON can start with the same byte, so a value that fails to decompress is returned
-// unchanged.
+// decompress reverses Vault's compression, which is marked by a first byte that cannot start JSON.
+// Other values can start with the same byte, so a value that fails to decompress is returned unchanged.
 func decompress(path string, value []byte) ([]byte, error) {
 	if len(value) < 2 {
 		return value, nil

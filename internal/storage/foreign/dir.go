@@ -14,13 +14,13 @@ import (
 // Kind is the type of a Vault storage backend.
 type Kind string
 
-// This package can read the data directories of these backends.
+// The backends whose data directories this package can read.
 const (
 	Raft Kind = "raft"
 	File Kind = "file"
 )
 
-// These are the names of files and subdirectories in a data directory.
+// Names in a data directory.
 const (
 	stateFile  = "vault.db"
 	logFile    = "raft/raft.db"
@@ -41,8 +41,7 @@ func (e dirError) Is(target error) bool { return target == ErrDamaged }
 
 func damagedDir(format string, args ...any) error { return dirError(fmt.Sprintf(format, args...)) }
 
-// Detect returns the backend whose data is in dir, or "" if there is no data. It checks only file names. If
-// dir has data from both backends, Detect returns Raft.
+// Detect returns the backend whose data is in dir, or "" if there is none. It checks only file names, and prefers Raft.
 func Detect(dir string) Kind {
 	switch {
 	case exists(dir, stateFile) || exists(dir, logFile):
@@ -100,14 +99,14 @@ type backend interface {
 	close() error
 }
 
-// Dir is a data directory of Vault or OpenBao, opened read-only. Vault cannot start on a Raft directory while a Dir has that directory open.
+// Dir is a read-only data directory of Vault or OpenBao. Vault cannot start on a Raft directory while it is open.
 type Dir struct {
 	Info
 	backend backend
 	tempDir string // a temporary directory that Close removes
 }
 
-// Inspect returns the Info of dir. Like ReadDir, Inspect does not modify the directory.
+// Inspect returns the Info of dir without modifying the directory.
 func Inspect(dir string) (Info, error) {
 	d, err := ReadDir(dir)
 	if err != nil {
@@ -116,9 +115,9 @@ func Inspect(dir string) (Info, error) {
 	return d.Info, d.Close()
 }
 
-// ReadDir opens a data directory and detects its backend. To force a backend, pass the path of vault.db (Raft) or core/ (file).
-// ReadDir returns ErrInUse if a running Vault has the Raft data open. The file backend has no lock, so ReadDir cannot tell
-// whether Vault is using a file backend's directory. ReadDir returns an ErrDamaged if the data is damaged.
+// ReadDir opens a data directory and detects its backend. To force one, pass the path of vault.db (Raft) or core/ (file).
+// It returns ErrDamaged for damaged data, and ErrInUse if a running Vault has the Raft data open.
+// The file backend has no lock, so ReadDir cannot tell whether it is in use.
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)
@@ -137,7 +136,6 @@ func ReadDir(path string) (*Dir, error) {
 	return d, err
 }
 
-// readEitherBackend detects which backend wrote the directory at path, and opens the directory with that backend.
 func readEitherBackend(path string) (*Dir, error) {
 	switch Detect(path) {
 	case File:
@@ -166,7 +164,6 @@ func (d *Dir) Close() error {
 	return err
 }
 
-// Sealing returns the seal configuration of the data.
 func (d *Dir) Sealing() (Sealing, error) {
 	stored, err := d.backend.get(storedKeysPath)
 	if err != nil {

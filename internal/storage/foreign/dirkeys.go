@@ -6,8 +6,7 @@ import (
 	"slices"
 )
 
-// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. Unseal keys and
-// recovery keys can be verified with these records alone.
+// SealRecords are the records that Unseal, UnsealAuto and VerifyRecovery read. They suffice to verify unseal and recovery keys.
 type SealRecords struct{ records recordFile }
 
 // Snapshot returns a new, sealed snapshot of the records.
@@ -36,8 +35,8 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 	return SealRecords{s}, nil
 }
 
-// EncryptedRootKey returns the stored ciphertext of the root key. For a cluster from before Vault 1.3, it returns the
-// ciphertext of the keyring. The ciphertext is the same on all nodes of a cluster, and changes with each rekey.
+// EncryptedRootKey returns the stored ciphertext of the root key, or of the keyring before Vault 1.3.
+// It is the same on all nodes, and changes with each rekey.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
 	value, err := d.backend.get(storedKeysPath)
 	if value == nil && err == nil {

@@ -33,8 +33,7 @@ func (f fileDir) get(key string) ([]byte, error) {
 	return value, err
 }
 
-// read returns the value of key, or nil if its file is empty. A crash or a full disk can leave an empty file, and Vault treats it
-// as a missing record.
+// read returns nil for an empty file. A crash or a full disk can leave one, and Vault treats it as a missing record.
 func (f fileDir) read(key string) ([]byte, error) {
 	dir, base := path.Split(key)
 	name := filepath.Join(string(f), dir, "_"+base)
@@ -99,8 +98,7 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	return nil
 }
 
-// list returns the names below prefix. They are sorted in storage key order, which differs from file name order.
-// Directory names end in a slash.
+// list returns the names below prefix in key order, which differs from file name order. Directory names end in a slash.
 func (f fileDir) list(prefix string) ([]string, error) {
 	dir := filepath.Join(string(f), prefix)
 	entries, err := os.ReadDir(dir)

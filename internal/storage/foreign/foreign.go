@@ -1,6 +1,6 @@
-// Package foreign reads the Raft snapshots and data directories of Vault and OpenBao. Decrypting them requires the cluster's
-// unseal keys or auto seal. The package returns the stored records as keys and decrypted values, and never interprets a value. It
-// tracks which records have not been read.
+// Package foreign reads the Raft snapshots and data directories of Vault and OpenBao. It converts a directory to a snapshot,
+// and copies a snapshot's encrypted records to an indexed temporary file. Decrypting them requires the cluster's unseal keys
+// or auto seal. It never interprets a value, but tracks which records have not been read.
 //
 // docs/format/foreign.md describes the formats.
 package foreign
@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// The errors that this package returns wrap these sentinel errors.
+// Errors for [errors.Is].
 var (
 	// ErrDamaged means that the file is not a complete Vault or OpenBao snapshot.
 	ErrDamaged = errors.New("this is not a complete Vault or OpenBao snapshot")
@@ -38,7 +38,6 @@ func (e RecordError) Error() string {
 	return "Vault's data is damaged: " + string(e) + ". Restore that record from a backup, or use another snapshot or another node's directory"
 }
 
-// Is makes a RecordError match ErrDamaged.
 func (e RecordError) Is(target error) bool { return target == ErrDamaged }
 
 func damagedRecord(format string, args ...any) error {
@@ -59,8 +58,7 @@ type recordFile struct {
 	file  *os.File
 	size  int64
 	count int
-	// blocks is a sparse index of the records. The first block starts at the first record. Each block covers a few records, so the
-	// index of a million records takes a few megabytes.
+	// blocks is a sparse index that starts at the first record. For a million records it takes a few megabytes.
 	blocks   []block
 	readBits []uint64     // one bit per record, set once the record is read or skipped
 	hidden   map[int]bool // indexes of the records that are leftover temporary files
@@ -81,7 +79,7 @@ type cachedBlock struct {
 	bytes  []byte
 }
 
-// Close zeroes the keys and closes the temporary file. Closing the file deletes it.
+// Close zeroes the keys and deletes the temporary file.
 func (s *Snapshot) Close() error {
 	for _, k := range s.keys {
 		k.Zero()
@@ -94,8 +92,7 @@ func (s *Snapshot) Close() error {
 // Len returns the number of records.
 func (s *Snapshot) Len() int { return s.count }
 
-// EmptyKeys returns the keys that have no value. These keys come from empty files in the file backend. Vault treats these keys as
-// missing, and so does Get.
+// EmptyKeys returns the keys without a value, which come from empty files in the file backend. Vault and Get treat them as missing.
 func (s *Snapshot) EmptyKeys() []string { return s.empty }
 
 // record is a stored key and value. The value is valid until the next record is read.
@@ -129,7 +126,7 @@ func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 	}
 }
 
-// loadBlock reads a block. Block numbers start at 1.
+// loadBlock counts blocks from 1.
 func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 	if s.cached.number == blockNumber {
 		return s.cached.bytes, nil
@@ -177,7 +174,6 @@ func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Se
 	}
 }
 
-// MarkAllUnread marks all records as unread.
 func (s *Snapshot) MarkAllUnread() { clear(s.readBits) }
 
 func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (number % 64) }
@@ -196,7 +192,6 @@ func (s *Snapshot) Get(key string) ([]byte, error) {
 	return decompress(key, plain)
 }
 
-// MarkUnread marks the record at key as unread.
 func (s *Snapshot) MarkUnread(key string) error {
 	r, found, err := s.getRaw(key)
 	if found {

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// These are the storage paths of a cluster's seal configuration, keys, ID and name.
+// Storage paths in Vault.
 const (
 	sealPath       = "core/seal-config"
 	storedKeysPath = "core/hsm/barrier-unseal-keys"
@@ -30,10 +30,8 @@ type Seal struct {
 	Threshold int    `json:"secret_threshold"`
 }
 
-// Shamir reports whether s is a Shamir seal, which uses unseal keys.
 func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
-// Seal returns the snapshot's seal configuration.
 func (s *Snapshot) Seal() (Seal, error) {
 	r, found, err := s.getRaw(sealPath)
 	if err != nil {
@@ -102,8 +100,8 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 // UnsealKey returns the key that Unseal reconstructed from the shares, or nil with an auto seal. Close zeroes it.
 func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
-// rootKey returns the key that encrypts the keyring. Since Vault 1.3, the root key is stored encrypted with the unseal key.
-// In earlier versions, the root key is the unseal key itself.
+// rootKey returns the key that encrypts the keyring. Since Vault 1.3, it is stored encrypted with the unseal key.
+// Before that, it was the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	r, found, err := s.getRaw(storedKeysPath)
 	if err != nil {
@@ -139,7 +137,7 @@ func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 // keyring maps terms to encryption keys.
 type keyring map[uint32]cipher.AEAD
 
-// EncryptionKeys returns the keys in the snapshot's keyring, by term. The source cluster also encrypted its batch tokens with these keys.
+// EncryptionKeys returns the keyring's keys by term. The source cluster also encrypted its batch tokens with them.
 func (s *Snapshot) EncryptionKeys() map[uint32]secret.Bytes { return s.keys }
 
 // openKeyring decrypts the keyring with the root key.
@@ -196,10 +194,10 @@ func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	return c.Open(nil, ciphertext[:c.NonceSize()], ciphertext[c.NonceSize():], additionalData)
 }
 
-// valueHeaderSize is the number of bytes before the nonce. These bytes hold the key's term and the format version.
+// valueHeaderSize covers the key's term and the format version, which precede the nonce.
 const valueHeaderSize = 5
 
-// decrypt decrypts a stored value. Format version 2 authenticates the path as additional data.
+// decrypt decrypts a stored value. Format version 2 also authenticates the path.
 func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	if len(ciphertext) < valueHeaderSize+12 {
 		return nil, damagedRecord("the value at %s is malformed", path)

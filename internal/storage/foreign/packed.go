@@ -31,8 +31,7 @@ func IsDirArchive(r io.Reader) bool {
 	return err == nil && h.Name != "meta.json" && h.Name != "state.bin"
 }
 
-// ReadDirArchive opens a tar archive that must contain exactly one data directory. It unpacks the archive into tempDir, and Close
-// removes the unpacked files.
+// ReadDirArchive unpacks a tar archive of exactly one data directory into tempDir, and opens it. Close removes the files.
 func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 	temp, err := os.MkdirTemp(tempDir, "vault-import-") // mode 0700
 	if err != nil {

@@ -20,7 +20,7 @@ const (
 	serversKey   = "latest_config"
 )
 
-// raftDir is the data directory of the Raft backend. It combines the records in vault.db with the writes that are only in the Raft log.
+// raftDir combines the records in vault.db with the writes that are only in the Raft log.
 type raftDir struct {
 	files   []*os.File
 	state   *boltFile
@@ -74,7 +74,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	return err
 }
 
-// open opens a bbolt file and takes a shared lock on it. A running server holds an exclusive lock, so open fails in that case.
+// open takes a shared lock on a bbolt file, which fails while a running server holds its exclusive lock.
 func (r *raftDir) open(name string) (*boltFile, error) {
 	file, _, err := openRegular(name)
 	if err != nil {

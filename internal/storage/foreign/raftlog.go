@@ -11,7 +11,7 @@ import (
 // writes that its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an
 // election. That state may include a write whose client got no response.
 
-// These are the operation types in a log entry.
+// Operation types in a log entry.
 const (
 	opDelete  = 1
 	opPut     = 2
@@ -67,7 +67,6 @@ func decodeMsgpack(b []byte, into any) error {
 	return codec.NewDecoderBytes(b, handle).Decode(into)
 }
 
-// add processes the next log entry.
 func (r *replayer) add(e logEntry) error {
 	last := r.info.Last
 	if e.Index > last.Index && e.Term < last.Term {
@@ -136,7 +135,7 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	return data, true, true
 }
 
-// apply adds the writes of one Raft command to r.writes. It returns false for an unknown operation, such as OpenBao's conditional transactions.
+// apply adds one Raft command to r.writes. It returns false for an unknown operation, such as OpenBao's conditional transactions.
 func (r *replayer) apply(data []byte) bool {
 	entry, ok1 := parseMessage(data)
 	operations, ok2 := entry.repeated(1)

@@ -17,7 +17,7 @@ type Sealing struct {
 	Root Wrapped // the encrypted root key; set only if the seal is an auto seal
 }
 
-// newSealing builds a Sealing from the seal configuration and the value at storedKeysPath.
+// newSealing expects stored to be the value at storedKeysPath.
 func newSealing(c Seal, stored []byte) (Sealing, error) {
 	if c.Shamir() {
 		return Sealing{Seal: c}, nil

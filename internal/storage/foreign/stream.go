@@ -15,11 +15,10 @@ import (
 
 var errChanged = fmt.Errorf("%w: the files changed while they were being read. Stop Vault or OpenBao first", ErrInUse)
 
-// Stream returns the records in the format of a Raft snapshot. Close the stream before you close the Dir.
+// Stream returns the records as a Raft snapshot. Close the stream before the Dir.
 //
-// The records are read twice, because the tar header must give their total size before the data. The first pass finds damage
-// before anything is sent. Reading twice also detects a server that is still writing to the file backend. If the files change, the
-// stream fails before it sends the checksums.
+// It reads the records twice, because the tar header needs their total size. The first pass finds damage before anything is sent.
+// The second detects a server that is still writing to the file backend, and then fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")
@@ -68,7 +67,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	return size, [sha256.Size]byte(hash.Sum(nil)), err
 }
 
-// writeSnapshot writes the snapshot archive. The size and sum arguments are the expected size and checksum of state.bin.
+// writeSnapshot writes the archive. size and sum are the expected size and checksum of state.bin.
 func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // ciphertext does not compress; the level is valid, so this call cannot fail

@@ -2,15 +2,13 @@ package foreign
 
 import "strings"
 
-// The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
-// appended. A crash can leave the temporary file behind, and 'operator migrate' then copies that file to other backends. A real
-// record's name could end in such a suffix too. Decryption tells them apart: a temporary file's value decrypts only under the
-// path without the suffix.
+// The file backend writes a record to a temporary file, whose name ends in a random number or ".temp", and then renames it.
+// A crash can leave that file behind, and 'operator migrate' copies it to other backends. A real record can have such a suffix too,
+// but a temporary file decrypts only under the path without the suffix.
 
 // maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10
 
-// hideTempFiles hides the records that are leftover temporary files.
 func (s *recordFile) hideTempFiles(ring keyring) error {
 	hidden := map[int]bool{}
 	for r, err := range s.recordsFrom("") {
@@ -47,7 +45,7 @@ func (k keyring) isTempFile(r record) bool {
 	return false
 }
 
-// tempTargets treats key as the name of a temporary file, and returns each record key that the file could belong to.
+// tempTargets returns the keys for which key could be a temporary file.
 func tempTargets(key string) (targets []string) {
 	if target, ok := strings.CutSuffix(key, ".temp"); ok {
 		return []string{target}

@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// Catalog is the snapshots directly below one prefix of a bucket, or in one directory. It is safe for concurrent use.
+// Catalog manages the snapshots directly below one bucket prefix, or in one directory. It is safe for concurrent use.
 type Catalog struct {
 	store  store
 	bucket *bucket.Bucket // for object versions and multipart uploads; nil for a directory
-	prefix string         // of the keys
+	prefix string         // key prefix
 	exact  bool           // prefix is the key of one snapshot
-	limit  int            // on the entries of a listing
+	limit  int            // maximum entries in a listing
 }
 
 // Open returns the catalog at the prefix of c. It sends no request.
@@ -41,7 +41,6 @@ func OpenDirectory(path string) *Catalog {
 	return &Catalog{store: directory(filepath.Clean(path)), limit: maxEntries}
 }
 
-// Close closes idle connections.
 func (c *Catalog) Close() {
 	if c.bucket != nil {
 		c.bucket.Close()

@@ -17,8 +17,8 @@ func (c *Catalog) Delete(ctx context.Context, s Snapshot) error {
 	return c.store.Delete(ctx, s.Key)
 }
 
-// Clean removes what failed uploads and deletions of w have left: snapshots without a receipt, receipts without a snapshot,
-// and unfinished multipart uploads. It touches only what is older than the newest valid snapshot of w in l,
+// Clean removes the leftovers of w's failed uploads and deletions: snapshots without a receipt, receipts without a snapshot,
+// and unfinished multipart uploads. It touches only what is older than w's newest valid snapshot in l,
 // so it is safe while another node uploads. Usually it sends no request.
 func (c *Catalog) Clean(ctx context.Context, w Writer, l Listing) error {
 	own := l.Own(w)

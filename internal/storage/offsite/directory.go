@@ -24,7 +24,6 @@ type directory string
 
 func (d directory) path(key string) string { return filepath.Join(string(d), key) }
 
-// URL implements objectReader.
 func (d directory) URL(key string) string {
 	if key == "" && d != "/" {
 		return FileScheme + string(d) + "/"
@@ -32,7 +31,7 @@ func (d directory) URL(key string) string {
 	return FileScheme + d.path(key)
 }
 
-// List implements objectReader. It reports no modification times, because they come from the writers' clocks.
+// List reports no modification times, because they come from the writers' clocks.
 func (d directory) List(context.Context, string) iter.Seq2[bucket.Object, error] {
 	return func(yield func(bucket.Object, error) bool) {
 		entries, err := os.ReadDir(string(d))
@@ -54,7 +53,7 @@ func (d directory) List(context.Context, string) iter.Seq2[bucket.Object, error]
 	}
 }
 
-// Open implements objectReader. Neither ".." nor a symbolic link leads out of the directory.
+// Open follows neither ".." nor a symbolic link out of the directory.
 func (d directory) Open(_ context.Context, key, _ string) (io.ReadCloser, int64, error) {
 	info, err := os.Lstat(d.path(key))
 	if errors.Is(err, fs.ErrNotExist) || filepath.Base(key) != key || err == nil && !info.Mode().IsRegular() {
@@ -70,7 +69,6 @@ func (d directory) Open(_ context.Context, key, _ string) (io.ReadCloser, int64,
 	return file, info.Size(), nil
 }
 
-// Put implements objectWriter.
 func (d directory) Put(_ context.Context, key string, content io.ReaderAt, size int64) error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
@@ -85,7 +83,6 @@ func (d directory) Put(_ context.Context, key string, content io.ReaderAt, size 
 	return err
 }
 
-// Delete implements objectWriter.
 func (d directory) Delete(_ context.Context, key string) error {
 	if err := os.Remove(d.path(key)); !errors.Is(err, fs.ErrNotExist) {
 		return err

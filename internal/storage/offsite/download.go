@@ -36,7 +36,7 @@ func (c *Catalog) Download(ctx context.Context, s Snapshot, w io.Writer, progres
 // optionalReceipt returns nil if s has no usable receipt. A snapshot also has checksums of its own.
 func (c *Catalog) optionalReceipt(ctx context.Context, s Snapshot) (*Receipt, error) {
 	receipt, err := c.Receipt(ctx, s)
-	// Amazon reports a missing object as forbidden to those who may not list.
+	// Amazon reports a missing object as forbidden if the caller lacks permission to list.
 	if errors.Is(err, bucket.ErrNotFound) || errors.Is(err, bucket.ErrPermission) || errors.Is(err, ErrDamaged) {
 		return nil, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The reasons why there is no snapshot to use, for [errors.Is]. Failed requests match the errors of package bucket instead.
+// Reasons why no snapshot is usable, for [errors.Is]. Failed requests match the errors of package bucket instead.
 var (
 	// ErrEmpty means that the bucket was listed and has no trace of a snapshot, at any depth below the prefix.
 	// Only after this error may a cluster initialize itself.

@@ -11,8 +11,8 @@ import (
 
 var legacyName = regexp.MustCompile(`^(.*)-(\d{8}T\d{6}\.\d{3}Z)\.snap$`)
 
-// Legacy returns the snapshots in l, a listing of c, that earlier releases wrote to a directory, newest first. They have no receipt and no writer ID.
-// It reads the cluster ID from the start of each file, and leaves it empty if the file is unreadable.
+// Legacy returns the snapshots in l that earlier releases wrote to the directory c, newest first. They have no receipt or writer ID.
+// It reads the cluster ID from each file, and leaves it empty if the file is unreadable.
 func (l Listing) Legacy(ctx context.Context, c *Catalog) (files []Snapshot) {
 	for _, s := range l.Foreign {
 		m := legacyName.FindStringSubmatch(s.Key)

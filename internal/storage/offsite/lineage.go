@@ -17,8 +17,8 @@ const abandonedAfter = 7 * 24 * time.Hour
 // installation is the snapshots of one installation of a cluster, newest first.
 type installation []Snapshot
 
-// outlasts reports whether i went on uploading for abandonedAfter after other stopped. The bucket's clock must agree with the
-// writers' clocks, which can be wrong. It is not enough alone, because copying a bucket resets it. A directory has no clock.
+// outlasts reports whether i kept uploading for abandonedAfter after other stopped, by both the writers' clocks and the bucket's.
+// A writer's clock can be wrong, and copying a bucket resets its timestamps. A directory has no timestamps, so there it is never true.
 func (i installation) outlasts(other installation) bool {
 	lastStored := func(i installation) time.Time {
 		return slices.MaxFunc(i, func(a, b Snapshot) int { return a.stored.Compare(b.stored) }).stored
@@ -55,9 +55,9 @@ func (c *Catalog) withReceipt(ctx context.Context, i installation) (s Snapshot, 
 	return s, nil
 }
 
-// contenders returns the newest snapshot of each installation that no other supersedes, newest first. A restore needs exactly one.
-// The snapshots belong to one cluster. If only one installation has uploaded lately, contenders sends no request.
-// Deleted snapshots count only if all are deleted. So deleting a test copy's works, and a schedule need not list versions.
+// contenders returns the newest snapshot of each installation of one cluster that no other supersedes, newest first.
+// A restore needs exactly one. If only one installation has uploaded recently, contenders sends no request. It ignores deleted
+// snapshots unless all are deleted, so deleting a test copy's snapshots removes it, and a schedule need not list versions.
 func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
 	all := slices.Collect(maps.Values(groupByInstallation(prefer(snapshots, isLive))))
 	recent := slices.DeleteFunc(slices.Clone(all), func(i []Snapshot) bool {
@@ -73,7 +73,7 @@ func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snaps
 			return nil, err
 		}
 		heads, witnesses = append(heads, head), append(witnesses, head)
-		// A writer of an earlier release has its installation's ID. What it superseded is not in the receipts of later writers.
+		// A writer of an earlier release has its installation's ID. Later writers' receipts do not record what it superseded.
 		if first := slices.IndexFunc(i, func(s Snapshot) bool { return s.WriterID == s.Installation() }); first > 0 {
 			witness, err := c.withReceipt(ctx, i[first:])
 			if err != nil {
@@ -126,9 +126,9 @@ func (c *Catalog) Rival(ctx context.Context, w Writer, l Listing) (string, error
 	return "", err
 }
 
-// RunningOriginal tells a restored cluster whether it is a test copy. It returns the newest snapshot of the installation that
-// w was restored from, if that installation is not a copy itself, has passed the index seen, and is still in the Raft term
-// of the restored snapshot. Otherwise it returns nil. A cluster that lost power or its quorum has begun a new term since.
+// RunningOriginal detects a test copy. It returns the newest snapshot of the installation that w was restored from, or nil.
+// That installation must not be a copy itself, must be past the index seen, and must still be in the restored snapshot's Raft term.
+// A cluster that has since lost power or quorum is in a later term.
 func (c *Catalog) RunningOriginal(ctx context.Context, w Writer, l Listing, term, seen uint64) (*Snapshot, error) {
 	if w.Origin == nil || !w.Copy || term == 0 {
 		return nil, nil

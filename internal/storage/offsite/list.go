@@ -16,7 +16,7 @@ import (
 // maxEntries bounds the time and memory of a listing.
 const maxEntries = 500_000
 
-// Listing is what a prefix contains. Each list has the newest first.
+// Listing is the content of a prefix. Its lists are sorted newest first.
 type Listing struct {
 	Snapshots  []Snapshot // with a receipt; only these are valid
 	Unverified []Snapshot // without a receipt: in flight, interrupted or partly deleted
@@ -31,8 +31,8 @@ func (l Listing) Own(w Writer) []Snapshot {
 	return filter(l.Snapshots, func(s Snapshot) bool { return w.Owns(s) && !s.Deleted() })
 }
 
-// SplitExpired divides the valid snapshots. The expired ones are those that retention may have deleted on purpose:
-// they are behind a delete marker, and a newer snapshot of the same writer and schedule is not.
+// SplitExpired separates the valid snapshots that retention may have deleted on purpose.
+// Those are behind a delete marker, while a newer snapshot of the same writer and schedule is not.
 func (l Listing) SplitExpired() (current, expired []Snapshot) {
 	replaced := map[[2]string]bool{}
 	for _, s := range l.Snapshots {
@@ -74,7 +74,7 @@ func (c *Catalog) ListWithDeleted(ctx context.Context) (Listing, error) {
 	if c.bucket == nil {
 		return c.List(ctx)
 	}
-	// In this order, an object that is deleted meanwhile is in at least one of the listings.
+	// Live objects go first, so that a concurrently deleted object is in at least one listing.
 	l, err := c.collect(c.bucket.List(ctx, c.prefix), c.bucket.ListDeleted(ctx, c.prefix))
 	if errors.Is(err, errTooManyObjects) {
 		if live, err := c.List(ctx); err != nil || len(live.Snapshots) > 0 {
@@ -116,13 +116,13 @@ func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listin
 		}
 		delete(receipts, key)
 	}
-	// A receipt behind a delete marker is no sign of loss: a lifecycle rule may remove the snapshot's version first.
+	// A receipt behind a delete marker does not imply a loss: a lifecycle rule may remove the snapshot's version first.
 	lost := filter(slices.Collect(maps.Values(receipts)), isLive)
 	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
 	return l, nil
 }
 
-// concat yields the entries of several listings of url, and fails after limit.
+// concat yields the entries of several listings of url, and fails beyond limit entries.
 func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
 	return func(yield func(bucket.Object, error) bool) {
 		entries := 0
@@ -139,7 +139,7 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 	}
 }
 
-// newestFirst sorts by time. Then it sorts each installation's snapshots by index among their own positions, because clocks can be wrong.
+// newestFirst sorts by time. Clocks can be wrong, so it then reorders each installation's snapshots among themselves by index.
 func newestFirst(snapshots []Snapshot) []Snapshot {
 	slices.SortFunc(snapshots, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
 	groups := groupByInstallation(snapshots)

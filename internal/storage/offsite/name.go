@@ -31,11 +31,11 @@ type Writer struct {
 	Copy       bool              // the installation began with a restore, and may be a test copy
 }
 
-// Origin says where a restored cluster came from.
+// Origin identifies the source of a restored cluster.
 type Origin struct {
 	Writer   string    `json:"writer,omitempty"` // the writer ID in the restored snapshot, if it had one
 	Index    uint64    `json:"index,omitempty"`  // the Raft index of the restored snapshot; 0 if an earlier release restored it
-	Restored time.Time `json:"restored"`         // when the restore happened
+	Restored time.Time `json:"restored"`
 }
 
 // NewID returns a random installation ID. An installation is one Raft log: a rollback continues it, and a restore into an
@@ -46,7 +46,7 @@ func NewID() string {
 	return hex.EncodeToString(id[:])
 }
 
-// NewWriterID returns a random ID for a writer of an installation.
+// NewWriterID returns the installation ID with a random suffix.
 func NewWriterID(installation string) string { return installation + "-" + NewID() }
 
 // InstallationOf returns the ID of a writer's installation. Each writer of an earlier release is an installation of its own.
@@ -65,8 +65,8 @@ func scheduleTag(name string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// Snapshot is a snapshot in a bucket or a directory. A listing fills it from the object's name.
-// For an object with a foreign name, which only an exact URL selects, Created to Index are zero.
+// Snapshot is a stored snapshot. A listing fills it in from the object's name.
+// Only an exact URL selects an object with a foreign name. Its fields from Created to Index are zero.
 type Snapshot struct {
 	Key        string
 	URL        string // s3://BUCKET/KEY or file://PATH
@@ -100,7 +100,7 @@ func formatName(w Writer, filePrefix string, created time.Time, index uint64) st
 	return fmt.Sprintf("%s-%s_%s_%s_%s_%d%s", filePrefix, created.UTC().Format(timeLayout), w.ClusterID, w.ID, scheduleTag(w.Schedule), index, snapshotSuffix)
 }
 
-// parseKey reports whether key has the form of our names, and returns what it says.
+// parseKey parses a name from formatName, and reports false for any other.
 func parseKey(key string) (Snapshot, bool) {
 	m := namePattern.FindStringSubmatch(key)
 	if m == nil {
@@ -114,7 +114,7 @@ func parseKey(key string) (Snapshot, bool) {
 	return Snapshot{Key: key, FilePrefix: m[1], Created: created, ClusterID: m[3], WriterID: m[4], schedule: m[5], Index: index}, true
 }
 
-// compareIndex orders two snapshots of one installation, the older first.
+// compareIndex orders two snapshots of one installation, oldest first.
 func compareIndex(a, b Snapshot) int {
 	return cmp.Or(cmp.Compare(a.Index, b.Index), a.Created.Compare(b.Created), cmp.Compare(a.Key, b.Key))
 }

@@ -49,7 +49,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	return live, err
 }
 
-// choose selects from l, which is a listing of c. It also returns the snapshot if it cannot read its receipt.
+// choose selects from l, a listing of c. If the receipt is unreadable, it returns the snapshot with the error.
 func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, error) {
 	all := l.receipted()
 	if len(all) == 0 {
@@ -73,8 +73,8 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 	return s, err
 }
 
-// ofOneCluster returns the snapshots of all that match q, unless they and the legacy files belong to several clusters.
-// A cluster whose snapshots are all deleted counts only if that is true of every cluster.
+// ofOneCluster returns the snapshots that match q. It fails if they and the legacy files span several clusters.
+// It ignores a cluster whose snapshots are all deleted, unless no other matches.
 func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, error) {
 	known := slices.Concat(all, filter(legacy, func(s Snapshot) bool { return s.ClusterID != "" }))
 	hasLive := map[string]bool{}
@@ -94,7 +94,7 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 	return filter(matching, func(s Snapshot) bool { return s.WriterID != "" }), nil
 }
 
-// skipped returns the URL of the newest snapshot of another cluster, or of a later one of another installation, if it is deleted.
+// skipped returns the URL of the newest deleted snapshot that is from another cluster, or is later and from another installation.
 func skipped(chosen Snapshot, matching []Snapshot) string {
 	for _, s := range matching {
 		if s.Deleted() && (s.ClusterID != chosen.ClusterID || s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)) {
@@ -104,8 +104,8 @@ func skipped(chosen Snapshot, matching []Snapshot) string {
 	return ""
 }
 
-// newestOfCluster returns the newest of candidates, which belong to one cluster, unless several installations contend.
-// all also has the snapshots after the query's time, which show which installation went on. Both are sorted newest first.
+// newestOfCluster returns the newest of one cluster's candidates, unless several installations contend.
+// all includes the snapshots after the query's time, which show which installation continued. Both are sorted newest first.
 func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapshot) (Snapshot, error) {
 	matching := groupByInstallation(candidates)
 	contenders, err := c.contenders(ctx, filter(all, func(s Snapshot) bool {
@@ -138,7 +138,7 @@ func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapsho
 	return s, err
 }
 
-// previous returns the URL of the snapshot before s: of its own installation if possible.
+// previous returns the URL of a fallback for s, preferably from the same installation.
 func previous(s Snapshot, valid []Snapshot) string {
 	others := filter(valid, func(other Snapshot) bool { return other.Key != s.Key })
 	if len(others) == 0 {
@@ -147,7 +147,7 @@ func previous(s Snapshot, valid []Snapshot) string {
 	return others[max(0, slices.IndexFunc(others, func(other Snapshot) bool { return other.Installation() == s.Installation() }))].URL
 }
 
-// explainNone says why a listing has no receipt.
+// explainNone returns the error for a listing without receipts.
 func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 	slices.SortFunc(l.Foreign, func(a, b Snapshot) int { return strings.Compare(b.Key, a.Key) })
 	if unverified := slices.Concat(l.Unverified, l.Foreign); len(unverified) > 0 {

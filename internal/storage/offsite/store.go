@@ -29,7 +29,6 @@ type objectWriter interface {
 // bucketStore adapts a bucket to store.
 type bucketStore struct{ *bucket.Bucket }
 
-// Open implements objectReader.
 func (b bucketStore) Open(ctx context.Context, key, version string) (io.ReadCloser, int64, error) {
 	r, err := b.GetVersion(ctx, key, version)
 	if err != nil {

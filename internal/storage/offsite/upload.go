@@ -86,7 +86,7 @@ func readBack(ctx context.Context, from objectReader, s Snapshot, check func(io.
 	if check != nil {
 		checkErr = check(r)
 	}
-	// A failure of the transfer takes precedence, because it explains the check's.
+	// A transfer error takes precedence, because it would also fail the check.
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return err
 	}

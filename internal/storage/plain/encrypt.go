@@ -10,13 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Recipients are the keys that an export is encrypted to. Any one recipient can decrypt the export.
+// Recipients are the keys that an export is encrypted to. Any one of them can decrypt it.
 type Recipients struct {
 	age []age.Recipient
 	pgp []seal.PGPKey
 }
 
-// maxRecipients limits the number of recipients, so that one export request cannot cause unbounded encryption work.
+// maxRecipients bounds the encryption work of one export request.
 const maxRecipients = 100
 
 // ParseRecipients parses age recipients ("age1…"), or PGP keys in a format that ParsePGPKey accepts. An export cannot use both.
@@ -56,7 +56,7 @@ func parseAge(text string) (age.Recipient, error) {
 // IsEmpty reports whether there are no recipients, in which case the export is not encrypted.
 func (r Recipients) IsEmpty() bool { return len(r.age)+len(r.pgp) == 0 }
 
-// Encrypt returns a writer that encrypts to the recipients and writes to w. Closing the returned writer finishes the encryption and leaves w open.
+// Encrypt returns a writer that encrypts to w. Closing it finishes the encryption and leaves w open.
 func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	switch {
 	case len(r.age) > 0:
@@ -67,7 +67,6 @@ func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	return nopWriteCloser{w}, nil
 }
 
-// nopWriteCloser writes without encryption, and its Close does nothing.
 type nopWriteCloser struct{ io.Writer }
 
 func (nopWriteCloser) Close() error { return nil }

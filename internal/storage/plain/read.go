@@ -13,10 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxLine limits the length of a line. The largest value fits within the limit, even if escaping doubles the value's size.
+// maxLine fits the largest value, even if escaping doubles its size.
 const maxLine = 2*storage.MaxBatch + 64<<10
 
-// Reader reads an export.
 type Reader struct {
 	Header Header
 
@@ -47,7 +46,6 @@ func NewReader(r io.Reader) (*Reader, error) {
 	return in, nil
 }
 
-// readLine reads a line.
 func (r *Reader) readLine() error {
 	r.line = r.line[:0]
 	for {
@@ -66,7 +64,7 @@ func (r *Reader) readLine() error {
 	}
 }
 
-// Next returns the next record. Keys are in ascending order. Next returns io.EOF once it has read and verified the whole file.
+// Next returns the next record in key order, or io.EOF once it has verified the whole file.
 func (r *Reader) Next() (*Record, error) {
 	if r.done {
 		return nil, io.EOF
@@ -114,10 +112,9 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 	return io.EOF
 }
 
-// Empty reports whether the stored value is empty.
 func (r *Record) Empty() bool { return r.Text != nil && *r.Text == "" }
 
-// Value returns the stored value. If the record is in an engine's human-readable format, Value calls pack to convert it back to bytes.
+// Value returns the stored value. It calls pack to convert an engine's human-readable form back to bytes.
 func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
 	encodings := 0
 	for _, present := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {

@@ -15,7 +15,6 @@ import (
 	"unicode/utf8"
 )
 
-// Writer writes an export.
 type Writer struct {
 	out   *bufio.Writer
 	sum   hash.Hash
@@ -48,8 +47,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The record argument,
-// if not nil, is a human-readable form of the value argument. The mount's engine can convert that form back to the stored value.
+// Put writes one record. mountPath is the mount that owns it, or "".
+// record, if not nil, is a human-readable form of value that the mount's engine can convert back.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {
@@ -72,7 +71,7 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 	return w.writeLine()
 }
 
-// appendField appends prefix unchanged, followed by text encoded as a JSON string. The prefix includes the field's name, as in `,"mount":`.
+// appendField appends prefix, such as `,"mount":`, and then text as a JSON string.
 func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

@@ -4,17 +4,17 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// absence looks up keys that are probably not in the state, such as those of new tokens.
+// absence looks up keys that probably do not exist, such as those of new tokens.
 //
-// Pebble's Get opens a file of every level for each key, and reads a block of the last level without asking its filter.
-// One iterator keeps the files open for a whole batch, and asks every filter (go run ./test/bench -costs -only token).
-// The iterator sees the state of one moment, so the caller must reset it before the state changes.
+// For each key, Pebble's Get opens a file in every level, and reads a block of the last level without checking its Bloom filter.
+// One iterator keeps the files open for a whole batch, and checks every filter (go run ./test/bench -costs -only token).
+// The iterator reads a point-in-time view, so the caller must reset it before the state changes.
 type absence struct {
 	it  *pebble.Iterator // nil: none is open
 	key []byte
 }
 
-// version is s.version for such a key.
+// version is like s.version, but faster for a missing key.
 func (a *absence) version(s *state, key string) (uint64, error) {
 	return s.known.get(key, func() (uint64, error) {
 		if a.it == nil {
@@ -32,10 +32,9 @@ func (a *absence) version(s *state, key string) (uint64, error) {
 	})
 }
 
-// reset closes the iterator.
 func (a *absence) reset() {
 	if a.it != nil {
-		_ = a.it.Close() // version has reported its error
+		_ = a.it.Close() // version already returned the error
 		a.it = nil
 	}
 }

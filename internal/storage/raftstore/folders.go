@@ -6,29 +6,26 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// folders remembers at which version a key last appeared in or vanished from the
-// folders that were asked for, so that whoever keeps a listing knows that it is still
-// the one that the state would give. A version is an index of Raft's log: a state is
-// what its log makes it, so the names after an entry are the same in every state.
+// folders tracks the version at which a key was last created or deleted in each requested folder, to validate cached listings.
+// A version is a Raft index. The log determines the state, so a version means the same names on every node.
 type folders struct {
 	mu   sync.Mutex
-	m    map[string]uint64 // 0: a commit under way may change it
-	last uint64            // when a key last appeared or vanished anywhere
-	// busy while such a change is committed; open are the folders that it concerns,
-	// and those that were first asked for meanwhile.
+	m    map[string]uint64 // 0: a commit in flight may change the folder
+	last uint64            // version of the last creation or deletion in any folder
+	// busy is set while such a change commits. open lists the folders that it affects, and those first requested meanwhile.
 	busy bool
 	open []string
 
 	journals journals
 }
 
-// folderLimit is the most folders that are remembered; it begins anew beyond.
+// folderLimit bounds the tracked folders. At the limit, all are forgotten.
 const folderLimit = 4096
 
-// begin says that the state holds all entries up to applied. Nobody reads it yet.
+// begin initializes f for a state that has all entries up to applied. It must run before any read.
 func (f *folders) begin(applied uint64) { f.m, f.last = map[string]uint64{}, applied }
 
-// changes is storage.Store's FolderChanges.
+// changes implements storage.Store.FolderChanges.
 func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -38,14 +35,14 @@ func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	return c
 }
 
-// version returns the version of folder, and follows it from now on. f.mu is held.
+// version returns the version of folder, and starts tracking it. The caller holds f.mu.
 func (f *folders) version(folder string) uint64 {
 	version, ok := f.m[folder]
 	if ok || f.last == 0 {
 		return version
 	}
 	if len(f.m) >= folderLimit {
-		clear(f.m) // what is open comes back at the end of the change
+		clear(f.m) // change restores the folders in f.open after its commit
 	}
 	if f.busy {
 		f.open = append(f.open, folder)
@@ -56,15 +53,15 @@ func (f *folders) version(folder string) uint64 {
 	return version
 }
 
-// change commits the entries up to index, which make these moves. Once a reader can see
-// a move, the versions of its folders are new or unknown.
+// change commits the entries up to index, which cause moves. It marks their folders first,
+// so that a reader who can see a move gets a new or unknown version.
 func (f *folders) change(moves []storage.Move, index uint64, commit func() error) error {
 	if len(moves) == 0 {
 		return commit()
 	}
 	f.mark(moves, index)
 	if err := commit(); err != nil {
-		return err // the state has stopped, and what it holds stays unknown
+		return err // the state machine has stopped, so the versions stay unknown
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,7 +95,7 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 	}
 }
 
-// replace has the state hold other data, by the entry at index.
+// replace calls swap, which replaces all data at index, and forgets every folder.
 func (f *folders) replace(index uint64, swap func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

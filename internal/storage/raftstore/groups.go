@@ -7,26 +7,26 @@ import (
 	"time"
 )
 
-// briefWait is how long the writers of a group wait on one shared timer. Most groups end sooner,
-// so a writer seldom has to watch its context and the disk.
+// briefWait is how long a group's writers wait on one shared timer. Most groups finish sooner,
+// so a writer rarely has to select on its context and the disk.
 const briefWait = 20 * time.Millisecond
 
-// groups commits one group of entries at a time; entries that arrive meanwhile form the next group.
-// Raft puts a group into one write of the log and one message. So many writers share a sync of the disk,
-// and a lone writer waits for nobody. More groups at a time were not faster.
+// groups implements group commit: entries that arrive during one commit form the next group.
+// Raft puts a group into one log write and one message, so concurrent writers share an fsync, and a lone writer does not wait.
+// Committing several groups at once was not faster.
 type groups struct {
-	commit func(group []*proposal) // gives each its outcome
+	commit func(group []*proposal) // delivers each proposal's outcome
 
 	mu     sync.Mutex // guards what follows
 	queue  []*proposal
-	brief  <-chan struct{}    // closed when all of queue have their outcome, or after briefWait
+	brief  <-chan struct{}    // closed when every proposal in queue has its outcome, or after briefWait
 	finish context.CancelFunc // closes brief
-	flying bool               // fly runs
+	flying bool               // whether fly is running
 	gather gathering
-	full   chan struct{} // closed when queue has gather.wanted entries; nil: nobody waits for that
+	full   chan struct{} // closed when queue has gather.wanted entries; nil unless fly waits for that
 }
 
-// enqueue adds one to the next group, and returns that group's brief.
+// enqueue adds a proposal to the next group, and returns that group's brief channel.
 func (g *groups) enqueue(one *proposal) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -41,12 +41,12 @@ func (g *groups) enqueue(one *proposal) <-chan struct{} {
 	}
 	if !g.flying {
 		g.flying = true
-		go g.fly() // ends when nothing waits; Raft answers every entry, at the latest when it stops
+		go g.fly() // exits when the queue is empty; Raft resolves every entry, at the latest on shutdown
 	}
 	return g.brief
 }
 
-// fly commits one group after the other until nothing waits.
+// fly commits groups until the queue is empty.
 func (g *groups) fly() {
 	for {
 		runtime.Gosched() // writers that are ready to run join this group
@@ -64,7 +64,7 @@ func (g *groups) fly() {
 	}
 }
 
-// take returns the next group, and the func that closes its brief. After an empty group, fly must end.
+// take returns the next group, and the function that closes its brief channel. After an empty group, fly must exit.
 func (g *groups) take() ([]*proposal, context.CancelFunc) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -73,7 +73,7 @@ func (g *groups) take() ([]*proposal, context.CancelFunc) {
 	return group, g.finish
 }
 
-// expect returns a channel that closes when the writers of a committed group are back; nil: the next group does not wait.
+// expect returns a channel that closes when the committed group's writers write again, or nil if the next group does not wait.
 func (g *groups) expect(committed int) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -9,20 +9,19 @@ import (
 	"github.com/strongroom/strongroom/internal/beat"
 )
 
-// hangLimit is how long one change of the log may take before this node stops
-// being a leader for its peers. Raft's heartbeats do not depend on the disk: without
-// this, a volume that neither writes nor fails would stop the whole cluster.
+// hangLimit is how long a log write may take before this node stops acting as leader. Raft's heartbeats do not touch the disk,
+// so a stalled volume would otherwise block the whole cluster.
 const hangLimit = 5 * time.Second
 
 var errHangs = errors.New("raftstore: the disk that holds the log is stalled: another node must become the leader")
 
-// hang knows whether a change of the log hangs.
+// hang detects a stalled log write.
 type hang struct {
-	busy  func() time.Duration          // for how long the change under way has lasted
-	begun atomic.Pointer[chan struct{}] // closed while it hangs
+	busy  func() time.Duration          // duration of the write in flight
+	begun atomic.Pointer[chan struct{}] // closed while the write is stalled
 }
 
-// newHang watches log until ctx ends. A log in memory never hangs.
+// newHang returns a detector, and a function that polls log until ctx is done. An in-memory log never stalls.
 func newHang(ctx context.Context, log logStore) (h *hang, watch func()) {
 	h = &hang{busy: func() time.Duration { return 0 }}
 	none := make(chan struct{})
@@ -33,7 +32,7 @@ func newHang(ctx context.Context, log logStore) (h *hang, watch func()) {
 	return h, func() { h.watch(ctx) }
 }
 
-// now says whether it hangs. It is of one mind with since: a write that now lets through is not given up at once.
+// now reports whether the log is stalled. It reads the channel of since, so a write that it admits is not abandoned at once.
 func (h *hang) now() bool {
 	select {
 	case <-h.since():
@@ -43,7 +42,7 @@ func (h *hang) now() bool {
 	}
 }
 
-// since is closed when it hangs. Raft's own loop waits for the disk then, and answers nobody.
+// since returns a channel that closes when the log stalls. Raft's main loop is then blocked, and resolves no futures.
 func (h *hang) since() <-chan struct{} { return *h.begun.Load() }
 
 func (h *hang) watch(ctx context.Context) {

@@ -6,29 +6,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// journals records which keys appear and vanish in folders that somebody has listed. The lock of folders guards it.
-// A journal that outgrows a limit is dropped, and its folder is then listed again.
+// journals records the keys that are created and deleted in listed folders. folders.mu guards it.
+// A journal that exceeds a limit is dropped, and its folder is then listed again.
 type journals struct {
 	m    map[string]*journal
-	size int // bytes of all
+	size int // total bytes
 }
 
 // journal holds every move in one folder after the version from.
 type journal struct {
 	from     uint64
-	moves    []storage.Move // only appended to: readers share it
+	moves    []storage.Move // append-only, because readers share it
 	versions []uint64       // of each move
 	size     int            // bytes
 }
 
-// The most bytes of one journal and of all, and about what a journal or a move takes besides its text.
+// Byte limits for one journal and for all, and the estimated overhead of a journal or a move.
 const (
 	journalLimit    = 256 << 10
 	journalsLimit   = 2 << 20
 	journalOverhead = 96
 )
 
-// since returns the moves in folder between the versions then and now, and whether it has all.
+// since returns the moves in folder between the versions then and now, and whether they are complete.
 // It starts a journal if there is none.
 func (j *journals) since(folder string, then, now uint64) (moves []storage.Move, complete bool) {
 	one := j.m[folder]
@@ -55,7 +55,7 @@ func (j *journals) record(folder string, move storage.Move, version uint64) {
 	}
 }
 
-// charge counts a text of so many bytes against the limits.
+// charge counts bytes against the limits, and drops the journals that exceed them.
 func (j *journals) charge(folder string, one *journal, bytes int) {
 	one.size += journalOverhead + bytes
 	j.size += journalOverhead + bytes

@@ -10,16 +10,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// leadership says in which term this node leads with a complete state.
+// leadership announces the term in which this node leads with an up-to-date state.
 type leadership struct {
 	peer     *peer
-	notify   chan bool // Raft says whether this node leads
+	notify   chan bool // Raft's leadership notifications
 	terms    chan uint64
 	elected  func()             // runs before a new term is announced
 	shutdown func() raft.Future // stops Raft
 }
 
-// watch turns Raft's notices into terms.
+// watch converts Raft's notifications to terms. Term 0 means that this node is not the leader.
 func (l *leadership) watch() {
 	defer close(l.terms)
 	for {
@@ -33,8 +33,7 @@ func (l *leadership) watch() {
 			}
 		case <-l.peer.fsm.failed:
 			l.announce(0)
-			// Another node must lead: this one can apply nothing. Raft's answer
-			// can come only after Close does, so nobody waits for it.
+			// This node cannot apply entries, so another must lead. Do not wait for the shutdown: it may not finish before Close.
 			l.shutdown()
 			<-l.peer.closed
 			return
@@ -45,16 +44,16 @@ func (l *leadership) watch() {
 	}
 }
 
-// settle waits until this leader's state holds every entry of earlier terms.
+// settle waits until this leader has applied every entry of earlier terms.
 func (l *leadership) settle() (term uint64, ok bool) {
 	for l.peer.raft.State() == raft.Leader {
 		term := l.peer.raft.CurrentTerm()
 		err := l.peer.barrier(context.Background())
-		if l.peer.fsm.err() != nil { // a barrier passes by the state machine
+		if l.peer.fsm.err() != nil { // a barrier bypasses the state machine
 			return 0, false
 		}
 		if last := l.peer.raft.LastIndex(); err == nil && l.peer.fsm.applied.Load() > last {
-			// New entries would pass for repetitions, and be answered without being applied.
+			// New entries would look like replays, and be acknowledged without being applied.
 			l.peer.fsm.fail(fmt.Errorf("this node is the leader, but its log ends at entry %d, although its state machine has already applied entry %d: %w", last, l.peer.fsm.applied.Load(), errCorrupt))
 			return 0, false
 		}
@@ -68,8 +67,7 @@ func (l *leadership) settle() (term uint64, ok bool) {
 	return 0, false
 }
 
-// announce replaces what nobody has read yet. Only watch sends, so the room it
-// makes is its own.
+// announce replaces any unread term. Only watch sends, so the send cannot block.
 func (l *leadership) announce(term uint64) {
 	select {
 	case <-l.terms:

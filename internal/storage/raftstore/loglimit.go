@@ -6,17 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logLimit bounds what the log takes of the disk.
+// logLimit bounds the log's disk usage.
 type logLimit struct {
 	log      logStore
 	peer     *peer
 	trailing uint64 // TrailingLogs, as configured
 	most     int64  // bytes
-	bounded  uint64 // the applied index when the log was last cut for its size
+	bounded  uint64 // the applied index when the log was last truncated for its size
 }
 
-// enforce has the log cut shorter while it takes more than most of the disk:
-// entries that were kept for followers can be large.
+// enforce lowers TrailingLogs and takes a snapshot while the log exceeds l.most. Entries kept for followers can be large.
 func (l *logLimit) enforce() error {
 	sized, ok := l.log.(interface{ Size() (int64, error) })
 	if !ok {
@@ -52,7 +51,7 @@ func (l *logLimit) enforce() error {
 		return nil
 	}
 	switch err := l.peer.raft.Snapshot().Error(); {
-	case errors.Is(err, raft.ErrNothingNewToSnapshot), errors.Is(err, raft.ErrRaftShutdown): // a follower needs the log: tried again
+	case errors.Is(err, raft.ErrNothingNewToSnapshot), errors.Is(err, raft.ErrRaftShutdown): // a follower needs the log; retry later
 		return nil
 	case err != nil:
 		return err

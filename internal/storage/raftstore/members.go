@@ -16,14 +16,13 @@ type Server struct {
 	Leader  bool // as far as this node knows
 }
 
-// Members is who belongs to the cluster, and who leads it.
+// Members manages the cluster's membership and leadership.
 type Members struct {
 	peer *peer
 	addr raft.ServerAddress // this node's own
 }
 
-// Bootstrap founds a cluster of this node alone, reachable at addr ("" is the
-// transport's own address). It fails if the node has state already.
+// Bootstrap creates a single-node cluster at addr, or at the transport's address if addr is "". It fails if the node has state.
 func (m *Members) Bootstrap(addr string) error {
 	address := raft.ServerAddress(addr)
 	if addr == "" {
@@ -37,20 +36,17 @@ func (m *Members) Bootstrap(addr string) error {
 	return nil
 }
 
-// HasState says whether this node belongs, or has belonged, to a cluster.
+// HasState reports whether this node is or was in a cluster.
 func (m *Members) HasState() bool { return len(m.peer.members()) > 0 }
 
-// AddVoter makes id, reachable at addr, a voting member, or gives a member a
-// new address. Only on the leader: else storage.ErrNotLeader.
+// AddVoter adds a voter, or changes a member's address. It returns storage.ErrNotLeader on a follower.
 func (m *Members) AddVoter(ctx context.Context, id, addr string) error {
 	return m.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
 		return m.peer.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
 	})
 }
 
-// AddNonvoter makes id, reachable at addr, a member that receives everything
-// but does not count for a majority. Only on the leader: else
-// storage.ErrNotLeader.
+// AddNonvoter adds a member that replicates the log but is not part of the quorum. It returns storage.ErrNotLeader on a follower.
 func (m *Members) AddNonvoter(ctx context.Context, id, addr string) error {
 	return m.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
 		return m.peer.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
@@ -65,24 +61,21 @@ func (m *Members) SetAddress(ctx context.Context, id, addr string) error {
 	})
 }
 
-// DemoteVoter takes the vote of id, which stays a member that receives everything.
-// Only on the leader: else storage.ErrNotLeader.
+// DemoteVoter makes id a nonvoter. It returns storage.ErrNotLeader on a follower.
 func (m *Members) DemoteVoter(ctx context.Context, id string) error {
 	return m.change(ctx, "demote "+id, func(timeout time.Duration) raft.Future {
 		return m.peer.raft.DemoteVoter(raft.ServerID(id), 0, timeout)
 	})
 }
 
-// RemoveServer ends the membership of id. Only on the leader: else
-// storage.ErrNotLeader.
+// RemoveServer returns storage.ErrNotLeader on a follower.
 func (m *Members) RemoveServer(ctx context.Context, id string) error {
 	return m.change(ctx, "remove "+id, func(timeout time.Duration) raft.Future {
 		return m.peer.raft.RemoveServer(raft.ServerID(id), 0, timeout)
 	})
 }
 
-// change runs a change of membership. Raft takes one at a time, so it may have
-// to wait for another one.
+// change runs a membership change. Raft allows one at a time, so it may wait for another.
 func (m *Members) change(ctx context.Context, what string, do func(time.Duration) raft.Future) error {
 	if err := m.peer.writable(); err != nil {
 		return err
@@ -113,9 +106,8 @@ func (m *Members) Leader() (id, addr string, ok bool) {
 	return string(i), string(a), i != ""
 }
 
-// Transfer hands leadership to the member toID, or to the most current one if
-// toID is "", and returns when this node leads no more.
-// Errors: storage.ErrNotLeader; no peer to hand it to.
+// Transfer hands leadership to toID, or to the most up-to-date member if toID is "". It returns once this node has stepped down.
+// It fails if no peer can take over, and returns storage.ErrNotLeader on a follower.
 func (m *Members) Transfer(ctx context.Context, toID string) error {
 	if err := m.peer.writable(); err != nil {
 		return err

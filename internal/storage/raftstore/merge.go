@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// A merge is replicated like a restore: every node gathers the new pairs beside its data, where nothing reads them. The last entry
-// checks the conditions, copies the existing data to the new pairs, and switches over. Until that switch the data is unchanged.
+// A merge is replicated like a restore: every node stages the new pairs where no read sees them. The last entry checks the
+// conditions, copies the existing data to the staged pairs, and switches over. Until then the data is unchanged.
 
-// Merge implements storage.Merger. Reads go on throughout. Writes wait while the last entry copies the existing data.
+// Merge implements storage.Merger. Reads continue throughout. Writes wait while the last entry copies the existing data.
 // Only that entry can have an unknown outcome, and ctx does not interrupt it.
 func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 	if err := m.Batch().Validate(); err != nil {
@@ -62,11 +62,11 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 	return to.count, errors.Join(to.flush(ctx), ctx.Err())
 }
 
-// merge prepares the last entry of a merge: it copies the existing data to the staged pairs. If a condition fails, it copies nothing
-// and returns a storage.ErrConflict as refusal.
+// merge applies the last entry of a merge up to the switch: it copies the existing data to the staged pairs.
+// If a condition fails, it copies nothing and returns storage.ErrConflict as refusal.
 //
-// The copy takes several Pebble batches, which do not advance the applied index. After a crash the entry is replayed, and finds some
-// of its copies. It tells them from staged pairs by their versions, which are not 0.
+// The copy takes several Pebble batches, which do not advance the applied index. After a crash, the replayed entry finds
+// some of its own copies. Unlike staged pairs, they have nonzero versions.
 func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	defer f.absent.reset()
 	if err := f.check(s, e.batch.Checks); errors.Is(err, storage.ErrConflict) {
@@ -99,7 +99,6 @@ func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	return nil, s.copyExisting(e.batch.Writes)
 }
 
-// hasPrefix reports whether any key begins with prefix.
 func (s *state) hasPrefix(prefix string) (bool, error) {
 	it, err := s.iterate(context.Background(), prefix, "")
 	if err != nil {
@@ -141,14 +140,14 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 	return nil
 }
 
-// copyExisting copies the data to the staged pairs with its versions, except for keys that are staged or among deletes.
+// copyExisting copies the data, with its versions, to the staged pairs. It skips staged and deleted keys.
 func (s *state) copyExisting(deletes []storage.Write) error {
 	deleted := make(map[string]bool, len(deletes))
 	for _, w := range deletes {
 		deleted[w.Key] = true
 	}
 	at, batch := *s.place.Load(), s.db.NewBatch()
-	defer func() { _ = batch.Close() }() // frees memory; Commit has reported
+	defer func() { _ = batch.Close() }() // only frees memory
 	var version [versionSize]byte
 	err := s.eachExisting(func(key, stored []byte, staged bool) error {
 		if staged || deleted[string(key)] {

@@ -2,11 +2,11 @@ package raftstore
 
 import "github.com/hashicorp/raft"
 
-// pastOverlap returns a request to try after a follower has refused one whose entries it may hold already; nil if there is none.
+// pastOverlap returns a follow-up request for a follower that rejected entries it may already have, or nil.
 //
-// hashicorp/raft 1.7 checks the previous entry against a snapshot only while no log follows it. If the answer to the first
-// entries after a snapshot is lost, the follower refuses them ever after, and the leader sends the snapshot without end.
-// The new request names a later previous entry. The follower checks that as usual, which proves all entries before it.
+// hashicorp/raft 1.7 checks the previous entry against a snapshot only while no log follows it. If the response to the first
+// entries after a snapshot is lost, the follower rejects them forever, and the leader keeps resending the snapshot.
+// The new request names a later previous entry. The follower checks it as usual, which verifies all earlier entries.
 func pastOverlap(refused *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) *raft.AppendEntriesRequest {
 	if answer.Success || answer.Term > refused.Term || len(refused.Entries) == 0 || answer.LastLog <= refused.PrevLogEntry {
 		return nil
@@ -14,6 +14,6 @@ func pastOverlap(refused *raft.AppendEntriesRequest, answer *raft.AppendEntriesR
 	entries := refused.Entries
 	next := *refused
 	next.PrevLogEntry, next.PrevLogTerm, next.Entries = entries[0].Index, entries[0].Term, entries[1:]
-	next.LeaderCommitIndex = min(next.LeaderCommitIndex, entries[len(entries)-1].Index) // later entries of the follower are not checked
+	next.LeaderCommitIndex = min(next.LeaderCommitIndex, entries[len(entries)-1].Index) // the follower's later entries are unverified
 	return &next
 }

@@ -9,7 +9,7 @@ import (
 	"io"
 )
 
-// ReadPairs is CheckStream for who wants the stored values too. They are valid during the call.
+// ReadPairs is like CheckStream, but also passes each value, which is valid only during the call.
 func ReadPairs(r io.Reader, pair func(key string, value []byte) error) error {
 	p := newParser(func(key, stored []byte) error { return pair(string(key), stored[versionSize:]) })
 	if _, err := io.Copy(p, r); err != nil {
@@ -18,7 +18,7 @@ func ReadPairs(r io.Reader, pair func(key string, value []byte) error) error {
 	return p.finish()
 }
 
-// StreamWriter writes a state stream, as Restore takes it, of pairs that come from elsewhere.
+// StreamWriter builds a state stream for Restore from arbitrary pairs.
 type StreamWriter struct {
 	to    *bufio.Writer
 	sum   hash.Hash
@@ -26,14 +26,14 @@ type StreamWriter struct {
 	count uint64
 }
 
-// NewStreamWriter begins a stream.
+// NewStreamWriter writes the stream's header.
 func NewStreamWriter(w io.Writer) *StreamWriter {
 	s := &StreamWriter{to: bufio.NewWriterSize(w, 256<<10), sum: sha256.New()}
 	s.write(binary.BigEndian.AppendUint64([]byte(streamMagic), 0))
 	return s
 }
 
-// write leaves errors to Flush, which repeats them.
+// write ignores errors, because bufio.Writer returns them again from Flush.
 func (s *StreamWriter) write(b []byte) {
 	s.sum.Write(b)
 	_, _ = s.to.Write(b)
@@ -47,13 +47,13 @@ func (s *StreamWriter) Put(key string, value []byte) error {
 	s.write(s.head)
 	s.write(value)
 	s.count++
-	if _, err := s.to.Write(nil); err != nil { // that of any write before
+	if _, err := s.to.Write(nil); err != nil { // returns any earlier write error
 		return fmt.Errorf("raftstore: write the state: %w", err)
 	}
 	return nil
 }
 
-// Close ends the stream. The writer below it stays open.
+// Close finishes the stream. The underlying writer stays open.
 func (s *StreamWriter) Close() error {
 	s.write(binary.BigEndian.AppendUint64([]byte{recordEnd}, s.count))
 	_, _ = s.to.Write(s.sum.Sum(nil))

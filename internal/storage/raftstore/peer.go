@@ -10,17 +10,17 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// peer is this node's part in Raft, until the Store closes.
+// peer is this node's Raft instance.
 type peer struct {
 	raft    *raft.Raft
 	fsm     *fsm
-	disk    *hang // under the log
+	disk    *hang // detects a stalled log disk
 	id      raft.ServerID
-	closing atomic.Bool   // Close has begun: nothing new is taken
-	closed  chan struct{} // closed when Raft has ended
+	closing atomic.Bool   // Close has begun, so new writes are rejected
+	closed  chan struct{} // closed when Raft has shut down
 }
 
-// writable says at once what Raft would say after a queue.
+// writable fails fast if a write cannot succeed, so that it does not queue first.
 func (p *peer) writable() error {
 	switch {
 	case p.closing.Load():
@@ -38,8 +38,8 @@ func (p *peer) writable() error {
 	}
 }
 
-// await runs wait, which ends when its Raft future does, until ctx or Close. A
-// future that outlives that is left to a goroutine that ends with it.
+// await runs wait, which blocks on a Raft future. If ctx is done or the Store closes first, await returns,
+// and its goroutine exits when the future resolves.
 func (p *peer) await(ctx context.Context, wait func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- wait() }()
@@ -53,18 +53,17 @@ func (p *peer) await(ctx context.Context, wait func() error) error {
 	}
 }
 
-// barrier waits until every entry before it is committed and applied here.
+// barrier waits until all earlier entries are committed and applied locally.
 func (p *peer) barrier(ctx context.Context) error {
 	return p.await(ctx, func() error { return p.raft.Barrier(0).Error() })
 }
 
-// members is the latest configuration this node knows. Raft keeps it at hand and
-// cannot fail.
+// members returns the latest known configuration. Raft keeps it in memory, so the call cannot fail.
 func (p *peer) members() []raft.Server {
 	return p.raft.GetConfiguration().Configuration().Servers
 }
 
-// alone is whether no other node has a vote, so that none can be elected.
+// alone reports whether no other node is a voter, so that none can be elected.
 func (p *peer) alone() bool {
 	for _, m := range p.members() {
 		if m.Suffrage == raft.Voter && m.ID != p.id {

@@ -13,25 +13,22 @@ import (
 )
 
 const (
-	// maxAppend is the most entries in one write to the log, one message and
-	// one Pebble batch.
+	// maxAppend limits the entries in one log write, one message and one Pebble batch.
 	maxAppend = 256
-	// maxInflight bounds the bytes of entries that have been accepted and not
-	// answered. An entry counts as minWeight at least, so there are never more
-	// of them than Raft's queue holds and handing one over never blocks.
+	// maxInflight bounds the bytes of accepted entries without an outcome. Each entry weighs at least minWeight,
+	// so they all fit in Raft's queue, and submitting one never blocks.
 	maxInflight = 64 << 20
 	minWeight   = maxInflight / maxAppend
-	// maxWaiters and maxWaiting bound the writes, and the bytes of their entries,
-	// that wait for room in flight; beyond, storage.ErrBusy.
+	// maxWaiters and maxWaiting bound the number and bytes of writes that wait for admission. Further writes get storage.ErrBusy.
 	maxWaiters = 4096
 	maxWaiting = 64 << 20
 )
 
-// proposals hands entries to Raft in groups, and bounds how many are under way.
+// proposals submits entries to Raft in groups, and bounds how many are in flight.
 type proposals struct {
 	peer     *peer
-	ending   context.Context     // done once Close waits for nobody any more
-	inflight *semaphore.Weighted // the bytes under way
+	ending   context.Context     // done once Close stops waiting for writes
+	inflight *semaphore.Weighted // bytes in flight
 	waiters  atomic.Int64        // writes that wait for inflight
 	waiting  atomic.Int64        // the bytes of their entries
 	groups   groups
@@ -40,11 +37,10 @@ type proposals struct {
 // proposal is an entry that waits for its outcome.
 type proposal struct {
 	entry  []byte
-	weight int64 // of inflight, given back when Raft has answered
+	weight int64 // share of inflight, released when Raft responds
 	index  uint64
-	done   chan error // gets the outcome, once
-	// applied is Batch.Applied. One goroutine at a time asks Raft for outcomes, in
-	// the order of the log, and calls it.
+	done   chan error // receives the outcome once
+	// applied is Batch.Applied. One goroutine at a time calls these callbacks, in log order.
 	applied func(version uint64)
 }
 
@@ -54,8 +50,7 @@ func newProposals(p *peer, ending context.Context) *proposals {
 	return out
 }
 
-// propose has entry replicated and applied, when it is its turn, and returns its
-// index and what Apply does.
+// propose replicates and applies entry, and returns its index. Its errors are those of Apply.
 func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint64)) (index uint64, err error) {
 	weight := max(int64(len(entry)), minWeight)
 	if err := p.admit(ctx, weight, int64(len(entry))); err != nil {
@@ -64,8 +59,7 @@ func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint
 	return p.submit(ctx, entry, weight, applied)
 }
 
-// admit takes weight of what may be under way, or waits for it, with an entry of
-// size bytes, among a bounded crowd.
+// admit acquires weight from inflight. If it must wait, size counts against maxWaiting.
 func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	if p.inflight.TryAcquire(weight) {
 		return nil
@@ -77,7 +71,7 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	}
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(p.ending, cancel)() // Close takes all the room and gives none back
+	defer context.AfterFunc(p.ending, cancel)() // Close acquires all of inflight and never releases it
 	if err := p.inflight.Acquire(wait, weight); err != nil {
 		if ctx.Err() == nil {
 			return storage.ErrClosed
@@ -87,7 +81,6 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	return nil
 }
 
-// submit hands entry, admitted with weight, to Raft.
 func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, applied func(uint64)) (index uint64, err error) {
 	if err := p.peer.writable(); err != nil { // closed while waiting
 		p.inflight.Release(weight)
@@ -112,7 +105,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 	}
 }
 
-// result turns the error from done into what propose returns.
+// result converts the error from done to the results of propose.
 func (one *proposal) result(err error) (uint64, error) {
 	if err != nil {
 		return 0, outcome(err)
@@ -120,7 +113,7 @@ func (one *proposal) result(err error) (uint64, error) {
 	return one.index, nil
 }
 
-// commit has Raft commit a group and gives every proposal its outcome.
+// commit applies a group through Raft, and delivers each proposal's outcome.
 func (p *proposals) commit(group []*proposal) {
 	answers := make([]raft.ApplyFuture, len(group))
 	for i, one := range group {
@@ -140,8 +133,7 @@ func (p *proposals) commit(group []*proposal) {
 	}
 }
 
-// outcome turns Raft's answer into storage's: ErrNotLeader only where the entry
-// has certainly not entered the log.
+// outcome converts a Raft error to a storage error. It returns ErrNotLeader only if the entry certainly is not in the log.
 func outcome(err error) error {
 	switch {
 	case err == nil:

@@ -10,7 +10,6 @@ import (
 // raftLogger drops the error that Raft logs when the state machine postpones a snapshot, which is routine.
 type raftLogger struct{ hclog.Logger }
 
-// Error implements hclog.Logger.
 func (l raftLogger) Error(msg string, args ...any) {
 	for _, arg := range args {
 		if err, ok := arg.(error); ok && errors.Is(err, raft.ErrNothingNewToSnapshot) {

@@ -7,15 +7,15 @@ import (
 )
 
 const (
-	recentEntries = 256      // as many as one message takes
-	recentSize    = 16 << 10 // of an entry's data; so all take 4 MiB at most
+	recentEntries = 256      // the most that one message holds
+	recentSize    = 16 << 10 // per entry, so the cache is at most 4 MiB
 )
 
-// recentLog keeps the newest small entries of the log in memory. Raft reads each of them again at once: a leader
-// to send it to every follower, and a follower to apply it.
+// recentLog caches the newest small log entries. Raft rereads each one at once: a leader to send it to every follower,
+// and a follower to apply it.
 type recentLog [recentEntries]atomic.Pointer[raft.Log]
 
-// add takes entries that are stored; nobody changes them any more.
+// add caches stored entries, which must not change afterwards.
 func (r *recentLog) add(entries []*raft.Log) {
 	for _, e := range entries {
 		place := &r[e.Index%recentEntries]
@@ -26,7 +26,7 @@ func (r *recentLog) add(entries []*raft.Log) {
 	}
 }
 
-// get is the entry with an index; nil where it is not here.
+// get returns nil if the entry is not cached.
 func (r *recentLog) get(index uint64) *raft.Log {
 	if e := r[index%recentEntries].Load(); e != nil && e.Index == index {
 		return e

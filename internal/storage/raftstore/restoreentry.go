@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// restoreVersion is the first byte of the entries of a restore.
+// restoreVersion is the first byte of every restore entry.
 const restoreVersion = 2
 
 const (
@@ -18,13 +18,13 @@ const (
 	restoreMerge = 4
 )
 
-// restoreEntry is an entry of a restore. ID is the index of the one that began it.
+// restoreEntry is one step of a restore or merge. id is the index of its restoreBegin entry.
 type restoreEntry struct {
 	kind  byte
 	id    uint64
 	count uint64          // end and merge: the number of pairs
 	pairs []storage.Write // pairs
-	keep  []string        // end: keys that stay as they are
+	keep  []string        // end: keys to leave unchanged
 	empty []string        // merge: prefixes that must have no keys
 	batch storage.Batch   // merge: checks and deletes
 }
@@ -60,7 +60,7 @@ func appendField[T string | []byte](b []byte, field T) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
 }
 
-// decodeRestore is the inverse of these, and accepts nothing else.
+// decodeRestore accepts only what the encode functions produce.
 func decodeRestore(data []byte) (e restoreEntry, err error) {
 	d := reader{buf: data}
 	if d.byte() != restoreVersion {

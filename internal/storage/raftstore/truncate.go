@@ -37,12 +37,11 @@ type sealingMeta struct {
 	types.MetaStore
 	dir   string
 	files types.VFS
-	// indexStarts maps segment IDs to the frames written here, which raft-wal learns of only when it
-	// reopens. raft-wal's write lock guards it.
+	// indexStarts maps segment IDs to the frames written here, which raft-wal sees only after it reopens.
+	// raft-wal's write lock guards it.
 	indexStarts map[uint64]uint64
 }
 
-// CommitState implements types.MetaStore.
 func (m *sealingMeta) CommitState(state types.PersistentState) error {
 	state.Segments = slices.Clone(state.Segments)
 	indexStarts := map[uint64]uint64{}

@@ -2,13 +2,11 @@ package raftstore
 
 import "github.com/strongroom/strongroom/internal/storage"
 
-// values caches small values that are read repeatedly, with their versions, because a
-// search of Pebble takes up to a third of a request's processor time. Cached values are
-// encrypted as in the state. One is used only if the key still has its version, and
-// equal versions mean equal values.
+// values caches small, repeatedly read values, because a Pebble lookup takes up to a third of a request's CPU time.
+// They stay encrypted. A cached value is used only while its key has the same version, which implies the same value.
 type values struct{ kept *storage.Cache[[]byte] }
 
-// At most valueLimit to twice as many values of valueSize bytes are kept.
+// The cache holds up to 2*valueLimit values of at most valueSize bytes.
 const (
 	valueLimit = 4096
 	valueSize  = 1 << 10
@@ -16,14 +14,14 @@ const (
 
 func newValues() values { return values{storage.NewCache[[]byte](valueLimit)} }
 
-// keep remembers a value, which is valid during the call only.
+// keep caches a copy of value, which is valid only during the call.
 func (v values) keep(key string, version uint64, value []byte) {
 	if len(value) <= valueSize {
 		v.kept.Keep(key, version, append(make([]byte, 0, len(value)), value...))
 	}
 }
 
-// replaced keeps the new values of keys that batch has read and replaced at version. The next change reads them again.
+// replaced caches the values that batch read and then overwrote, because the next update will read them again.
 func (v values) replaced(batch storage.Batch, version uint64) {
 	for _, w := range batch.Writes {
 		if !w.Delete && !moves(batch.Checks, w) {
@@ -49,7 +47,7 @@ func (s *state) read(key string) (e storage.Entry, err error) {
 		}
 		if version != 0 {
 			e = storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}
-			if again { // the value of a key that is read once is not worth it
+			if again { // do not cache a value that is read only once
 				s.values.keep(key, version, value)
 			}
 		}

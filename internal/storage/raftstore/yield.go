@@ -7,14 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// yielding is a transport that tells peers nothing while this node's disk hangs; they
-// then elect another leader.
+// yielding is a transport that sends no entries or heartbeats while this node's disk is stalled, so that peers elect another leader.
 type yielding struct {
 	raft.Transport
 	hangs func() bool
 }
 
-// AppendEntries implements raft.Transport. After a refusal it may ask once more: see pastOverlap.
+// AppendEntries may retry once after a rejection: see pastOverlap.
 func (y yielding) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if y.hangs() {
 		return errHangs
@@ -28,7 +27,6 @@ func (y yielding) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *r
 	return nil
 }
 
-// AppendEntriesPipeline implements raft.Transport.
 func (y yielding) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
 	if y.hangs() {
 		return nil, errHangs
@@ -62,7 +60,6 @@ type yieldingPipeline struct {
 	hangs func() bool
 }
 
-// AppendEntries implements raft.AppendPipeline.
 func (p yieldingPipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if p.hangs() {
 		return nil, errHangs

@@ -19,15 +19,15 @@ type attempt struct {
 	Config
 	name    string
 	plan    Plan
-	extra   bool // it comes before the next interval snapshot is due
+	extra   bool // taken before the next interval snapshot is due
 	history *history
 	catalog *offsite.Catalog
 	writer  offsite.Writer
-	listing offsite.Listing // providers charge for listings, so an attempt makes one, and updates it
+	listing offsite.Listing // providers charge for listings, so an attempt lists once and updates the result
 }
 
-// store takes the snapshot, stores it, reads it back and checks it. size is valid after an error too.
-// Before it stores or deletes anything it calls announce, which commits the URL and h. That proves that the node still leads.
+// store takes a snapshot, uploads it and verifies it. size is valid even after an error.
+// Before it uploads or deletes anything, it calls announce, whose commit of the URL and h proves that this node still leads.
 func (a *attempt) store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
 	if a.catalog, err = a.plan.openCatalog(); err != nil {
 		return 0, err
@@ -75,7 +75,6 @@ func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string
 	return size, err
 }
 
-// errMaxSpace means that LocalMaxSpace is reached.
 var errMaxSpace = errors.New("the snapshot does not fit within local_max_space")
 
 // isFull reports whether the plan's bucket or directory certainly lacks space.
@@ -103,7 +102,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
 	}
-	// The client cancels a request that stalls. This is for one that only trickles.
+	// The client cancels a stalled request. This limit catches one that is merely very slow.
 	limit := 10*time.Minute + time.Duration(upload.Size/10_000)*time.Second
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the upload took more than %v; check the network", limit))
 	defer cancel()
@@ -115,7 +114,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	return upload.Size, err
 }
 
-// spoolFile creates a file without a name in dir, so that a crash leaves nothing behind.
+// spoolFile creates an unlinked file in dir, so that a crash leaves nothing behind.
 func spoolFile(dir string) (*os.File, error) {
 	file, err := os.CreateTemp(dir, ".snapshot-*") // mode 0600
 	if err != nil {
@@ -154,8 +153,8 @@ func (a *attempt) checkSpace(size int64) error {
 	return nil
 }
 
-// markExtra records the snapshot of this time if it is an extra one. An entry that is not in the listing may belong to
-// another node's directory, so it stays until prune deletes its snapshot or the list is full.
+// markExtra adds an extra snapshot to the history. An entry that is missing from the listing may be in another node's directory,
+// so it stays until prune deletes its snapshot or the list is full.
 func (a *attempt) markExtra(created time.Time) {
 	if !a.extra {
 		return
@@ -169,7 +168,7 @@ func (a *attempt) markExtra(created time.Time) {
 	h.Extra = slices.Insert(h.Extra[:min(len(h.Extra), limit-1)], 0, created.UnixMilli())
 }
 
-// maxUndeleted bounds the status of a plan whose uploads or deletions fail.
+// maxUndeleted bounds history.Extra while uploads or deletions fail.
 const maxUndeleted = 1000
 
 func (a *attempt) describe() []Snapshot {

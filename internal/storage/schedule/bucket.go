@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// listTimeout bounds the listing behind a request.
+// listTimeout bounds a listing for an API request.
 const listTimeout = 20 * time.Second
 
 // openCatalog sends no request. The caller closes the catalog.
@@ -36,7 +36,7 @@ func (p Plan) CredentialsSource() string {
 	return "environment"
 }
 
-// Probe checks that the plan's bucket can store snapshots. It warns if another cluster's are there.
+// Probe checks that the plan's bucket can store snapshots. It warns if the prefix has snapshots of another cluster.
 func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()

@@ -27,8 +27,8 @@ type Snapshot struct {
 // ErrForeignURL means that a URL does not name a snapshot in a plan's directory, or under its bucket and prefix.
 var ErrForeignURL = errors.New("the URL does not name a snapshot in this schedule's storage")
 
-// Snapshots lists the snapshots in the storage of the plan called name, newest first. Of a local plan, it lists this node's directory.
-// This installation's snapshots come before all others, whatever the clocks said.
+// Snapshots lists a plan's stored snapshots, newest first. For a local plan, it lists this node's directory.
+// This installation's snapshots come before all others, regardless of their timestamps.
 func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snapshot, error) {
 	w, err := loadWriter(ctx, storage.Begin(s.config.Store))
 	if err != nil {
@@ -68,8 +68,8 @@ func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot 
 	return all
 }
 
-// OpenSnapshot opens a snapshot in the plan's storage by its URL, as the status and Snapshots show it. For any other URL
-// the error is ErrForeignURL. If the snapshot has a receipt, a mismatch is an error at the end of the stream.
+// OpenSnapshot opens a snapshot by the URL that the status and Snapshots show. Any other URL is ErrForeignURL.
+// If the content does not match its receipt, the stream ends with an error.
 func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, error) {
 	catalog, err := p.openCatalog()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// matters reports whether a batch is worth a snapshot. Every key is, unless it is known to be routine and the batch is not essential.
+// matters reports whether a batch warrants a snapshot. Every write does, unless it is known to be routine and b is not essential.
 func matters(b storage.Batch) bool {
 	return b.Essential || !b.Routine && slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
 }
@@ -31,12 +31,12 @@ func hasAnyPrefix(s string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
 }
 
-// backlog holds the time of the oldest change that is in no good snapshot of one plan. Safe for concurrent use.
+// backlog tracks the oldest change that a plan has not backed up. Safe for concurrent use.
 type backlog struct {
 	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
-	inFlight atomic.Pointer[time.Time] // the first change that the attempts since the last good snapshot cover
-	// assumed is when the worker started, until its first good snapshot. The previous active node may have committed a
-	// change and died before it recorded that.
+	inFlight atomic.Pointer[time.Time] // the first change covered by the attempts since the last good snapshot
+	// assumed is the worker's start time, until its first good snapshot. The previous active node may have committed a change
+	// and crashed before recording it.
 	assumed atomic.Pointer[time.Time]
 }
 
@@ -56,13 +56,13 @@ func (b *backlog) begin() {
 	}
 }
 
-// succeed says that the snapshot of the latest begin has counted.
+// succeed records that the snapshot of the latest begin was stored and committed.
 func (b *backlog) succeed() {
 	b.inFlight.Store(nil)
 	b.assumed.Store(nil)
 }
 
-// oldest is zero if good snapshots have every change.
+// oldest returns the time of the oldest change that is not backed up, or zero.
 func (b *backlog) oldest() time.Time {
 	assumed, seen := b.assumed.Load(), b.oldestSeen()
 	if assumed != nil && (seen.IsZero() || assumed.Before(seen)) {

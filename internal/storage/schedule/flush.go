@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Flush takes a snapshot for every plan that has pending changes, and waits until ctx is done. Its error names each plan
-// that still lacks changes. If nothing is pending, it succeeds even after ctx is done or the Scheduler has stopped.
+// Flush takes a snapshot for every plan with pending changes, and gives up when ctx is done. Its error names each plan
+// that is still behind. If nothing is pending, it succeeds even after ctx is done or the Scheduler has stopped.
 func (s *Scheduler) Flush(ctx context.Context) error {
 	names, err := Names(context.WithoutCancel(ctx), storage.Begin(s.config.Store))
 	if err != nil {
@@ -55,8 +55,8 @@ func (s *Scheduler) HasPending(name string) bool {
 	return w == nil || w.hasPending()
 }
 
-// hasPending ignores assumed changes unless the plan has on_change. Such a plan may retain only a few snapshots, and
-// each restart of an idle server would replace one of them with a duplicate.
+// hasPending ignores assumed changes unless the plan has on_change. Other plans may retain only a few snapshots,
+// and each restart of an idle server would replace one with a duplicate.
 func (w *worker) hasPending() bool {
 	if w.plan.OnChange > 0 {
 		return !w.backlog.oldest().IsZero()

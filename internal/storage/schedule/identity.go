@@ -14,7 +14,7 @@ import (
 // history is what a plan remembers about the snapshots in its bucket or directory. It is valid for one writer.
 type history struct {
 	Writer string `json:"writer"`
-	// Seen is the original's last index when this copy first listed the snapshots. Only a later snapshot shows that it still runs.
+	// Seen is the original's last index when this copy first listed the snapshots. Only a later snapshot proves that it is running.
 	Seen   *uint64 `json:"seen_index,omitempty"`
 	Paused bool    `json:"paused,omitempty"`
 	Rival  string  `json:"rival,omitempty"` // see offsite.Catalog.Rival
@@ -22,7 +22,7 @@ type history struct {
 	Extra []int64 `json:"extra,omitempty"`
 }
 
-// warning says why a restore would not choose the snapshots of the plan called name; "" if it would.
+// warning explains why a restore would not choose this plan's snapshots, or is "" if it would.
 func (h history) warning(name string) string {
 	if h.Rival == "" {
 		return ""
@@ -60,8 +60,8 @@ func (a *attempt) identify(ctx context.Context, h *history) error {
 	return a.checkOriginal(ctx, h, i.Term)
 }
 
-// currentWriter returns this cluster's writer and installation. If the listing has an upload that the installation does not
-// remember, the data directories were restored from copies of their volumes. That forks the Raft log, so a new installation begins.
+// currentWriter returns this cluster's writer and installation. An upload that the installation has no record of means that
+// the data volumes were restored from copies. That forks the Raft log, so a new installation begins.
 func (a *attempt) currentWriter(ctx context.Context) (w writer, i installation, err error) {
 	if w, i, err = ensureWriter(ctx, a.Store, a.Raw()); err != nil {
 		return w, i, err
@@ -73,7 +73,7 @@ func (a *attempt) currentWriter(ctx context.Context) (w writer, i installation, 
 	a.Logger.Warn("some stored snapshots are newer than this cluster's last recorded upload, which can happen after a volume restore; those snapshots will not be deleted", "name", a.name)
 	remembered := slices.Max(append(slices.Collect(maps.Values(w.Uploads)), lastRestore))
 	if _, err := updateInstallation(ctx, a.Raw(), func(stored *installation) {
-		if stored.ID == i.ID { // otherwise another plan was faster
+		if stored.ID == i.ID { // otherwise another plan has already replaced it
 			*stored = installation{ID: offsite.NewID(), Index: remembered, Copy: true}
 		}
 	}); err != nil {
@@ -94,7 +94,7 @@ func (a *attempt) takeOver(ctx context.Context, indexes map[string]uint64) (w wr
 	return w, i, err
 }
 
-// checkOriginal pauses a restored cluster if the one that it was copied from has been running all along.
+// checkOriginal pauses the plan of a restored cluster if the original never stopped running.
 func (a *attempt) checkOriginal(ctx context.Context, h *history, term uint64) error {
 	if a.writer.Origin == nil {
 		return nil

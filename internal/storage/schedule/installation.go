@@ -18,7 +18,7 @@ type installation struct {
 	Index uint64 `json:"index,omitempty"` // of the snapshot that was restored last
 	Term  uint64 `json:"term,omitempty"`  // of the snapshot that created this copy; 0 after a rollback
 	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
-	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, that is still true after a rollback.
+	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, it survives a rollback.
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
 }
 
@@ -51,7 +51,7 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 	})
 }
 
-// updateInstallation writes the installation only if change changes it. change must not modify the map in place.
+// updateInstallation writes the installation only if it differs after change, which must not modify the map in place.
 func updateInstallation(ctx context.Context, raw storage.Store, change func(*installation)) (i installation, err error) {
 	err = transact(ctx, raw, func(tx *storage.Tx) error {
 		var stored installation

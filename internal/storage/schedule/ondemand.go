@@ -9,12 +9,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// ErrNoPlan means that there is no plan of the given name.
 var ErrNoPlan = errors.New("the schedule does not exist")
 
 // snapshotRequest asks a worker for a snapshot that starts after the request.
 type snapshotRequest struct {
-	ifPending bool                // no snapshot is needed if the plan has no pending changes by then
+	ifPending bool                // skip the snapshot if no changes are pending by then
 	reply     chan snapshotResult // buffered, because the caller may have given up
 }
 
@@ -23,8 +22,8 @@ type snapshotResult struct {
 	err    error
 }
 
-// SnapshotNow takes a snapshot of the plan called name, and returns the status after it. The snapshot has every write that
-// was acknowledged before the call. It continues if ctx is canceled. If the Scheduler stops, the error is storage.ErrNotLeader.
+// SnapshotNow takes a snapshot for a plan, and returns the new status. The snapshot has every write acknowledged before the call.
+// It continues if ctx is canceled. If the Scheduler stops, the error is storage.ErrNotLeader.
 func (s *Scheduler) SnapshotNow(ctx context.Context, name string) (Status, error) {
 	for {
 		w, err := s.awaitWorker(ctx, name)

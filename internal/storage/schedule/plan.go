@@ -1,7 +1,7 @@
-// Package schedule owns scheduled snapshots: when they are taken, where they are stored, and which ones are deleted.
-// It never opens a stored value of a snapshot, and never restores one.
+// Package schedule takes, stores and prunes scheduled snapshots. The active node runs one worker for each plan. Plans and their
+// status are replicated, so the next active node continues them. The package never decrypts or restores a snapshot.
 //
-// The stored forms are specified in docs/format/snapshot.md.
+// docs/format/snapshot.md specifies the stored formats.
 package schedule
 
 import (
@@ -22,8 +22,8 @@ const (
 // keys are the prefixes under which a plan and its status are stored.
 type keys struct{ config, status string }
 
-// Earlier releases take every plan under the basic keys for a local directory that is pruned to Retain files, and drop
-// unknown fields when they update it. So a plan with any newer setting is stored under keys that they do not read.
+// Earlier releases treat every plan under basicKeys as a local directory pruned to Retain files, and drop unknown fields
+// on update. So a plan with any newer setting is stored under keys that they do not read.
 var (
 	basicKeys    = keys{keyPrefix + "config/", keyPrefix + "status/"}
 	extendedKeys = keys{keyPrefix + "config-v2/", keyPrefix + "status-v2/"}
@@ -37,14 +37,14 @@ type Plan struct {
 	Retain        int           `json:"retain"`
 	PathPrefix    string        `json:"path_prefix"`
 	FilePrefix    string        `json:"file_prefix"`
-	LocalMaxSpace int64         `json:"local_max_space"` // of all snapshots of this plan, bytes; 0: no limit
+	LocalMaxSpace int64         `json:"local_max_space"` // total bytes of the plan's snapshots; 0: no limit
 
 	OnChange time.Duration `json:"on_change,omitempty"` // 0: only at the interval
 	Thinning Thinning      `json:"thinning,omitzero"`
 	S3       *S3           `json:"s3,omitempty"` // nil: a local directory
 }
 
-// S3 says how to reach a plan's bucket.
+// S3 configures a plan's bucket.
 type S3 struct {
 	Bucket               string `json:"bucket" param:"aws_s3_bucket,trim" help:"Name of the bucket."`
 	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket. For Cloudflare R2, use \"auto\"."`
@@ -84,7 +84,7 @@ func (p Plan) location() [4]string {
 	return [4]string{strings.TrimRight(host, "/"), p.S3.Bucket, strings.Trim(p.PathPrefix, "/"), p.FilePrefix}
 }
 
-// Names lists the names of all plans, in order.
+// Names returns the sorted names of all plans.
 func Names(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	basic, err := tx.View(basicKeys.config).List(ctx, "", "", 0)
 	if err != nil {
@@ -97,7 +97,7 @@ func Names(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	return slices.Compact(slices.Sorted(slices.Values(append(basic, extended...)))), nil
 }
 
-// LoadPlan reads a plan; false if there is none of that name.
+// LoadPlan returns false if the plan does not exist.
 func LoadPlan(ctx context.Context, tx *storage.Tx, name string) (p Plan, ok bool, err error) {
 	// An earlier release may have added a basic plan of the same name. The extended one takes precedence.
 	if ok, err = storage.GetJSON(ctx, tx, extendedKeys.config+name, &p); ok || err != nil {
@@ -107,7 +107,7 @@ func LoadPlan(ctx context.Context, tx *storage.Tx, name string) (p Plan, ok bool
 	return p, ok, err
 }
 
-// planVersion changes whenever the plan is written. It is 0 if there is none of that name.
+// planVersion changes whenever the plan is written. It is 0 if the plan does not exist.
 func planVersion(ctx context.Context, tx *storage.Tx, name string) (uint64, error) {
 	if version, err := tx.Version(ctx, extendedKeys.config+name); version != 0 || err != nil {
 		return version, err
@@ -115,7 +115,7 @@ func planVersion(ctx context.Context, tx *storage.Tx, name string) (uint64, erro
 	return tx.Version(ctx, basicKeys.config+name)
 }
 
-// Save creates or replaces the plan. A snapshot follows at once if the plan is new or has moved, or if its last attempt did not succeed.
+// Save creates or replaces the plan. A snapshot follows at once if the plan is new or has moved, or its last attempt did not succeed.
 func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 	old, exists, err := LoadPlan(ctx, tx, name)
 	if err != nil {

@@ -20,7 +20,7 @@ type Report struct {
 	Age    time.Duration // of the last good snapshot, or of the plan if it has none
 }
 
-// Report returns the state of a plan; false if there is none of that name.
+// Report returns a plan's state, or false if the plan does not exist.
 func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool, err error) {
 	// The backlog is read before the status, because the worker writes them in the opposite order.
 	w := (*s.workers.Load())[name]
@@ -59,7 +59,7 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	return r, true, nil
 }
 
-// Reports returns the state of all plans, by name.
+// Reports returns the state of all plans, sorted by name.
 func (s *Scheduler) Reports(ctx context.Context) ([]Report, error) {
 	names, err := Names(ctx, storage.Begin(s.config.Store))
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Scheduler) Reports(ctx context.Context) ([]Report, error) {
 	return reports, nil
 }
 
-// Problem says why the plan has no current backup; "" if it has one.
+// Problem explains why the plan has no current backup, or is "" if it has one.
 func (r Report) Problem() string {
 	switch {
 	case r.Bucket.Paused:
@@ -95,8 +95,8 @@ func (r Report) Problem() string {
 	return ""
 }
 
-// Resume declares that this cluster is the one to restore. A paused plan uploads again, and the plan's next snapshot, which follows
-// at once, supersedes what other copies of the cluster have stored so far. Resume reports whether the plan exists.
+// Resume declares this cluster the one to restore, and reports whether the plan exists. It unpauses the plan and triggers
+// a snapshot, which supersedes what other copies of the cluster have stored so far.
 func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
 	p, ok, err := LoadPlan(ctx, tx, name)
 	if !ok || err != nil {

@@ -13,17 +13,17 @@ type Thinning struct {
 	Weekly int64         `json:"weekly,omitempty" param:"retain_weekly" help:"Keep the last snapshot of each week for this many weeks. If on_change is set, the default is 8."`
 }
 
-// DefaultThinning is that of a plan with OnChange.
+// DefaultThinning applies to a plan with OnChange.
 func DefaultThinning() Thinning { return Thinning{Recent: time.Hour, Hourly: 24, Daily: 7, Weekly: 8} }
 
 const (
-	// MinRecent is the least Thinning.Recent of a plan with OnChange. Without it, a few bad writes would push out every good snapshot within seconds.
+	// MinRecent is the minimum Thinning.Recent with OnChange. Otherwise a few bad writes would evict every good snapshot in seconds.
 	MinRecent = 10 * time.Minute
 	// minKeptOnChange keeps the last changes of a quiet cluster for longer than Thinning.Recent does.
 	minKeptOnChange = 10
 )
 
-// pruning says how much retention deletes. All but routine are for a full store, and they spare what Thinning keeps.
+// pruning selects how much retention deletes. Levels above routine are for a full store. All spare what Thinning keeps.
 type pruning int
 
 const (
@@ -32,11 +32,10 @@ const (
 	toRetain                   // keeps Retain snapshots: the newest, and the interval snapshots before it
 )
 
-// expired returns the snapshots to delete, oldest first. all is in the order of the Raft log, newest first, so a wrong clock
-// cannot push out a newer snapshot. The newest always remains: the status has reported its changes as backed up.
+// expired returns the snapshots to delete, oldest first. all is in Raft log order, newest first, so a wrong clock cannot
+// evict a newer snapshot. The newest always remains, because the status has reported its changes as backed up.
 //
-// It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
-// of the clock costs each rule one period.
+// It reads no clock. The rules count only periods that have a snapshot, so an outage or a clock jump costs each rule one period.
 func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
 	keepLast := max(p.Retain, 1)
@@ -45,7 +44,7 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 		keepLast = max(keepLast, minKeptOnChange)
 	}
 	if p.OnChange > 0 || p.Thinning != (Thinning{}) {
-		// Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that, even once on_change is off.
+		// Keep Retain intervals of history. Snapshots after changes must not shorten it, even once on_change is off.
 		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
 	switch {
@@ -73,14 +72,14 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	return expired
 }
 
-// periodRule keeps the last snapshot of a number of periods. Days start at midnight UTC, and weeks on Monday.
+// periodRule keeps the last snapshot of each of several periods. Days start at midnight UTC, and weeks on Monday.
 type periodRule struct {
 	length time.Duration
 	left   int64
 	period time.Time // of the snapshot that it kept last
 }
 
-// keeps must see the snapshots from the newest to the oldest.
+// keeps must be called in order, newest first.
 func (r *periodRule) keeps(created time.Time) bool {
 	period := created.Truncate(r.length)
 	if r.left <= 0 || period.Equal(r.period) {

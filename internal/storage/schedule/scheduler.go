@@ -15,21 +15,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// Host is what a Scheduler needs of its node besides snapshots.
+// Host gives a Scheduler access to its node.
 type Host struct {
 	// Watch reports writes from below the barrier, where rekeys and rotations are visible too. nil: changes are not detected.
 	Watch func(*storage.Watcher) (stop func())
 	// Raw returns the store below the barrier.
-	Raw func() storage.Store
-	// DataDir is the node's data directory.
+	Raw       func() storage.Store
 	DataDir   func() string
 	ClusterID func(context.Context) (string, error)
 }
 
-// Config is what a Scheduler is built from.
 type Config struct {
 	Host
-	Store  storage.Store // the open barrier
+	Store  storage.Store // the unsealed barrier
 	Source snapshot.Source
 	Logger hclog.Logger
 	// Observe gets the duration of each attempt and its outcome. It may be nil.
@@ -39,7 +37,7 @@ type Config struct {
 // Scheduler takes the snapshots of all plans. It runs on the active node. Safe for concurrent use.
 type Scheduler struct {
 	config  Config
-	workers atomic.Pointer[map[string]*worker] // by name; Run replaces the map and never changes it
+	workers atomic.Pointer[map[string]*worker] // by name; copy-on-write
 	changed atomic.Bool                        // whether any change was seen, for workers that start later
 	wake    chan struct{}                      // makes Run read the plans now
 	stopped chan struct{}                      // closed when Run returns
@@ -130,7 +128,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	return nil
 }
 
-// setWorker adds w, or removes the worker of that name if w is nil.
+// setWorker removes the named worker if w is nil.
 func (s *Scheduler) setWorker(name string, w *worker) {
 	workers := maps.Clone(*s.workers.Load())
 	if workers[name] = w; w == nil {

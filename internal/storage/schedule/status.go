@@ -31,8 +31,8 @@ type Status struct {
 	IntervalStart time.Time `json:"interval_start,omitzero"`
 }
 
-// loadStatus reads the plan's status. A status that a restore brought back describes another time, and perhaps another
-// cluster: its upload is not running, and its last snapshot may be gone.
+// loadStatus discards a status that came from a restore. It describes another time, and perhaps another cluster:
+// its upload is not running, and its last snapshot may be gone.
 func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st Status, err error) {
 	key := p.keys().status + name
 	if _, err := storage.GetJSON(ctx, tx, key, &st); err != nil {
@@ -44,15 +44,15 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 	return Status{}, nil
 }
 
-// The limits on what snapshots cost. They delay snapshots after changes, never those at the interval.
+// Cost limits. They delay snapshots after changes, but never interval snapshots.
 const (
-	// minCost allows 130,000 snapshots a month, with three requests each of the million that are free at Cloudflare R2.
+	// minCost allows 130,000 snapshots a month. At three requests each, that fits the million free requests of Cloudflare R2.
 	minCost = 20 * time.Second
-	// timeFactor keeps a node busy with snapshots for at most a tenth of its time.
+	// timeFactor limits snapshots to a tenth of a node's time.
 	timeFactor = 10
-	// bytesPerSecond is the average rate at which snapshots are written: 8.6 GB a day.
+	// bytesPerSecond limits the average write rate to 8.6 GB a day.
 	bytesPerSecond = 100_000
-	// burst is the cost that a plan can run up before it has to wait.
+	// burst is the cost that a plan can accumulate before it must wait.
 	burst = 10 * time.Minute
 
 	firstRetry   = 5 * time.Second
@@ -64,7 +64,7 @@ func cost(took time.Duration, size int64) time.Duration {
 	return max(minCost, timeFactor*took, time.Duration(size/bytesPerSecond)*time.Second)
 }
 
-// charge takes c from the budget, which is a token bucket. A short interval cannot run up more than one snapshot's debt.
+// charge takes c from the budget, a token bucket. However short the interval, the debt never exceeds one snapshot's cost.
 func (st *Status) charge(now time.Time, c time.Duration) {
 	st.PaidUntil = earliest(latest(st.PaidUntil, now), now.Add(burst)).Add(c)
 }
@@ -76,14 +76,14 @@ func (st *Status) fail(now time.Time, c time.Duration, cause string) {
 	st.ConsecutiveErrors++
 }
 
-// next is when the plan's next attempt starts; zero if it is paused. changed is the time of the oldest change that no
-// good snapshot has, or zero.
+// next returns the start of the next attempt, or zero if the plan is paused.
+// changed is the time of the oldest change that is not backed up, or zero.
 func (p Plan) next(st Status, changed, now time.Time) time.Time {
 	next := st.Start.Add(p.Interval)
 	switch {
 	case st.Bucket.Paused:
 		return time.Time{}
-	case st.Due || st.Start.IsZero() || st.Start.After(now): // the last one: the clock was set back
+	case st.Due || st.Start.IsZero() || st.Start.After(now): // a start in the future: the clock was set back
 		return now
 	case st.ConsecutiveErrors > 0 && !st.RetryAt.IsZero():
 		return earliest(next, st.RetryAt)
@@ -95,8 +95,8 @@ func (p Plan) next(st Status, changed, now time.Time) time.Time {
 	return next
 }
 
-// extraAfter returns the start of the last interval snapshot if a snapshot at now is an extra one, and otherwise zero.
-// A plan with OnChange has no extra snapshots, because its retention goes by time.
+// extraAfter returns the start of the last interval snapshot if a snapshot at now would be an extra one, and otherwise zero.
+// A plan with OnChange has no extra snapshots, because its retention is time-based.
 func (p Plan) extraAfter(st Status, now time.Time) time.Time {
 	last := cmp.Or(st.IntervalStart, st.LastStart)
 	if p.OnChange > 0 || now.Before(last) || !now.Before(last.Add(p.Interval)) {

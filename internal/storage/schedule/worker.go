@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// worker takes the snapshots of one version of one plan. While that version is stored, only it and Resume write the plan's status.
+// worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Resume write its status.
 type worker struct {
 	Config
 	name     string
@@ -53,14 +53,14 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-// tick takes a snapshot if one is due. The errors of a snapshot go to the status; tick returns those of the status itself.
+// tick takes a snapshot if one is due. Snapshot errors go to the status, so tick returns only storage errors.
 func (w *worker) tick(ctx context.Context) error {
 	st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
 	if err != nil {
 		return err
 	}
 	if version, err := planVersion(ctx, storage.Begin(w.Store), w.name); err != nil || version != w.version {
-		return err // the status is not this worker's
+		return err // the status belongs to another version of the plan
 	}
 	now, changed := time.Now(), w.backlog.oldest()
 	if st.URL != "" {
@@ -68,7 +68,7 @@ func (w *worker) tick(ctx context.Context) error {
 			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
 		})
 	}
-	// After a rekey or a seal change, the owner may discard the keys of the last snapshot.
+	// After a rekey or a seal change, the operator may discard the keys that open the last snapshot.
 	sealVersion, err := w.Store.Version(ctx, sealKey)
 	if err != nil {
 		return err

@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// anchorKey is written once, in a batch of its own. A restore gives all keys one version, so a key has the anchor's
-	// version exactly if it was restored and has not been written since. No restore has to report itself, whichever release ran it.
+	// anchorKey is written once, in its own batch. A restore gives all keys the same version, so a key with the anchor's version
+	// was restored and not written since. This detects every restore, whichever release ran it.
 	anchorKey = keyPrefix + "anchor"
 	writerKey = keyPrefix + "writer"
 )
 
-// writer identifies this cluster in buckets and directories, from its creation or its last restore on.
+// writer identifies this cluster in buckets and directories since its creation or last restore.
 type writer struct {
 	ID       string    `json:"id"`
 	Parent   string    `json:"parent,omitempty"`  // the writer whose state was restored
 	Index    uint64    `json:"index,omitempty"`   // of the restored snapshot
 	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first ran a plan
-	// Uploads has, by plan name, the Raft index of the last snapshot whose upload began.
+	// Uploads maps each plan's name to the Raft index of its last started upload.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
 	// Supersedes is described at offsite.Writer. A restore takes it from the snapshot, and adds the installation's.
@@ -83,7 +83,7 @@ func ensureAnchor(ctx context.Context, store storage.Store) error {
 	})
 }
 
-// loadWriter returns this cluster's writer. Its ID is empty if the cluster has not been given one since it was created or restored.
+// loadWriter returns this cluster's writer. After cluster creation or a restore, its ID is empty until ensureWriter runs.
 func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 	if _, err := storage.GetJSON(ctx, tx, writerKey, &w); err != nil {
 		return w, err

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// AllCopies returns a Copy for each seal of c. The form for one seal gives one without a name or key.
+// AllCopies returns a Copy for each seal of c. With a single seal, the Copy has no name or key.
 func (c Config) AllCopies() []Copy {
 	if c.Type == Multi || c.Type == "" {
 		return c.Copies
@@ -18,8 +18,8 @@ func (c Config) AllCopies() []Copy {
 	return []Copy{{Type: c.Type, Sealed: c.Sealed}}
 }
 
-// UnsealKeyOf returns the unseal key for the key that shares combine to. It returns secret.ErrOpen unless c is Shamir,
-// or held opens a shamir copy. The caller zeroes the result.
+// UnsealKeyOf returns the unseal key, given the key that the shares combine to. The caller must zero it.
+// It returns secret.ErrOpen unless c is Shamir or held decrypts a Shamir copy.
 func (c Config) UnsealKeyOf(held Key) (Key, error) {
 	if c.Type == Shamir {
 		return bytes.Clone(held), nil
@@ -32,8 +32,8 @@ func (c Config) UnsealKeyOf(held Key) (Key, error) {
 	return nil, secret.ErrOpen
 }
 
-// ForInvitation returns what a joining node needs of c. Anyone can ask for it, so it lacks the root key,
-// the names of the seals' keys, and the copies that only members can open.
+// ForInvitation returns what a joining node needs from c. Anyone can request it, so it omits the root key,
+// the names of the seals' keys, and the copies that only members can decrypt.
 func (c Config) ForInvitation() Config {
 	c = c.Clone()
 	c.Wrapped, c.Copies = nil, slices.DeleteFunc(c.Copies, func(p Copy) bool { return p.PerNode })
@@ -67,8 +67,6 @@ type Error struct {
 	Err  error
 }
 
-// Error implements error.
 func (e *Error) Error() string { return fmt.Sprintf("seal %q: %v", e.Name, e.Err) }
 
-// Unwrap returns the seal's own error.
 func (e *Error) Unwrap() error { return e.Err }

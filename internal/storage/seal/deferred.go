@@ -9,12 +9,12 @@ import (
 
 // Renewer is a seal with credentials that expire.
 type Renewer interface {
-	// Renew keeps them valid until ctx is done, and reports each failure.
+	// Renew keeps the credentials valid until ctx is done, and reports each failure.
 	Renew(ctx context.Context, report func(error))
 }
 
-// Deferred is a seal that could not be made at the start, for example because its key file was missing.
-// Each use tries again, so that one of several seals never keeps a server from starting.
+// Deferred is a seal that could not be created at startup, for example because its key file was missing.
+// Each use retries, so that one of several seals never keeps a server from starting.
 type Deferred struct {
 	kind  string
 	open  func() (Auto, error)
@@ -25,16 +25,16 @@ type Deferred struct {
 	closed bool
 }
 
-// NewDeferred returns a seal of the given type that open makes when it is first used.
+// NewDeferred returns a seal that calls open on each use until it succeeds.
 func NewDeferred(kind string, open func() (Auto, error)) *Deferred {
 	return &Deferred{kind: kind, open: open, ready: make(chan struct{})}
 }
 
-// Get returns the seal itself, or an ErrSettings that says why it cannot be made.
+// Get returns the underlying seal, or ErrSettings if it cannot be created.
 func (d *Deferred) Get() (Auto, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.closed { // a call that a reload overtook must not start a process that nobody would stop
+	if d.closed { // a call that races with a reload must not start a process that nobody would stop
 		return nil, fmt.Errorf("%w: a configuration reload has replaced the seal; try again", ErrUnreachable)
 	}
 	if d.auto == nil {
@@ -48,10 +48,8 @@ func (d *Deferred) Get() (Auto, error) {
 	return d.auto, nil
 }
 
-// Type implements Auto.
 func (d *Deferred) Type() string { return d.kind }
 
-// Wrap implements Seal.
 func (d *Deferred) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	auto, err := d.Get()
 	if err != nil {
@@ -60,7 +58,6 @@ func (d *Deferred) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	return auto.Wrap(ctx, key)
 }
 
-// Unwrap implements Seal.
 func (d *Deferred) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	auto, err := d.Get()
 	if err != nil {
@@ -69,7 +66,6 @@ func (d *Deferred) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	return auto.Unwrap(ctx, wrapped)
 }
 
-// Stale implements Auto.
 func (d *Deferred) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	auto, err := d.Get()
 	if err != nil {
@@ -87,7 +83,7 @@ func (d *Deferred) Check(ctx context.Context) error {
 	return err
 }
 
-// Renew implements Renewer, from the time that the seal is made.
+// Renew waits until the seal is created, and then renews its credentials.
 func (d *Deferred) Renew(ctx context.Context, report func(error)) {
 	select {
 	case <-ctx.Done():
@@ -98,7 +94,7 @@ func (d *Deferred) Renew(ctx context.Context, report func(error)) {
 	}
 }
 
-// Close closes the seal, if it was made and has anything to close.
+// Close closes the underlying seal, if any, and fails later calls.
 func (d *Deferred) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 // storedConfig is Config without its methods.
 type storedConfig Config
 
-// MarshalJSON stores Copies inside "sealed". Earlier releases drop fields that they don't know when they rekey,
-// so a field of its own would let one of them destroy every copy of the unseal key.
+// MarshalJSON stores Copies inside "sealed". Earlier releases drop unknown fields when they rekey,
+// so with a separate field they would destroy every copy of the unseal key.
 func (c Config) MarshalJSON() ([]byte, error) {
 	if c.Type == Multi {
 		var err error
@@ -20,7 +20,6 @@ func (c Config) MarshalJSON() ([]byte, error) {
 	return json.Marshal(storedConfig(c))
 }
 
-// UnmarshalJSON is the inverse of MarshalJSON.
 func (c *Config) UnmarshalJSON(data []byte) error {
 	var stored storedConfig
 	if err := json.Unmarshal(data, &stored); err != nil {

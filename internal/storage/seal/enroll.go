@@ -39,7 +39,7 @@ func (e Enrollment) Zero() {
 	}
 }
 
-// nodeKey returns the node key of the seal with n's name and type, or a new one. Keeping it lets a node that missed a change open by its file.
+// nodeKey returns the node key for n's name and type, or a new one. Reuse lets a node that missed a change unseal from its file.
 func (e Enrollment) nodeKey(n Named) []byte {
 	for _, s := range e.Seals {
 		if s.Name == n.Name && s.Type == n.Type && len(s.NodeKey) == secret.KeySize {
@@ -58,7 +58,7 @@ func Enabled(seals []Named) []Named {
 	return seals
 }
 
-// ErrOnlyPerNode means that no seal of a set would open the data on another machine.
+// ErrOnlyPerNode means that none of the seals could unseal the data on another machine.
 var ErrOnlyPerNode = errors.New("a TPM cannot be the only type of seal, because it cannot unseal the data if the volume moves or the hardware fails: add seal \"shamir\" or another seal")
 
 // Sealing is the result of Enroll. The caller stores it in one batch, and then calls Zero.
@@ -74,17 +74,16 @@ func (s Sealing) Zero() {
 	s.Enrollment.Zero()
 }
 
-// EnrollRequest is the input of Enroll.
 type EnrollRequest struct {
 	Seals             []Named
 	Shares, Threshold int // of Held
-	Held              Key // what people's shares combine to
+	Held              Key // the key that the shares combine to
 	RootKey           secret.Bytes
 	Previous          Enrollment
 }
 
 // Enroll protects the root key with the enabled seals, under a new unseal key. With Shamir alone, the unseal key is the held key.
-// Every seal must pass a round trip. One seal gives the form that all releases read.
+// Every seal must pass a round trip. A single seal is stored in the format that all releases read.
 func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 	seals := Enabled(r.Seals)
 	if !slices.ContainsFunc(seals, func(n Named) bool { return !n.PerNode }) {

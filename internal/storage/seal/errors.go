@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// The kinds of failure of a seal. None of them says which key made a wrapped value: only secret.ErrOpen does.
+// Classes of seal failure. None implies that another key wrapped the value: only secret.ErrOpen does.
 var (
 	ErrUnreachable = errors.New("the seal is unreachable")
 	ErrTimeout     = errors.New("the seal did not respond in time")
@@ -23,11 +23,11 @@ var errDamaged = fmt.Errorf("seal: the stored copy of the unseal key is damaged;
 
 // Checker is a seal that can work now and still fail at the next start, because it keeps its key in memory.
 type Checker interface {
-	// Check returns the error that the next start would meet.
+	// Check returns the error that a restart would cause.
 	Check(context.Context) error
 }
 
-// Problem returns the kind of err in a word or two that are safe to show without a token. It is empty for nil.
+// Problem returns a short name for the class of err, which is safe to show without a token. It is empty for nil.
 func Problem(err error) string {
 	switch {
 	case err == nil:

@@ -19,9 +19,9 @@ type Named struct {
 	Name     string
 	Type     string
 	Priority int    // the lowest is tried first
-	Disabled bool   // it may open the cluster, but is never enrolled
+	Disabled bool   // may unseal the cluster, but is never enrolled
 	Key      string // names the configured key, without a secret
-	Host     string // of the service, if the stanza names one. It is shown to key holders, and never stored
+	Host     string // the service's host, if the stanza names one; shown to key holders, never stored
 	PerNode  bool   // only this node can unwrap what Auto wraps
 	Auto     Auto   // nil: key shares
 }
@@ -35,12 +35,12 @@ type Copy struct {
 	Sealed  []byte `json:"sealed,omitempty"` // wrapped by the seal, by the held key for Shamir, or by the node key of a per-node seal
 }
 
-// SharesUnseal reports whether key shares open the cluster without any other seal.
+// SharesUnseal reports whether key shares alone can unseal the cluster.
 func (c Config) SharesUnseal() bool {
 	return c.Type == Shamir || slices.ContainsFunc(c.Copies, func(p Copy) bool { return p.Type == Shamir })
 }
 
-// Clone returns a Config that shares no memory with c.
+// Clone returns a deep copy.
 func (c Config) Clone() Config {
 	c.Wrapped, c.Sealed, c.Copies = bytes.Clone(c.Wrapped), bytes.Clone(c.Sealed), slices.Clone(c.Copies)
 	for i := range c.Copies {
@@ -60,8 +60,8 @@ func (k Key) OpenCopy(p Copy) (Key, error) {
 	return secret.Open(secret.Bytes(k), p.Sealed, copyAAD)
 }
 
-// WrapChecked wraps key, and unwraps the result again. A seal that returns garbage, or may only encrypt, fails here and not at the next restart.
-// So does one whose key is only left in memory.
+// WrapChecked wraps key and verifies the round trip, so that a bad seal fails now and not at the next restart.
+// It catches a seal that returns garbage, may only encrypt, or has its key only in memory.
 func WrapChecked(ctx context.Context, s Seal, key []byte) ([]byte, error) {
 	if err := CheckNextStart(ctx, s); err != nil {
 		return nil, err

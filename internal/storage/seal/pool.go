@@ -8,29 +8,27 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// maxPool bounds the shares that a Pool keeps, and maxWork the multiplications that one
-// more share may cost: about 15 ms.
+// maxPool bounds the shares in a Pool. maxWork bounds the multiplications for one new share, to about 15 ms.
 const (
 	maxPool = 64
 	maxWork = 1 << 20
 )
 
-// Pool keeps the shares given lately and finds those that belong together. Wrong shares
-// therefore cannot keep right ones from opening a seal. Nobody needs a token to give a
-// share, so each source loses its own first. Safe for concurrent use; the zero Pool is empty.
+// Pool keeps recently submitted shares and searches for a valid combination, so that wrong shares cannot block an unseal.
+// Submitting a share needs no token, so eviction starts with the source that has the most.
+// Safe for concurrent use. The zero Pool is empty.
 type Pool struct {
 	mu   sync.Mutex
-	kept []given // the oldest first
+	kept []given // oldest first
 }
 
-// given is a share and who gave it.
 type given struct {
 	share  []byte
 	source string
 }
 
-// Find keeps a copy of share, which source has given. It returns the key that share makes
-// with others, as right decides; nil if there is none. What it has found stays until Reset.
+// Find adds a copy of share from source, and returns a key that right accepts and share helps to form, or nil.
+// It leaves that key's shares in the pool, for Reset to drop.
 func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) bool) Key {
 	if threshold < 2 || len(share) != secret.KeySize+1 {
 		return nil
@@ -50,8 +48,7 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 	return p.complete(set, len(p.kept)-2, threshold, right)
 }
 
-// complete adds shares to set, from the one at last back to the oldest, until threshold of
-// them make the right key.
+// complete extends set with shares from p.kept[:last+1], newest first, until threshold of them form a key that right accepts.
 func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool) Key {
 	if len(set) == threshold {
 		key, err := Combine(set)
@@ -64,7 +61,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 	for i := last; i >= threshold-len(set)-1; i-- {
 		next := p.kept[i].share
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
-			continue // the same share of the key, one of them mistyped
+			continue // same x-coordinate, so one of them is wrong
 		}
 		if key := p.complete(append(set, next), i-1, threshold, right); key != nil {
 			return key
@@ -73,8 +70,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 	return nil
 }
 
-// drop forgets the oldest share of the source that has most. The newest share stays, and
-// between two sources with as many its own is spared.
+// drop evicts the oldest share of the source that has the most. It never evicts the newest share, whose source is spared in a tie.
 func (p *Pool) drop() {
 	newest := p.kept[len(p.kept)-1].source
 	count := map[string]int{}
@@ -93,12 +89,12 @@ func (p *Pool) drop() {
 	p.kept = slices.Delete(p.kept, i, i+1)
 }
 
-// Forget drops what source has given.
+// Forget drops the shares of source.
 func (p *Pool) Forget(source string) {
 	p.forget(func(g given) bool { return g.source == source })
 }
 
-// Reset drops everything.
+// Reset drops all shares.
 func (p *Pool) Reset() { p.forget(func(given) bool { return true }) }
 
 func (p *Pool) forget(which func(given) bool) {
@@ -112,11 +108,11 @@ func (p *Pool) forget(which func(given) bool) {
 	p.kept = slices.DeleteFunc(p.kept, which)
 }
 
-// poolSize is how many shares are kept, so that trying all sets with the newest one costs
-// at most maxWork: 64 for a threshold of 3, and 17 for one of 5.
+// poolSize returns the most shares for which trying every set with the newest one costs at most maxWork.
+// That is 64 for a threshold of 3, and 17 for a threshold of 5.
 func poolSize(threshold int) int {
 	sets := maxWork / (threshold * (15*threshold + secret.KeySize))
-	size, n := threshold, 1 // n is how many sets of threshold-1 there are among size-1
+	size, n := threshold, 1 // n is size-1 choose threshold-1
 	for size < maxPool {
 		n = n * size / (size - threshold + 1)
 		if n > sets {

@@ -12,16 +12,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Static is a seal that is a key this server is given when it starts: a file, a
-// variable. It is worth what guards that key.
+// Static is a seal whose key comes from a file or a variable at startup. It is only as secure as that source.
 type Static struct {
 	current  StaticKey
-	previous *StaticKey // opens what it sealed, until that is sealed anew
+	previous *StaticKey // decrypts old data until it is rewrapped
 
 	reload func() (*Static, error) // nil: the keys have no source to check
 }
 
-// StaticKey is a key of 32 bytes and the name it is known by in what it has sealed.
+// StaticKey is a 32-byte key, and the ID that is stored with its ciphertexts.
 type StaticKey struct {
 	ID  string
 	Key secret.Bytes
@@ -33,8 +32,7 @@ type staticBox struct {
 	Box   []byte `json:"box"`
 }
 
-// NewStatic makes a seal of the current key; previous is nil, or the key that the
-// current one replaces.
+// NewStatic returns a seal that wraps with current. previous is the key that current replaces, or nil.
 func NewStatic(current StaticKey, previous *StaticKey) (*Static, error) {
 	for _, k := range []*StaticKey{&current, previous} {
 		if k != nil && (k.ID == "" || len(k.Key) != secret.KeySize) {
@@ -50,7 +48,7 @@ func NewStatic(current StaticKey, previous *StaticKey) (*Static, error) {
 // SetSource tells Check how the next start would read the keys. Call it before the seal is used.
 func (s *Static) SetSource(reload func() (*Static, error)) { s.reload = reload }
 
-// Check implements Checker. The keys in memory keep working, so that the owner can still move to another seal.
+// Check implements Checker. After a failure the keys in memory keep working, so that the operator can migrate to another seal.
 func (s *Static) Check(context.Context) error {
 	if s.reload == nil {
 		return nil
@@ -69,12 +67,10 @@ func (s *Static) Check(context.Context) error {
 	return nil
 }
 
-// Type implements Auto.
 func (s *Static) Type() string { return "static" }
 
 func staticAAD(id string) []byte { return []byte("strongroom unseal key v1 static " + id) }
 
-// Wrap implements Seal.
 func (s *Static) Wrap(_ context.Context, key []byte) ([]byte, error) {
 	box, err := secret.Seal(s.current.Key, key, staticAAD(s.current.ID))
 	if err != nil {
@@ -83,7 +79,6 @@ func (s *Static) Wrap(_ context.Context, key []byte) ([]byte, error) {
 	return json.Marshal(staticBox{s.current.ID, box})
 }
 
-// Unwrap implements Seal.
 func (s *Static) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 	var b staticBox
 	if json.Unmarshal(wrapped, &b) != nil {
@@ -125,7 +120,6 @@ func (s *Static) OpenForeign(id string, nonce, ciphertext []byte) ([]byte, error
 	return nil, fmt.Errorf("seal: static: the key %q is neither current_key_id nor previous_key_id: %w", id, secret.ErrOpen)
 }
 
-// Stale implements Auto.
 func (s *Static) Stale(_ context.Context, wrapped []byte) (bool, error) {
 	var b staticBox
 	if json.Unmarshal(wrapped, &b) != nil {

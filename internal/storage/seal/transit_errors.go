@@ -18,7 +18,7 @@ var errRedirect = errors.New("the server redirected too many times, or to a URL 
 // transitError is a response other than 200.
 type transitError struct {
 	status int
-	text   string // the server's own; empty if the body is not of Vault's API
+	text   string // the server's message; empty if the body is not a Vault API error
 }
 
 // newTransitError keeps the start of the server's message, without the secrets that it may echo.
@@ -65,8 +65,8 @@ func (e *transitError) explain() error {
 
 const checkAddress = "check the address setting, including its scheme and port: it must point to a server that implements Vault's API"
 
-// decryptError makes the API's 400 a secret.ErrOpen. That includes a missing key: a migration to a key that the first
-// encryption creates relies on it. %.0w leaves out the text of ErrOpen, which would mislead here.
+// decryptError converts a 400 to secret.ErrOpen, even for a missing key: migrating to a key that the first encryption creates
+// relies on that. %.0w omits the message of ErrOpen, which would mislead here.
 func decryptError(err error) error {
 	response, ok := errors.AsType[*transitError](err)
 	switch {

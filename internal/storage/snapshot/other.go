@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// CheckOther reads the archive of a snapshot of Vault or OpenBao to its end and compares its checksums. Such an archive has the files of this
-// server's with another state, which it does not open. What is wrong with the file is an ErrDamaged, also that this server made it.
+// CheckOther verifies the checksums of a Vault or OpenBao snapshot. Its archive has the same files as ours, but another state format,
+// which is not parsed. Any problem is ErrDamaged, including a snapshot that Strongroom created.
 func CheckOther(r io.Reader) error {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
@@ -40,7 +40,7 @@ func CheckOther(r io.Reader) error {
 		}
 		found[h.Name] = fmt.Sprintf("%x", sum.Sum(nil))
 	}
-	if _, err := io.Copy(io.Discard, gz); err != nil { // the compression's own checksum ends the file
+	if _, err := io.Copy(io.Discard, gz); err != nil { // read to the end, so that gzip verifies its checksum
 		return damaged("%v", err)
 	}
 	for _, name := range []string{metaName, stateName} {

@@ -9,7 +9,6 @@ import (
 type Source interface {
 	// Snapshot writes an archive.
 	Snapshot(ctx context.Context, w io.Writer) error
-	// CheckSnapshot reads an archive to its end and checks all of it, and that
-	// this cluster created it.
+	// CheckSnapshot verifies a whole archive, and that this cluster created it.
 	CheckSnapshot(ctx context.Context, r io.Reader) error
 }

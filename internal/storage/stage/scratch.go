@@ -34,9 +34,8 @@ func (e *DiskFullError) Error() string {
 	return fmt.Sprintf("only %d MiB of disk space is free, but more than %d MiB is needed", e.Free>>20, e.Needed>>20)
 }
 
-// Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so
-// files left by a crash cannot be read. Apply ignores the Checks of a batch.
-// A Scratch is not safe for concurrent use.
+// Scratch is a temporary storage.Store for staged changes. Its encryption key exists only in memory, so files left by a crash
+// are unreadable. Apply ignores a batch's Checks. It is not safe for concurrent use.
 type Scratch struct {
 	db      *pebble.DB
 	fs      vfs.FS
@@ -88,7 +87,6 @@ func RemoveLeftovers(dir string) error {
 	return nil
 }
 
-// Get implements storage.Store.
 func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return storage.Entry{}, fmt.Errorf("stage: read: %w", err)
@@ -109,19 +107,17 @@ func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
 	return storage.Entry{Value: value, Version: version}, nil
 }
 
-// Version implements storage.Store.
 func (s *Scratch) Version(ctx context.Context, key string) (uint64, error) {
 	e, err := s.Get(ctx, key)
 	clear(e.Value)
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. A Scratch does not track folder changes, so the result is always the zero value.
+// FolderChanges returns the zero value, because a Scratch does not track changes.
 func (s *Scratch) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
 
-// Keys implements storage.Store.
 func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		it, err := s.db.NewIterWithContext(ctx, nil)
@@ -142,7 +138,7 @@ func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 	}
 }
 
-// Apply implements storage.Store.
+// Apply returns a *DiskFullError if too little space would remain to commit.
 func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	if err := errors.Join(b.Validate(), ctx.Err()); err != nil {
 		return err
@@ -154,7 +150,7 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	}
 	s.version++
 	batch := s.db.NewBatch()
-	defer func() { _ = batch.Close() }() // Close only frees memory, so its error does not matter
+	defer func() { _ = batch.Close() }() // only frees memory
 	var stored []byte
 	for _, w := range b.Writes {
 		var err error

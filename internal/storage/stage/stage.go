@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// stagedVersionOffset is added to each staged key's version, so that the result differs from all versions in the base store.
+// stagedVersionOffset keeps staged versions distinct from all versions in the base store.
 const stagedVersionOffset = 1 << 62
 
 // Store is a storage.Store that stages writes to a base store until Commit. Reads include the staged writes.
@@ -21,22 +21,21 @@ const stagedVersionOffset = 1 << 62
 type Store struct {
 	base          storage.Store
 	staged        storage.Store
-	readVersions  map[string]uint64 // for each key that a read found in base, the version that was read
+	readVersions  map[string]uint64 // the version of each key that a read found in base
 	deleted       map[string]bool   // keys to delete from base
 	emptyPrefixes []string
 }
 
-// New returns a Store on top of base. The Store keeps its uncommitted writes in staged, which must be empty.
+// New returns a Store on top of base. Uncommitted writes go to staged, which must be empty.
 func New(base, staged storage.Store) *Store {
 	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError means that the caller staged a change to a key without reading it, and the key already exists in the base store.
+// ExistsError means that the caller staged a change to an existing key without reading it.
 type ExistsError struct{ Key string }
 
 func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
 
-// Get implements storage.Store.
 func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	e, err := s.staged.Get(ctx, key)
 	if e.Exists() {
@@ -57,26 +56,23 @@ func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	return e, nil
 }
 
-// Version implements storage.Store.
 func (s *Store) Version(ctx context.Context, key string) (uint64, error) {
 	e, err := s.Get(ctx, key)
 	clear(e.Value)
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. A Store does not track folder changes, so the result is always the zero value.
+// FolderChanges returns the zero value, because a Store does not track changes.
 func (s *Store) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
 
-// Keys implements storage.Store.
 func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
 		baseKey, baseErr, more := next()
-		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", all remaining
-		// keys are yielded.
+		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. "" yields all remaining keys.
 		yieldBaseKeysBefore := func(key string) bool {
 			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
 				if baseErr != nil {
@@ -102,8 +98,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 	}
 }
 
-// Apply implements storage.Store. It only stages the batch, so it never calls the batch's Applied callback. It can ignore
-// b.Checks, because s has no concurrent callers and Commit verifies everything that was read from s.base.
+// Apply only stages the batch, so it never calls b.Applied. It can ignore b.Checks, because s has no concurrent callers
+// and Commit verifies every read from s.base.
 func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	for _, w := range b.Writes {
 		if !w.Delete {
@@ -144,9 +140,8 @@ func (s *Store) Check(ctx context.Context) error {
 	return nil
 }
 
-// Commit applies all staged changes to the base, which must be a storage.Merger. On a conflict, Commit changes nothing and
-// returns storage.ErrConflict. A conflict occurs if another writer has changed a key that the Store read, or has created a key that
-// the Store staged.
+// Commit applies the staged changes to the base, which must be a storage.Merger. It changes nothing and returns storage.ErrConflict
+// if another writer has changed a key that the Store found there, or created a key that the Store staged.
 func (s *Store) Commit(ctx context.Context) error {
 	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.emptyPrefixes}
 	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cached lists f by way of l.
+// cached lists f through l.
 func cached(ctx context.Context, l *storage.Listings, s storage.Store, f storage.Folder) ([]string, error) {
 	names, err := l.Get(ctx, storage.Begin(s).View(""), f)
 	if err != nil {
@@ -25,7 +25,7 @@ func cached(ctx context.Context, l *storage.Listings, s storage.Store, f storage
 	return answer.Keys, err
 }
 
-// plainListing lists f from all of its keys.
+// plainListing computes the listing of f from its keys, without a cache.
 func plainListing(ctx context.Context, s storage.Store, f storage.Folder) ([]string, error) {
 	var names []string
 	for key, err := range s.Keys(ctx, f.Path, "") {
@@ -41,7 +41,7 @@ func plainListing(ctx context.Context, s storage.Store, f storage.Folder) ([]str
 	return slices.Compact(names), nil
 }
 
-// CheckListings compares the cached listings of s with its keys. Nobody may write meanwhile.
+// CheckListings compares the cached listings of s with its keys. There must be no concurrent writes.
 func CheckListings(t testing.TB, l *storage.Listings, s storage.Store, folders ...string) {
 	t.Helper()
 	for _, path := range folders {
@@ -59,19 +59,19 @@ func CheckListings(t testing.TB, l *storage.Listings, s storage.Store, folders .
 	}
 }
 
-// folderVersions: equal versions of a folder mean equal names, whatever was written.
+// folderVersions checks that equal folder versions imply equal names, under random writes.
 func folderVersions(t *testing.T, s storage.Store) {
 	const seed = 1
 	r := rand.New(rand.NewPCG(seed, 0))
 	all := []string{"", "a/", "a/b/", "a/b/c/", "d/"}
 	seen := map[string]string{}
-	kept := storage.NewListings(1 << 10) // too few bytes for all
+	kept := storage.NewListings(1 << 10) // too small for all listings
 	roomy := storage.NewListings(1 << 20)
 	for step := range 600 {
 		tx := storage.Begin(s)
 		for range r.IntN(3) + 1 {
 			key := all[r.IntN(len(all))] + string(rune('k'+r.IntN(4)))
-			if r.IntN(2) == 0 { // blind writes besides
+			if r.IntN(2) == 0 { // otherwise the write is blind
 				if _, err := tx.Get(t.Context(), key); err != nil {
 					t.Fatal(err)
 				}
@@ -102,8 +102,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 	}
 }
 
-// listingsFollow: whoever has written, or has seen what another wrote, finds it in a
-// listing, while many write to the folder and list it.
+// listingsFollow checks that a listing includes every write that the caller has made or seen, under concurrent writes and listings.
 func listingsFollow(t *testing.T, s storage.Store) {
 	kept := storage.NewListings(1 << 20)
 	var all sync.WaitGroup

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Puts yields writes as storage.Merge takes them.
+// Puts returns an iterator for storage.Merge.Puts.
 func Puts(writes ...storage.Write) iter.Seq2[storage.Write, error] {
 	return func(yield func(storage.Write, error) bool) {
 		for _, w := range writes {
@@ -30,7 +30,7 @@ func Dump(t testing.TB, s storage.Store) map[string]storage.Entry {
 	return all
 }
 
-// TestMerge checks a storage.Merger, which is empty.
+// TestMerge tests s, which must be an empty storage.Merger.
 func TestMerge(t *testing.T, s storage.Store) {
 	apply(t, s, Put("a/kept", "1"), Put("deleted", "2"), Put("replaced", "3"), Put("z", "4"))
 	refusedMerges(t, s)

@@ -1,4 +1,4 @@
-// Package awskms is the seal that wraps a key with AWS KMS. docs/format/seals.md specifies what it stores.
+// Package awskms implements a seal with AWS KMS, which encrypts only a data key. docs/format/seals.md specifies the stored format.
 package awskms
 
 import (
@@ -25,7 +25,7 @@ import (
 // Type is the label of the seal's stanza.
 const Type = "awskms"
 
-// Config has the settings of the stanza. Only KeyID is required.
+// Config holds the seal stanza's settings. Only KeyID is required.
 type Config struct {
 	KeyID    string // key ID, key ARN, alias/NAME or alias ARN
 	Region   string
@@ -45,13 +45,13 @@ type Config struct {
 // Seal implements seal.Auto and seal.Foreign.
 type Seal struct {
 	config  Config
-	timeout time.Duration // of one call, with all of its requests
+	timeout time.Duration // per call, across all of its requests
 	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 var regionName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)+$`)
 
-// New checks the settings. It dials nothing.
+// New validates c without network access.
 func New(c Config) (*Seal, error) {
 	switch {
 	case c.KeyID == "":
@@ -83,15 +83,14 @@ func KeyRegion(keyID string) string {
 	return parsed.Region
 }
 
-// Type implements seal.Auto.
 func (s *Seal) Type() string { return Type }
 
-// envelope is the stored form. KMS sees only the data key, and Box shows whether it returned the right one.
+// envelope is the stored format. KMS sees only the data key, and Box verifies that it returned the right one.
 type envelope struct {
 	KeyARN  string `json:"key_arn"`
 	DataKey []byte `json:"data_key"` // encrypted by KMS
 	Box     []byte `json:"box"`      // encrypted by the data key
-	Sum     []byte `json:"sum"`      // tells damaged storage from a fault of KMS
+	Sum     []byte `json:"sum"`      // distinguishes damaged storage from a KMS fault
 }
 
 var boxAAD = []byte("strongroom unseal key v1 awskms")
@@ -122,7 +121,7 @@ func (s *Seal) call(ctx context.Context, use func(context.Context, *client) erro
 	return nil
 }
 
-// Wrap implements seal.Seal. It fails if the credentials cannot decrypt the result.
+// Wrap fails if the credentials cannot decrypt the result.
 func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error) {
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
@@ -148,7 +147,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error)
 	return json.Marshal(e)
 }
 
-// Unwrap implements seal.Seal. Like Vault, it also opens what another key wrapped, if the credentials may still use that key.
+// Unwrap, as in Vault, also decrypts what another KMS key wrapped, if the credentials may still use that key.
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	e, err := parseEnvelope(wrapped)
 	if err != nil {
@@ -169,7 +168,6 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 var errWrongDataKey = fmt.Errorf("kms:Decrypt returned a wrong data key. Check the endpoint: %w", seal.ErrBadResponse)
 
-// UnwrapForeign implements seal.Foreign.
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	if len(b.WrappedKey) == 0 {
 		return s.decryptStored(ctx, b.KeyID, b.Ciphertext)
@@ -177,8 +175,8 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	return s.decryptStored(ctx, b.KeyID, b.WrappedKey)
 }
 
-// Stale implements seal.Auto: kms_key_id has changed, or its alias points to another key.
-// The rotation of a key within KMS needs no rewrap, because KMS keeps all of its versions.
+// Stale reports whether kms_key_id has changed, or its alias points to another key.
+// Rotation within KMS needs no rewrap, because KMS keeps every key version.
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (stale bool, err error) {
 	e, err := parseEnvelope(wrapped)
 	if err != nil {
@@ -199,7 +197,7 @@ func sameKey(a, b string) bool {
 	return strings.EqualFold(a[strings.LastIndex(a, "/")+1:], b[strings.LastIndex(b, "/")+1:])
 }
 
-// The limits that the API of KMS documents.
+// Limits of the KMS API.
 const (
 	maxCiphertext = 6144
 	maxKeyName    = 2048
@@ -224,7 +222,7 @@ func (c *client) resolveKey(ctx context.Context) (string, error) {
 	return keyARN, err
 }
 
-// decrypt names no key, because the ciphertext does. So a replica in this region, or a former key, decrypts it too.
+// decrypt names no key, because the ciphertext identifies it. So a regional replica or a former key works too.
 func (c *client) decrypt(ctx context.Context, ciphertext []byte) ([]byte, error) {
 	out, err := c.kms.Decrypt(ctx, &kms.DecryptInput{CiphertextBlob: ciphertext})
 	if err != nil {
@@ -247,7 +245,7 @@ func (s *Seal) decryptStored(ctx context.Context, keyARN string, ciphertext []by
 	return plain, err
 }
 
-// explainDecrypt finds the cause of a refusal. KMS denies access alike if the key is deleted, in another region, or not permitted.
+// explainDecrypt diagnoses a denial. KMS returns the same error for a key that is deleted, in another region, or not permitted.
 func (c *client) explainDecrypt(ctx context.Context, keyARN string, failure error) error {
 	if !errors.Is(failure, seal.ErrRefused) && !errors.Is(failure, seal.ErrNoKey) {
 		return failure

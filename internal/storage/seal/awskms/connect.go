@@ -44,8 +44,8 @@ type client struct {
 	kms         *kms.Client
 }
 
-// BucketOwnsVariables reports whether AWS_ACCESS_KEY_ID, AWS_REGION and their like describe a bucket outside AWS, such as MinIO or R2.
-// The seal must not use them then. endpoint is the seal's own: an emulator may serve both.
+// BucketOwnsVariables reports whether variables such as AWS_ACCESS_KEY_ID and AWS_REGION are for a non-AWS bucket, such as MinIO or R2.
+// If so, the seal must ignore them. endpoint is the seal's, because an emulator may serve both.
 func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
 	bucket := strings.TrimSpace(cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), getenv("AWS_ENDPOINTS"), getenv("AWS_S3_ENDPOINT")))
 	if bucket == "" {
@@ -64,7 +64,7 @@ func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
 	return err != nil || own.Host != u.Host
 }
 
-// parseEndpoint accepts a URL, or a host name that it reaches with TLS.
+// parseEndpoint accepts a URL, or a host name, which implies HTTPS.
 func parseEndpoint(endpoint string) (*url.URL, error) {
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "https://" + endpoint
@@ -97,7 +97,7 @@ func (s *Seal) connect(ctx context.Context) (*client, error) {
 	if err != nil {
 		return nil, c.credentialsError(err)
 	}
-	// Not NewFromConfig: that would follow AWS_ENDPOINT_URL, and send the data key to the server of the snapshots' bucket.
+	// NewFromConfig would follow AWS_ENDPOINT_URL, and send the data key to the snapshot bucket's server.
 	options := kms.Options{Region: c.region, HTTPClient: c.httpClient(http.ProxyFromEnvironment), Retryer: newRetryer(),
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return c.credentials, nil })}
 	if s.config.Endpoint != "" {
@@ -109,7 +109,7 @@ func (s *Seal) connect(ctx context.Context) (*client, error) {
 	return c, nil
 }
 
-// readEnvironment reads the SDK's variables and shared files, without what belongs to a bucket.
+// readEnvironment reads the SDK's variables and shared files, except the variables that are meant for a bucket.
 func (c *client) readEnvironment(ctx context.Context) (err error) {
 	if c.env, err = config.NewEnvConfig(); err != nil {
 		return err
@@ -168,7 +168,7 @@ func (m metadataHTTPClient) Do(req *http.Request) (*http.Response, error) {
 	return client.Do(req)
 }
 
-// newRetryer retries briefly. The node retries for as long as it takes, but tries its other seals first.
+// newRetryer retries only briefly. The node retries indefinitely, but tries its other seals first.
 func newRetryer() aws.Retryer {
 	return retry.NewStandard(func(o *retry.StandardOptions) {
 		o.Backoff = retry.BackoffDelayerFunc(func(int, error) (time.Duration, error) { return 100 * time.Millisecond, nil })

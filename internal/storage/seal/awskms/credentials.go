@@ -99,7 +99,7 @@ func (c *client) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 
 const containerTokenFile = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"
 
-// containerIdentity asks the agent of EKS Pod Identity or ECS.
+// containerIdentity uses the EKS Pod Identity or ECS agent.
 func (c *client) containerIdentity() (aws.CredentialsProvider, error) {
 	c.source = "the pod's or container's identity"
 	address := c.env.ContainerCredentialsEndpoint

@@ -22,7 +22,7 @@ import (
 
 var errNoKeys = errors.New("the response has no access key")
 
-// classify returns the class of an SDK error, and its cause. The cause has no request ID, so a repeated fault is logged once.
+// classify returns the cause and class of an SDK error. The cause omits the request ID, so a repeated fault is logged once.
 func classify(err error) (cause string, class error) {
 	status := 0
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.Response != nil && response.Response.Response != nil {
@@ -39,7 +39,7 @@ func classify(err error) (cause string, class error) {
 	case errors.Is(err, errTooLarge):
 		return errTooLarge.Error(), seal.ErrBadResponse
 	case isAPI && api.ErrorCode() != "" && api.ErrorCode() != "UnknownError":
-		message, _, _ := strings.Cut(api.ErrorMessage(), "\n") // a signature error goes on to quote the request
+		message, _, _ := strings.Cut(api.ErrorMessage(), "\n") // a signature error quotes the request in later lines
 		return strings.TrimSuffix(api.ErrorCode()+": "+message, ": "), classifyCode(api.ErrorCode(), status)
 	case status >= 500 || status == http.StatusTooManyRequests:
 		return fmt.Sprintf("HTTP status %d", status), seal.ErrUnreachable
@@ -72,7 +72,7 @@ func classifyCode(code string, status int) error {
 	return seal.ErrRefused
 }
 
-// kmsError says why an operation of KMS failed, and what to do.
+// kmsError adds the cause and the remedy to a failed KMS operation.
 func (c *client) kmsError(operation string, err error) error {
 	cause, class := classify(err)
 	remedy := "Check the network, the region and the endpoint"
@@ -87,7 +87,6 @@ func (c *client) kmsError(operation string, err error) error {
 	return fmt.Errorf("kms:%s in %s failed (%s). %s: %w", operation, c.region, c.redact(cause), remedy, class)
 }
 
-// credentialsError says why the chosen source gave no credentials.
 func (c *client) credentialsError(err error) error {
 	cause, class := classify(err)
 	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // it quotes the output
@@ -107,7 +106,7 @@ func (c *client) credentialsError(err error) error {
 	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source of credentials; the seal does not fall back to another source: %w", c.source, c.redact(cause), class)
 }
 
-// redact removes the credentials in use from text that another party wrote.
+// redact removes the current credentials from untrusted text.
 func (c *client) redact(text string) string {
 	for _, value := range []string{c.credentials.SessionToken, c.credentials.SecretAccessKey, string(c.config.SessionToken), string(c.config.SecretKey)} {
 		if len(value) >= 8 {

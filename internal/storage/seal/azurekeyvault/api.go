@@ -47,7 +47,7 @@ type result struct {
 	Value base64URL `json:"value"`
 }
 
-// wrapKey uses the current version of the key, and returns its ID too.
+// wrapKey uses the key's current version.
 func (s *Seal) wrapKey(ctx context.Context, dataKey []byte) (ciphertext []byte, version string, err error) {
 	var out result
 	if err := s.call(ctx, "", "wrapkey", request{Algorithm: wrapAlgorithm, Value: dataKey}, &out); err != nil {
@@ -100,7 +100,7 @@ func (s *Seal) verify(ctx context.Context, version string, message, signature []
 	return nil
 }
 
-// call performs an operation with a version of the configured key. "" is the current version.
+// call runs an operation with a version of the configured key. "" is the current version.
 func (s *Seal) call(ctx context.Context, version, operation string, in request, out any) error {
 	err := s.client.Post(ctx, s.keyURL()+path.Join("/", version, operation)+"?api-version="+apiVersion, in, out)
 	if status := (*restkms.StatusError)(nil); errors.As(err, &status) {

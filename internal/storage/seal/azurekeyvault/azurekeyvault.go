@@ -1,7 +1,7 @@
-// Package azurekeyvault is the seal whose key is an RSA key in Azure Key Vault or Managed HSM.
+// Package azurekeyvault implements a seal with an RSA key in Azure Key Vault or Managed HSM.
 //
-// Anybody who has the public key can wrap a key of their choice, so a successful unwrap does not show who stored the copy.
-// Only a signature does: see Config.Signed. It is optional, because identities that were set up for Vault may not sign.
+// Anyone with the public key can wrap a key of their choice, so a successful unwrap does not prove who stored the copy.
+// Only a signature does: see Config.Signed. It is optional, because identities set up for Vault may lack permission to sign.
 package azurekeyvault
 
 import (
@@ -26,7 +26,7 @@ type Seal struct {
 	client     *restkms.Client
 }
 
-// New checks the configuration. It dials nothing and reads no file.
+// New validates c without network or file access.
 func New(c Config) (*Seal, error) {
 	resource, authority, err := c.cloud()
 	if err != nil {
@@ -43,12 +43,11 @@ func New(c Config) (*Seal, error) {
 	return &Seal{vault, c.Key, c.Signed, restkms.NewClient(c.Transport, identity)}, nil
 }
 
-// Type implements seal.Auto.
 func (s *Seal) Type() string { return Type }
 
 func (s *Seal) keyURL() string { return s.vault + "/keys/" + s.key }
 
-// Wrap implements seal.Auto. It unwraps the result too: the API has no checksums, and an identity that may only wrap would lock the owner out.
+// Wrap also unwraps the result: the API has no checksums, and an identity that may only wrap would lock the operator out.
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -78,7 +77,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	return e.Marshal(Type)
 }
 
-// Unwrap implements seal.Auto. It always asks the configured key, so a key that was restored to another vault still works.
+// Unwrap always uses the configured key, so a key that was restored to another vault still works.
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -111,7 +110,7 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 	return key, s.failed("unwrapkey", err)
 }
 
-// Stale implements seal.Auto. It learns the current version by wrapping zeros, which needs no permission to read the public key.
+// Stale finds the current version by wrapping zeros, which needs no permission to read the public key.
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -123,7 +122,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	return err == nil && current != e.Version, err
 }
 
-// UnwrapForeign implements seal.Foreign. Older versions of Vault store the wrapped key as base64, newer ones as bytes.
+// UnwrapForeign accepts the wrapped key as base64, from older versions of Vault, or as raw bytes.
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -141,7 +140,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	return dataKey, err
 }
 
-// failed adds the seal, the operation and the key to err, if there is one.
+// failed adds the operation and the key to a non-nil err.
 func (s *Seal) failed(operation string, err error) error {
 	if err == nil {
 		return nil

@@ -17,7 +17,7 @@ type Config struct {
 	Environment    string // "": the public cloud
 	Resource       string // DNS suffix of the vault, and audience of its tokens; "": the environment's Key Vault
 	Endpoint       string // "": https://VAULT_NAME.RESOURCE
-	Signed         bool   // sign what is wrapped, and unwrap nothing else
+	Signed         bool   // sign wrapped keys, and reject unsigned ones
 
 	Credentials Credentials
 
@@ -66,7 +66,7 @@ func (c Config) vaultURL(resource string) (string, error) {
 	return address, nil
 }
 
-// KeyName identifies the configured key by its URL, or is "" if the configuration is invalid. Azure's names ignore case.
+// KeyName returns the key's URL in lower case, because Azure ignores case. It is "" if the configuration is invalid.
 func (c Config) KeyName() string {
 	resource, _, err := c.cloud()
 	if err != nil {

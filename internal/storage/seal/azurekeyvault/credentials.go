@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Credentials select one identity. The first that is configured is used: a client secret, a certificate, a federated token, or else a managed identity.
+// Credentials select one identity, the first that is configured: client secret, certificate, federated token or managed identity.
 type Credentials struct {
 	TenantID, ClientID  string
 	ClientSecret        secret.Bytes
@@ -41,7 +41,7 @@ const (
 	environment      = "environment" // a client secret or a certificate
 )
 
-// WithEnvironment fills the gaps from the variables that Azure's libraries read, and that the workload identity webhook sets.
+// WithEnvironment fills in unset fields from the variables that Azure's libraries read and the workload identity webhook sets.
 func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, error) {
 	// The secret in the environment belongs to the client ID in the environment.
 	if id := getenv("AZURE_CLIENT_ID"); len(c.ClientSecret) == 0 && (id == "" || c.ClientID == "" || id == c.ClientID) {
@@ -93,7 +93,7 @@ func (c Credentials) method() string {
 	return managedIdentity
 }
 
-// identity refuses an incomplete configuration. azidentity.DefaultAzureCredential would go on to the node's identity, and then run the az command.
+// identity rejects an incomplete configuration. DefaultAzureCredential would fall back to the node's identity, and then run az.
 func (c Credentials) identity(resource, authority string) (restkms.Identity, error) {
 	var id restkms.Identity
 	var missing string

@@ -35,7 +35,7 @@ type response struct {
 
 func checksum(b []byte) string { return strconv.FormatUint(uint64(restkms.CRC32C(b)), 10) }
 
-// encrypt uses the primary version of the key, and returns its number too.
+// encrypt uses the key's primary version.
 func (s *Seal) encrypt(ctx context.Context, plaintext []byte) (ciphertext []byte, version string, err error) {
 	aad := restkms.Purpose(Type)
 	out, err := s.call(ctx, "encrypt", request{Plaintext: plaintext, PlaintextCRC32C: checksum(plaintext), AAD: aad, AADCRC32C: checksum(aad)})

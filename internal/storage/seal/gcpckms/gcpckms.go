@@ -1,4 +1,4 @@
-// Package gcpckms is the seal whose key is a symmetric key in Google Cloud KMS.
+// Package gcpckms implements a seal with a symmetric key in Google Cloud KMS. KMS encrypts only a data key: see restkms.Envelope.
 package gcpckms
 
 import (
@@ -26,7 +26,7 @@ type Config struct {
 
 	Credentials  string // a path, or the JSON itself; "": the metadata server
 	Universe     string // "": googleapis.com
-	QuotaProject string // "": that of the credentials, if any
+	QuotaProject string // "": from the credentials, if set there
 	Endpoint     string // "": https://cloudkms.UNIVERSE
 
 	Transport http.RoundTripper // nil, except in tests
@@ -39,7 +39,7 @@ type Seal struct {
 	client   *restkms.Client
 }
 
-// KeyName identifies the configured key. It includes an unusual endpoint, so that key holders see it before they consent.
+// KeyName identifies the configured key. It includes a non-default endpoint, so that key holders see it before they consent.
 func (c Config) KeyName() string {
 	if endpoint, err := c.endpoint(); err == nil && endpoint != "https://cloudkms."+defaultUniverse {
 		return c.resourceName() + " at " + endpoint
@@ -57,7 +57,7 @@ func (c Config) resourceName() string {
 	return "projects/" + c.Project + "/locations/" + c.Region + "/keyRings/" + c.KeyRing + "/cryptoKeys/" + c.CryptoKey
 }
 
-// New checks the configuration. It dials nothing and reads no file.
+// New validates c without network or file access.
 func New(c Config) (*Seal, error) {
 	// Older project IDs have the form example.com:name.
 	segment := regexp.MustCompile(`^[0-9A-Za-z_-][0-9A-Za-z_.:-]{0,127}$`)
@@ -83,10 +83,9 @@ func New(c Config) (*Seal, error) {
 	return &Seal{c.resourceName(), endpoint, restkms.NewClient(c.Transport, c.identity())}, nil
 }
 
-// Type implements seal.Auto.
 func (s *Seal) Type() string { return Type }
 
-// Wrap implements seal.Auto. It unwraps the result too: an identity that may only encrypt would lock the owner out.
+// Wrap also unwraps the result: an identity that may only encrypt would lock the operator out.
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -111,7 +110,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	return e.Marshal(Type)
 }
 
-// Unwrap implements seal.Auto. Cloud KMS finds the key version in the ciphertext.
+// Unwrap sends no key version, because Cloud KMS finds it in the ciphertext.
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -130,7 +129,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	return key, s.failed("decrypt", err)
 }
 
-// Stale implements seal.Auto. It learns the primary version by encrypting zeros, which needs no permission to read the key's metadata.
+// Stale finds the primary version by encrypting zeros, which needs no permission to read the key's metadata.
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -142,7 +141,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	return err == nil && primary != e.Version, err
 }
 
-// UnwrapForeign implements seal.Foreign. Vault's oldest data has no data key: Cloud KMS encrypted the value itself.
+// UnwrapForeign also reads Vault's oldest format, in which Cloud KMS encrypted the value without a data key.
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
@@ -157,7 +156,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	return plaintext, err
 }
 
-// failed adds the seal, the operation and the key to err, if there is one.
+// failed adds the operation and the key to a non-nil err.
 func (s *Seal) failed(operation string, err error) error {
 	if err == nil {
 		return nil

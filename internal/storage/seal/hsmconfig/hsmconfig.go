@@ -1,4 +1,4 @@
-// Package hsmconfig parses the settings of the pkcs11 seal. The server uses it to report mistakes early, and the plugin to work.
+// Package hsmconfig parses the settings of the pkcs11 seal. The plugin and the server share it, so the server reports mistakes early.
 package hsmconfig
 
 import (
@@ -39,7 +39,7 @@ type Config struct {
 	EncryptOnToken bool // disable_software_encryption
 }
 
-// String leaves the PIN out.
+// String omits the PIN.
 func (c Config) String() string { return "the key with " + c.Key.Describe() }
 
 // MatchesToken reports whether a token matches every selector that is set.

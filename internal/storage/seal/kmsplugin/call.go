@@ -27,12 +27,12 @@ type instance struct {
 	client  pb.WrapperClient
 	id      string
 	pin     string
-	secrets []string // to redact from what the plugin says
+	secrets []string // redacted from the plugin's messages
 }
 
 type operation func(context.Context, *instance) ([]byte, error)
 
-// RejectedPINs are the PINs that a token has refused. Tokens lock after a few wrong PINs, so these are never sent again.
+// RejectedPINs are the PINs that a token has refused. They are never sent again, because a token locks after a few wrong PINs.
 type RejectedPINs struct {
 	errors sync.Map // by PIN
 }
@@ -77,7 +77,7 @@ func (s *Seal) interrupted(cause error) error {
 	return fmt.Errorf("seal: %s: %w: the plugin did not respond in time; check the device or service that the plugin uses (%w)", s.Type(), seal.ErrTimeout, cause)
 }
 
-// callLocked repeats a failed call once on a new process if the old one was reused: it may have crashed, or lost its session, while idle.
+// callLocked retries once on a new process if a reused one fails: it may have crashed or lost its session while idle.
 func (s *Seal) callLocked(ctx context.Context, op operation) ([]byte, error) {
 	reused := s.instance != nil
 	result, err := s.attempt(ctx, op)
@@ -87,7 +87,7 @@ func (s *Seal) callLocked(ctx context.Context, op operation) ([]byte, error) {
 	return result, err
 }
 
-// attempt kills the plugin after a failure, so that the next one starts from a clean state.
+// attempt starts the plugin if necessary. A failure usually kills it, so that the next attempt starts clean: see fail.
 func (s *Seal) attempt(ctx context.Context, op operation) (result []byte, err error) {
 	if s.closed.Load() {
 		return nil, s.interrupted(context.Canceled)
@@ -136,7 +136,7 @@ func (s *Seal) start(ctx context.Context) error {
 	return nil
 }
 
-// fail turns an error of the plugin into one of the seal. It kills the plugin, unless only the ciphertext was at fault.
+// fail converts a plugin error to a seal error. It kills the plugin, unless only the ciphertext was at fault.
 func (s *Seal) fail(ctx context.Context, cause error) error {
 	in, kind, message := s.instance, classify(cause), describe(cause)
 	if kind != secret.ErrOpen {

@@ -1,4 +1,4 @@
-// Package kmsplugin is a seal that runs in another process, and speaks OpenBao's KMS plugin protocol (ADR 37).
+// Package kmsplugin implements a seal in a separate process, over OpenBao's KMS plugin protocol (ADR 37).
 package kmsplugin
 
 import (
@@ -30,7 +30,7 @@ type Config struct {
 
 	// Public names the parameters that errors may quote. The values of all others are redacted.
 	Public []string
-	// NeverStale is for plugins whose new key the server cannot tell from a new version of the old one.
+	// NeverStale is for plugins where the server cannot distinguish a new key from a new key version.
 	NeverStale bool
 	// Rejected may be shared with the seal that this one replaces. It may be nil.
 	Rejected *RejectedPINs
@@ -43,11 +43,11 @@ type Seal struct {
 	config Config
 	closed atomic.Bool
 
-	busy     chan struct{} // a lock that a context can give up on; it guards instance
+	busy     chan struct{} // a lock that can be awaited with a context; it guards instance
 	instance *instance     // nil while no plugin runs
 }
 
-// New returns the seal. The plugin starts with the first call.
+// New does not start the plugin. The first call does.
 func New(c Config) *Seal {
 	if c.Timeout == 0 {
 		c.Timeout = 10 * time.Second
@@ -58,11 +58,10 @@ func New(c Config) *Seal {
 	return &Seal{config: c, busy: make(chan struct{}, 1)}
 }
 
-// Type implements seal.Auto.
 func (s *Seal) Type() string { return s.config.Type }
 
-// envelope is the stored form. The plugin encrypts only a data key, so Box authenticates whatever the plugin returns.
-// The protocol has no error for a damaged ciphertext: the checksum tells damage from a faulty plugin.
+// envelope is the stored format. The plugin encrypts only a data key, so Box authenticates whatever the plugin returns.
+// The protocol has no error for a damaged ciphertext, so the checksum distinguishes damage from a faulty plugin.
 type envelope struct {
 	Blob     []byte `json:"blob"` // the plugin's BlobInfo, in protobuf
 	Box      []byte `json:"box"`
@@ -84,7 +83,7 @@ func parseEnvelope(wrapped []byte) (envelope, *wrapping.BlobInfo, error) {
 	return e, blob, nil
 }
 
-// Wrap implements seal.Seal. It decrypts the result once, because a key may be allowed to encrypt but not to decrypt.
+// Wrap also decrypts the result, because a key may allow encryption but not decryption.
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	var e envelope
 	dataKey := secret.NewKey()
@@ -120,7 +119,6 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	return json.Marshal(e)
 }
 
-// Unwrap implements seal.Seal.
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	e, blob, err := parseEnvelope(wrapped)
 	if err != nil {
@@ -140,7 +138,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	})
 }
 
-// Stale implements seal.Auto. It reports whether the plugin now encrypts with another key ID.
+// Stale reports whether the plugin now encrypts with another key ID.
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	_, blob, err := parseEnvelope(wrapped)
 	if err != nil || s.config.NeverStale {

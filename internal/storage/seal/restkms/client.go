@@ -39,7 +39,7 @@ type Client struct {
 // refreshMargin is how long before its expiry a token is replaced.
 const refreshMargin = 5 * time.Minute
 
-// NewClient dials nothing. A nil transport uses the system's CA certificates and HTTPS_PROXY.
+// NewClient makes no connection. A nil transport uses the system's CA certificates and HTTPS_PROXY.
 func NewClient(transport http.RoundTripper, identity Identity) *Client {
 	if transport == nil {
 		transport = newTransport()
@@ -118,7 +118,7 @@ func (c *Client) fetchToken(ctx context.Context) (*Token, error) {
 	return nil, last.status.Explain(seal.ErrRefused, c.identity.Remedy)
 }
 
-// loginTransport applies the seal's context and limits to a library's requests, and records how the last one ended.
+// loginTransport applies the seal's context and limits to a library's requests, and records the last outcome.
 type loginTransport struct {
 	ctx  context.Context
 	next http.RoundTripper

@@ -10,15 +10,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Envelope is the stored form of a wrapped key (docs/format/seals.md). The service encrypts only a random data key.
-// Stored data is not trusted: Key never becomes part of a request, and Version only after ValidVersion.
+// Envelope is the stored format of a wrapped key (docs/format/seals.md). The service encrypts only a random data key.
+// Stored data is untrusted: Key never goes into a request, and Version only after ValidVersion.
 type Envelope struct {
 	Key       string `json:"key"`      // the service's key, as it was configured
 	Version   string `json:"version"`  // of that key
 	DataKey   []byte `json:"data_key"` // encrypted by the service
 	Box       []byte `json:"box"`      // encrypted by the data key
 	Signature []byte `json:"signature,omitempty"`
-	Checksum  uint32 `json:"crc32c"` // tells damage from a key version that was deleted
+	Checksum  uint32 `json:"crc32c"` // distinguishes damage from a deleted key version
 }
 
 const maxEnvelope = 16 << 10
@@ -28,7 +28,6 @@ func ValidVersion(version string) bool {
 	return regexp.MustCompile(`^[0-9A-Za-z]{1,64}$`).MatchString(version)
 }
 
-// CRC32C is the checksum with the Castagnoli polynomial.
 func CRC32C(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 
 // Purpose is the associated data that binds a ciphertext to its use.
@@ -43,7 +42,7 @@ func ParseEnvelope(sealType string, stored []byte) (*Envelope, error) {
 	return e, nil
 }
 
-// Marshal returns the stored form.
+// Marshal sets Checksum and encodes e.
 func (e *Envelope) Marshal(sealType string) ([]byte, error) {
 	e.Checksum = e.checksum(sealType)
 	return json.Marshal(e)
@@ -55,7 +54,7 @@ func (e *Envelope) Seal(sealType string, dataKey secret.Bytes, key []byte) (err 
 	return err
 }
 
-// Open decrypts Box with the data key that host has returned. The checksum was right, so a failure points to the response.
+// Open decrypts Box with the data key from host. The checksum has passed, so a failure points to a bad response.
 func (e *Envelope) Open(sealType, host string, dataKey secret.Bytes) ([]byte, error) {
 	key, err := secret.Open(dataKey, e.Box, e.header(sealType))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 const maxFile = 1 << 20
 
-// ReadFile reads a file of credentials. Its errors omit a path that is so long that it may be the credentials themselves.
+// ReadFile reads a credentials file. Its errors omit a very long path, which may be the credentials themselves.
 func ReadFile(path string) ([]byte, error) {
 	name := path
 	if len(path) > 200 {

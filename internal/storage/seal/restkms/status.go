@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// StatusError is a response other than 200. It has only the fields of a documented error, because any other body may echo the request.
+// StatusError is a response other than 200. It keeps only documented error fields, because any other body may echo the request.
 type StatusError struct {
 	Host    string
 	Status  int

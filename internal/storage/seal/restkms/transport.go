@@ -1,5 +1,5 @@
-// Package restkms is the client of a cloud's key service over REST, shared by the gcpckms and azurekeyvault seals:
-// bounded requests, cached access tokens, and the stored form of a wrapped key.
+// Package restkms is the REST client that the gcpckms and azurekeyvault seals share.
+// It bounds requests, caches access tokens, and defines the stored format of a wrapped key.
 package restkms
 
 import (
@@ -90,7 +90,7 @@ func networkError(ctx context.Context, host string, err error) error {
 	return fmt.Errorf("%w: the connection to %s failed (%w). Check DNS, the firewall and HTTPS_PROXY", seal.ErrUnreachable, host, err)
 }
 
-// BadResponse reports that host returned what, which its API does not allow.
+// BadResponse reports a response that violates the API. what describes the response.
 func BadResponse(host, what string) error {
 	return fmt.Errorf("%w: %s returned %s. Check the address, and any proxy in between", seal.ErrBadResponse, host, what)
 }

@@ -11,7 +11,7 @@ import (
 
 const blobVersion = 1
 
-// blob is the stored form. Its checksum only tells a damaged file from a changed TPM: the TPM authenticates the object.
+// blob is the stored format. The TPM authenticates the object, so the checksum only distinguishes a damaged file from a changed TPM.
 type blob struct {
 	primary []byte // the name of the primary key, which is the object's parent and salts the sessions
 	public  []byte // the sealed object's TPMT_PUBLIC

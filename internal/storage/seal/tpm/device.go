@@ -28,12 +28,12 @@ const (
 
 var devicePath = regexp.MustCompile(`^/dev/tpm(rm)?[0-9]+$`)
 
-// device is where the TPM is. Its kind follows from the path alone, so it is known even while the file is missing.
+// device locates the TPM. Its kind depends only on the path, so it is known even while the file is missing.
 // open enforces the kind: otherwise an edited path could hand the key to a software TPM without consent.
 type device struct {
 	path    string
 	socket  bool
-	managed bool // the kernel's resource manager flushes our handles when we close the device or die
+	managed bool // the kernel's resource manager flushes our handles on close or exit
 }
 
 func parseDevice(path string) (device, error) {
@@ -45,7 +45,7 @@ func parseDevice(path string) (device, error) {
 	return device{path: path, socket: match == nil, managed: match != nil && match[1] != ""}, nil
 }
 
-// open connects to the TPM. It writes to no file of another kind than the expected one.
+// open connects to the TPM. It checks the file's type first, so that it never writes to another kind of file.
 func (d device) open(ctx context.Context, timeout time.Duration) (*conn, error) {
 	info, err := os.Stat(d.path)
 	switch {
@@ -60,7 +60,7 @@ func (d device) open(ctx context.Context, timeout time.Duration) (*conn, error) 
 		if err != nil {
 			return nil, d.openError(err)
 		}
-		// The deadline is later than ctx's, so that a call that was given up can still flush its handles.
+		// The deadline is later than ctx's, so that an abandoned call can still flush its handles.
 		_ = socket.SetDeadline(time.Now().Add(2 * timeout)) // fails only on a closed socket
 		return &conn{ctx: ctx, file: socket}, nil
 	}
@@ -77,7 +77,7 @@ type conn struct {
 	ctx     context.Context
 	file    io.ReadWriteCloser
 	managed bool
-	broken  error // after a failed exchange, nobody knows which command the next response belongs to
+	broken  error // after a failed exchange, responses can no longer be matched to commands
 }
 
 // Send runs a command, and repeats it while the TPM is busy. Such a response does not advance a session's nonces.
@@ -103,7 +103,7 @@ func (c *conn) Send(command []byte) ([]byte, error) {
 	}
 }
 
-// exchange writes a command and reads its response. Old kernels drop what the first read leaves, so that read asks for all.
+// exchange sends a command and reads its response. The first read asks for all of it, because old kernels discard the rest.
 func (c *conn) exchange(command []byte) ([]byte, error) {
 	if _, err := c.file.Write(command); err != nil {
 		return nil, ioError(err)
@@ -150,7 +150,7 @@ func (c *conn) flushAll() error {
 	return nil
 }
 
-// close flushes what the call has loaded, even if the caller has given up. If that fails, the next call flushes it.
+// close flushes the call's handles, even if the caller has given up. If that fails, the next call flushes them.
 func (c *conn) close() {
 	defer c.file.Close()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), time.Second)

@@ -26,7 +26,7 @@ func failure(class error, format string, args ...any) error {
 	return &explainedError{class, fmt.Sprintf(format, args...)}
 }
 
-// explain names the device, and gives a class and a remedy to an error that has none yet.
+// explain adds the device's path, and a class and a remedy if err has none.
 func (s *Seal) explain(err error) error {
 	var explained *explainedError
 	var code tpm2.TPMRC
@@ -45,7 +45,6 @@ func (s *Seal) explain(err error) error {
 	return fmt.Errorf("TPM %s: %w", s.device.path, err)
 }
 
-// explainCode explains err, which is a command's failure with the response code.
 func explainCode(code tpm2.TPMRC, err error) error {
 	switch {
 	case code == tpm2.TPMRCInitialize, code == tpm2.TPMRCFailure, code == tpm2.TPMRCReboot, code == tpm2.TPMRCUpgrade:
@@ -65,7 +64,6 @@ func ioError(err error) error {
 	return failure(seal.ErrUnreachable, "the connection failed (%v): check the kernel log, or check swtpm if you use it", err)
 }
 
-// openError explains why the device cannot be opened.
 func (d device) openError(err error) error {
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

@@ -27,7 +27,7 @@ func (c *conn) seal(key []byte, list []uint8) (*blob, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The object has no password to guess. Without noDA, the TPM would count each power cut as a wrong one.
+	// The object has no password to guess. Without noDA, the TPM would count each power cut as a wrong password.
 	template := tpm2.TPMTPublic{
 		Type: tpm2.TPMAlgKeyedHash, NameAlg: tpm2.TPMAlgSHA256,
 		ObjectAttributes: tpm2.TPMAObject{FixedTPM: true, FixedParent: true, NoDA: true, AdminWithPolicy: true, UserWithAuth: len(pcrs) == 0},

@@ -101,7 +101,7 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 	return pcr{index, [sha256.Size]byte(digests[0].Buffer)}, nil
 }
 
-// readMeasuredPCRs refuses a PCR that still has its initial value, which it would have under any other system too.
+// readMeasuredPCRs rejects a PCR that still has its initial value, which any other system would reproduce.
 func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 	for _, index := range list {
 		p, err := c.readPCR(index)

@@ -21,8 +21,8 @@ type primary struct {
 	name   tpm2.TPM2BName
 }
 
-// loadPrimary derives the standard ECC storage root key from the TPM's seed. That takes the owner password, so a TPM
-// that has one must offer a persistent key instead. If pinned is not nil, only the key with that name is accepted.
+// loadPrimary derives the standard ECC storage root key from the TPM's seed. That fails if the TPM has an owner password,
+// so it falls back to the persistent key. If pinned is not nil, it accepts only the key with that name.
 func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	accepted := func(p *primary) bool { return p != nil && (pinned == nil || bytes.Equal(p.name.Buffer, pinned)) }
 	derived, err := c.derivePrimary()
@@ -71,8 +71,8 @@ func (c *conn) readPersistentPrimary() (*primary, error) {
 	return p, nil
 }
 
-// newPrimary computes the name itself. The name in a response need not belong to the public key beside it, and
-// whoever has the private half of that key can decrypt our sessions.
+// newPrimary computes the name itself. A forged response could pair the expected name with an attacker's public key,
+// which would let the attacker decrypt our sessions.
 func newPrimary(handle tpm2.TPMHandle, area tpm2.TPM2BPublic) (*primary, error) {
 	public, err := area.Contents()
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package tpm owns the seal that wraps a key with this machine's TPM 2.0. Only that TPM can unwrap it, optionally only
-// while some PCRs keep their values. Nothing is stored in the TPM. docs/format/seals.md specifies the stored form.
+// Package tpm implements a seal with this machine's TPM 2.0. Only that TPM can unwrap the key, optionally only while
+// some PCRs keep their values. Nothing is stored in the TPM. docs/format/seals.md specifies the stored format.
 package tpm
 
 import (
@@ -49,7 +49,6 @@ func New(c Config) (*Seal, error) {
 	return &Seal{device: d, pcrs: pcrs, timeout: callTimeout, busy: make(chan struct{}, 1)}, nil
 }
 
-// Type implements seal.Auto.
 func (s *Seal) Type() string { return "tpm" }
 
 // Key describes what key holders consent to: the kind of device and the PCRs. It is the same on nodes whose paths differ.
@@ -65,7 +64,7 @@ func (s *Seal) Key() string {
 	return kind + " pcrs=" + formatPCRs(s.pcrs)
 }
 
-// Wrap implements seal.Seal. It binds the key to the current values of the configured PCRs.
+// Wrap binds the key to the current values of the configured PCRs.
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	return s.call(ctx, key, func(c *conn, key []byte) ([]byte, error) {
 		b, err := c.seal(key, s.pcrs)
@@ -79,7 +78,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	})
 }
 
-// Unwrap implements seal.Seal. The PCRs that apply are those in wrapped, not the configured ones.
+// Unwrap uses the PCRs in wrapped, not the configured ones.
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	b, err := decodeBlob(bytes.Clone(wrapped))
 	if err != nil {
@@ -94,7 +93,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	})
 }
 
-// Stale implements seal.Auto: wrapped is stale if it is bound to other PCRs than the configured ones.
+// Stale reports whether wrapped is bound to a different set of PCRs than the configured one.
 func (s *Seal) Stale(_ context.Context, wrapped []byte) (bool, error) {
 	b, err := decodeBlob(wrapped)
 	if err != nil {
@@ -155,7 +154,7 @@ func (s *Seal) run(ctx context.Context, key []byte, op operation) (out []byte, e
 		return nil, err
 	}
 	defer c.close()
-	// A process that was killed during a call has left its handles, and a TPM has room for as few as three.
+	// A process that was killed during a call leaves its handles loaded, and a TPM may have room for only three.
 	if err := c.flushAll(); err != nil {
 		return nil, err
 	}
