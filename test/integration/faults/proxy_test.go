@@ -34,6 +34,7 @@ type connection struct {
 	midStep         atomic.Bool
 	hung            atomic.Bool   // this connection alone waits for resume
 	loseResponse    atomic.Bool   // the service goes down when it responds
+	waiting         atomic.Bool   // the connection has started to wait for resume
 	late            atomic.Bool   // the connection has waited for resume
 	processed       chan struct{} // closed when the service has responded to what came late, or has hung up
 }
@@ -109,6 +110,9 @@ func (p *proxy) forwardResponses(c *connection) {
 	for {
 		n, err := c.service.Read(chunk)
 		if err != nil {
+			if c.waiting.Load() {
+				<-p.resumed // the client of a connection that hangs does not see its close either
+			}
 			return
 		}
 		if c.loseResponse.Load() {
@@ -137,6 +141,7 @@ func (p *proxy) step(c *connection) {
 	}
 	p.mu.Unlock()
 	if hung {
+		c.waiting.Store(true)
 		<-p.resumed
 		c.late.Store(true)
 	}
