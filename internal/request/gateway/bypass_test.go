@@ -37,6 +37,9 @@ path "sys/auth/*"          { capabilities = ["create", "read", "update", "delete
 	s.Fails(engine.Invalid, "sys/auth/", tok, engine.Delete, "sys/mounts/auth/login", "")
 	s.Fails(engine.Invalid, "sys/auth/", tok, engine.Update, "sys/mounts/auth/more", `{"type":"login"}`)
 	s.Must(tok, engine.Update, "sys/mounts/auth/login/tune", `{"description":"d"}`)
+	s.Fails(engine.Unsupported, "unsupported operation", tok, engine.Delete, "sys/mounts/auth/login/tune", "")
+	s.Fails(engine.Unsupported, "unsupported operation", s.Root, engine.Delete, "sys/mounts/secret/tune/", "")
+	s.Fails(engine.Unsupported, "unsupported operation", s.Root, engine.Delete, "sys/auth/login/tune", "")
 	s.Must(s.Root, engine.Delete, "sys/auth/login/", "")
 
 	// What a later release serves, or every token's default policy grants, is nobody's to take.

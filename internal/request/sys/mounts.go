@@ -432,9 +432,12 @@ func withoutEmptyTTLs(body []byte) ([]byte, error) {
 // disable succeeds even if leases cannot be revoked, and warns of them. The mount keeps its data until they are gone.
 func (r mountRoutes) disable(prefix string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		path, _, err := target(prefix, req)
+		path, tune, err := target(prefix, req)
 		if err != nil {
 			return nil, err
+		}
+		if tune { // the right to tune a mount does not include disabling it
+			return nil, engine.ErrUnsupported
 		}
 		table, err := mount.Load(ctx, c.Tx, c.Namespace)
 		if err != nil {
