@@ -115,8 +115,7 @@ func (p *proxy) forwardResponses(c *connection) {
 			}
 			return
 		}
-		if c.loseResponse.Load() {
-			p.set(&p.down)
+		if c.loseResponse.Load() && p.set(&p.down) {
 			return
 		}
 		if c.late.Load() {
@@ -172,10 +171,16 @@ func (p *proxy) disarm() int {
 	return p.steps
 }
 
-func (p *proxy) set(state *bool) {
+// set starts a fault, unless resume has ended them all. A step may get its first response only after that.
+func (p *proxy) set(state *bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	*state = true
+	select {
+	case <-p.resumed:
+	default:
+		*state = true
+	}
+	return *state
 }
 
 func (p *proxy) isDown() bool {
