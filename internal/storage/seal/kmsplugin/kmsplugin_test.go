@@ -71,8 +71,9 @@ func (f faulty) SetConfig(ctx context.Context, options ...wrapping.Option) (*wra
 }
 
 func (f faulty) Decrypt(ctx context.Context, blob *wrapping.BlobInfo, options ...wrapping.Option) ([]byte, error) {
+	fault := readFile(f.dir, "fault") // first, because a test may change it as soon as it sees the call
 	_ = os.WriteFile(filepath.Join(f.dir, "calls"), []byte(readFile(f.dir, "calls")+"x"), 0o600)
-	switch readFile(f.dir, "fault") {
+	switch fault {
 	case "hang":
 		time.Sleep(time.Hour)
 	case "crash":
