@@ -248,6 +248,15 @@ func testMySQLPartialRotationOfOtherUser(t *testing.T, db *mysqltest.Server) {
 // hasPassword reports whether user@host has the password that its static role gives to clients.
 func hasPassword(t *testing.T, m *mounted, db *mysqltest.Server, user, host string) bool {
 	password := m.must(engine.Read, "static-creds/"+user, nil)["password"]
+	if !db.MariaDB { // MySQL salts the hash, so log in to an account with a copy of it
+		hash := db.Query(t, fmt.Sprintf("SELECT HEX(authentication_string) FROM mysql.user WHERE User = '%s' AND Host = '%s'", user, host))[0]
+		if hash == "" {
+			return false
+		}
+		db.Query(t, "CREATE USER copy IDENTIFIED WITH caching_sha2_password AS 0x"+hash)
+		defer db.Query(t, "DROP USER copy")
+		return db.Login("copy", fmt.Sprint(password)) == nil
+	}
 	return len(db.Query(t, fmt.Sprintf("SELECT 1 FROM mysql.user WHERE User = '%s' AND Host = '%s' AND authentication_string = PASSWORD('%s')", user, host, password))) == 1
 }
 
@@ -305,8 +314,12 @@ func testMySQLPartialRotationWithoutLogin(t *testing.T, db *mysqltest.Server) {
 		m.must(engine.Update, "static-roles/"+user, object{"db_name": "my", "username": user, "rotation_period": "1h",
 			"rotation_statements": fmt.Sprintf("ALTER USER '{{name}}'@'%s' IDENTIFIED BY '{{password}}'%s '{{name}}'@'10.2.%%' IDENTIFIED BY '{{password}}'", c.host, c.separator)})
 		db.Query(t, "DROP USER "+user+"@'10.2.%'")
+		want := "has its new password"
+		if c.separator == "," && !db.MariaDB { // MySQL applies a statement atomically
+			want = "could not be changed"
+		}
 		for range 3 {
-			m.fails(engine.Update, "rotate-role/"+user, nil, engine.Upstream, "has its new password")
+			m.fails(engine.Update, "rotate-role/"+user, nil, engine.Upstream, want)
 			if !hasPassword(t, m, db, user, c.host) || len(m.response(engine.Read, "static-creds/"+user).Warnings) == 0 {
 				t.Errorf("%s must get the password that works, with a warning", user)
 			}
@@ -365,7 +378,11 @@ func testMySQLRootRotation(t *testing.T, db *mysqltest.Server) {
 	if !slices.Equal(before, db.Query(t, "SHOW CREATE USER boss@'10.%'")) {
 		t.Error("another account has a password that is not stored")
 	}
-	m.must(engine.Update, "config/my", object{"root_rotation_statements": "ALTER USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}'; SET PASSWORD = PASSWORD('{{password}}')"})
+	setOwn := "SET PASSWORD = '{{password}}'"
+	if db.MariaDB {
+		setOwn = "SET PASSWORD = PASSWORD('{{password}}')"
+	}
+	m.must(engine.Update, "config/my", object{"root_rotation_statements": "ALTER USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}'; " + setOwn})
 	m.must(engine.Update, "rotate-root/my", nil)
 
 	db.Query(t, "RENAME USER boss@'127.0.0.%' TO boss@'%'")
