@@ -191,7 +191,7 @@ func TestRemovingAMountWarnsOfLeases(t *testing.T) {
 	}
 }
 
-// What is issued after the request stays valid. What is only renewed after it does not.
+// A lease that is issued after the request stays valid. A renewal after the request does not save an older lease.
 func TestPrefixRevocationSparesLaterLeases(t *testing.T) {
 	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		var ids []string

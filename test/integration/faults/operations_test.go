@@ -26,7 +26,7 @@ type service struct {
 	mount func(*trial) accounts
 }
 
-// accounts is one trial's part of a service, and the engine's paths for it. What the engine lacks is left empty.
+// accounts is one trial's part of a service, and the engine's paths for it. Fields for unsupported operations are empty.
 type accounts struct {
 	allow func(bool) // has the service accept or refuse the engine's changes
 
