@@ -107,7 +107,7 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 
 // chooseAccounts pins the MySQL accounts that the default rotation changes, so that accounts added later are not affected.
 // A new role gets one account. A role from an earlier release gets all, because clients of any of them may read its password.
-// Missing accounts are removed, but never replaced here: the user's other accounts may belong to someone else.
+// Missing accounts are removed, but never replaced: the user's other accounts may belong to someone else.
 func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) (err error) {
 	m, ok := srv.(*mysql.Server)
 	if !ok || len(s.Rotation) > 0 {
@@ -117,40 +117,12 @@ func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer,
 	if len(s.Accounts) == 0 {
 		chosen, err = m.ChooseAccounts(ctx, s.Username, s.Password != "")
 	} else if chosen, err = m.RemainingAccounts(ctx, s.Username, s.Accounts); err == nil && len(chosen) == 0 {
-		err = &dbms.Failure{Text: fmt.Sprintf("the database no longer has %s: create it again, or write the role again to choose another account", mysql.Describe(s.Username, s.Accounts))}
+		err = &dbms.Failure{Text: fmt.Sprintf("the database no longer has %s: create it again, or name another account in rotation_statements", mysql.Describe(s.Username, s.Accounts))}
 	}
 	if err != nil || slices.Equal(chosen, s.Accounts) {
 		return err
 	}
 	return s.saveAccounts(ctx, committer, chosen)
-}
-
-// replaceAccounts picks a new account after a write of a MySQL role, if none of its pinned accounts exists.
-// A failure is only a warning, because the write has succeeded.
-func (s *static) replaceAccounts(ctx context.Context, b *backend, committer engine.Committer, c *connection) (replaced bool, warnings []string) {
-	if !isMySQL(c) || len(s.Rotation) > 0 || len(s.Accounts) == 0 {
-		return false, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, operation)
-	defer cancel()
-	former := mysql.Describe(s.Username, s.Accounts)
-	srv, _, err := b.server(ctx, c)
-	var accounts []string
-	if m, ok := srv.(*mysql.Server); ok && err == nil {
-		if accounts, err = m.RemainingAccounts(ctx, s.Username, s.Accounts); len(accounts) > 0 {
-			return false, nil
-		}
-		if err == nil {
-			accounts, err = m.ChooseAccounts(ctx, s.Username, false)
-		}
-	}
-	if err == nil {
-		err = s.saveAccounts(ctx, committer, accounts)
-	}
-	if err != nil {
-		return false, []string{fmt.Sprintf("The role was saved, but %s could not be confirmed or replaced: %v.", former, err)}
-	}
-	return true, []string{fmt.Sprintf("The database no longer has %s, so the role now rotates %s.", former, mysql.Describe(s.Username, accounts))}
 }
 
 func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, chosen []string) error {

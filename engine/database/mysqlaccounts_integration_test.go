@@ -185,42 +185,34 @@ func testMySQLStaticRole(t *testing.T, db *mysqltest.Server) {
 	m.fails(engine.Update, "static-roles/narrow", role("narrow"), engine.Upstream, "several accounts")
 
 	db.Query(t, "DROP USER near; RENAME USER near@'127.0.0.1' TO near@'127.0.0.%'")
-	m.must(engine.Update, "static-roles/near", role("near"))
+	m.must(engine.Update, "static-roles/near", object{"rotation_statements": "ALTER USER '{{name}}'@'127.0.0.%' IDENTIFIED BY '{{password}}'"})
+	m.must(engine.Update, "rotate-role/near", nil)
 	works("near")
 }
 
-// Only a write of the role replaces its account. Until then, readers are warned that rotations fail.
+// A role never takes over another account by itself. Readers are warned that its rotations fail.
 func testMySQLDroppedAccount(t *testing.T, db *mysqltest.Server) {
 	db.Query(t, "CREATE USER gone, gone@'127.0.0.1' IDENTIFIED BY 'mine'")
 	allowListing(t, db)
 	m := mountMySQL(t, db)
 	m.must(engine.Update, "static-roles/gone", object{"db_name": "my", "username": "gone", "rotation_period": "1h"})
 	warnings := func() string { return strings.Join(m.response(engine.Read, "static-creds/gone").Warnings, "") }
-	write := func() string {
-		return fmt.Sprint(must(m.Do(engine.Update, "static-roles/gone", object{"rotation_period": "1h"})))
-	}
 	db.Query(t, "DROP USER gone")
 	m.backInTime(2 * time.Hour)
 	must(m.Work(time.Now()))
 	if !strings.Contains(warnings(), "the last rotation failed") {
 		t.Errorf("warnings after a failed rotation: %q", warnings())
 	}
-	m.fails(engine.Update, "rotate-role/gone", nil, engine.Upstream, "write the role again")
+	m.must(engine.Update, "static-roles/gone", object{"rotation_period": "1h"})
+	m.fails(engine.Update, "rotate-role/gone", nil, engine.Upstream, "rotation_statements")
 	if err := db.Login("gone", "mine"); err != nil {
 		t.Fatalf("the owner of the other account is locked out: %v", err)
 	}
 
-	db.Query(t, "CREATE USER gone@'10.%'")
-	if got := write(); !strings.Contains(got, "several accounts") {
-		t.Errorf("no warning that the role has no account: %s", got)
-	}
-	db.Query(t, "DROP USER gone@'10.%'")
-	if got := write(); !strings.Contains(got, "now rotates 'gone'@'127.0.0.1'") || !hasPassword(t, m, db, "gone", "127.0.0.1") || warnings() != "" {
-		t.Errorf("the write must rotate the remaining account, and say so: %s, then %q", got, warnings())
-	}
-	before := m.static("gone").Password
-	if write(); m.static("gone").Password != before {
-		t.Error("a write rotated a role whose account exists")
+	db.Query(t, "CREATE USER gone")
+	m.must(engine.Update, "rotate-role/gone", nil)
+	if !hasPassword(t, m, db, "gone", "%") || warnings() != "" || db.Login("gone", "mine") != nil {
+		t.Errorf("only the recreated account must be rotated; warnings: %q", warnings())
 	}
 }
 

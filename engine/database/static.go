@@ -172,27 +172,13 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		s.Planned = s.Schedule.next(s.since())
 		return s.save(req, s.Planned)
 	})
-	if err != nil {
+	if err != nil || !first {
 		return nil, err
 	}
-	replaced, warnings := s.replaceAccounts(ctx, b, req.Committer, c)
-	switch {
-	case first:
-		if err := b.rotate(ctx, req.Committer, s.name, attempt); err != nil {
-			return nil, abandon(ctx, b.logger, req.Committer, s.name, err)
-		}
-	case replaced: // the new account does not have the role's password yet
-		if _, err := rotateNow(ctx, b, req.Committer, s.name); err != nil {
-			warnings = append(warnings, fmt.Sprintf("Its first rotation failed: %v.", err))
-			return warn(warnings), nil
-		}
-	default:
-		return warn(warnings), nil
+	if err := b.rotate(ctx, req.Committer, s.name, attempt); err != nil {
+		return nil, abandon(ctx, b.logger, req.Committer, s.name, err)
 	}
-	if resp := warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, s.name); resp != nil {
-		warnings = append(warnings, resp.Warnings...)
-	}
-	return warn(warnings), nil
+	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, s.name), nil
 }
 
 // abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.
