@@ -40,6 +40,10 @@ path "sys/auth/*"          { capabilities = ["create", "read", "update", "delete
 	s.Fails(engine.Unsupported, "unsupported operation", tok, engine.Delete, "sys/mounts/auth/login/tune", "")
 	s.Fails(engine.Unsupported, "unsupported operation", s.Root, engine.Delete, "sys/mounts/secret/tune/", "")
 	s.Fails(engine.Unsupported, "unsupported operation", s.Root, engine.Delete, "sys/auth/login/tune", "")
+	s.Must(s.Root, engine.Update, "sys/remount", `{"from":"auth/login","to":"auth/moved/tune"}`)
+	s.Fails(engine.Unsupported, "unsupported operation", tok, engine.Delete, "sys/mounts/auth/moved/tune", "")
+	s.Must(s.Root, engine.Delete, "sys/auth/moved/tune", "")
+	s.Fails(engine.Unsupported, "unsupported operation", s.Root, engine.Delete, "sys/auth/moved/tune", "") // it is gone
 	s.Must(s.Root, engine.Delete, "sys/auth/login/", "")
 
 	// What a later release serves, or every token's default policy grants, is nobody's to take.

@@ -436,8 +436,10 @@ func (r mountRoutes) disable(prefix string) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		if tune { // the right to tune a mount does not include disabling it
-			return nil, engine.ErrUnsupported
+		if tune { // the right to tune a mount does not include disabling it, but a move can give a mount a path that ends in /tune
+			if path += "tune/"; c.Routing.All()[path] == nil || prefix == "" && strings.HasPrefix(path, "auth/") {
+				return nil, engine.ErrUnsupported
+			}
 		}
 		table, err := mount.Load(ctx, c.Tx, c.Namespace)
 		if err != nil {
