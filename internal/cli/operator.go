@@ -16,7 +16,7 @@ func operatorGroup() *command {
 		sub: []*command{
 			operatorInitCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), sealsGroup(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
-			diagnoseCommand(), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
+			diagnoseCommand(), doctorCommand(), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
 		},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -118,6 +119,7 @@ type running struct {
 
 	registration *registration.Registration // of pod
 	told         bool                       // to end, rather than failed
+	listening    atomic.Bool                // certs is complete
 }
 
 // open starts a node and everything that serves it.
@@ -138,7 +140,9 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	}
 	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.Sanitized()}
 	nc.History = history.NewRecorder(history.Interval)
-	s := &running{logger: logger, node: node.New(nc), audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
+	s := &running{logger: logger, audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
+	nc.Checkup = s.checkupOptions()
+	s.node = node.New(nc)
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
 	if config.UI {
 		pages = ui.New()
@@ -161,6 +165,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 			return nil, err
 		}
 	}
+	s.listening.Store(true)
 	if pod != nil {
 		s.pod, s.registration = pod, register(pod, s.node, logger)
 	}

@@ -71,7 +71,7 @@ func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 
 // emitStuck emits the gauges for alerts, which are never cached. After an error it omits zeros, which would look healthy.
 func (s *Session) emitStuck(ctx context.Context, emit metrics.Emit) {
-	stuck, err := gateway.CountStuck(ctx, s.store, s.mounts)
+	stuck, err := s.CountStuck(ctx)
 	if err != nil {
 		s.usage.logger.Warn("cannot count all failing revocations and rotations for the metrics", "error", err)
 	}

@@ -51,6 +51,12 @@ func load(ctx context.Context, r storage.Reader) (*state, bool, error) {
 	return s, true, d.Decode(s)
 }
 
+// Applied reports whether the cluster has run any request of a plan.
+func Applied(ctx context.Context, r storage.Reader) (bool, error) {
+	s, _, err := load(ctx, r)
+	return s.Plan != "" || len(s.Done) > 0, err
+}
+
 // Server is implemented by active.Session.
 type Server interface {
 	Serve(ctx context.Context, req *gateway.Request) (*gateway.Response, error)

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/checkup"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -43,6 +44,7 @@ type Config struct {
 	Founding    Founding
 	Join        join.Options
 	Unseal      unseal.Options
+	Checkup     checkup.Options
 	Session     active.Config     // Store, Node, Logger and Standby are filled in
 	History     *history.Recorder // nil: the node keeps no history
 	Logger      hclog.Logger
@@ -73,12 +75,12 @@ type Node struct {
 	config  Config
 	logger  hclog.Logger
 	founder *founder
+	checkup *checkup.Collector
 	forward http.Handler // serves what other nodes forward
 
-	member    atomic.Pointer[member.Member]
-	session   atomic.Pointer[active.Session]
-	reader    atomic.Pointer[active.Session] // serves reads on an unsealed standby
-	declaring declaring
+	member  atomic.Pointer[member.Member]
+	session atomic.Pointer[active.Session]
+	reader  atomic.Pointer[active.Session] // serves reads on an unsealed standby
 	flags
 
 	loop
@@ -96,6 +98,8 @@ type flags struct {
 type loop struct {
 	changed chan struct{} // wakes the loop
 	retryAt time.Time     // when to try again to become active
+
+	declaring declaring
 }
 
 // tasks tracks the goroutines that stop with the node.
@@ -131,7 +135,7 @@ func New(config Config) *Node {
 	n.founder.restorer = n.Restorer
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
-	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files)
+	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files, config.Founding.Restore)
 	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
@@ -140,6 +144,9 @@ func New(config Config) *Node {
 	if config.History != nil {
 		n.config.Session.History = clusterHistory{n}.report
 	}
+	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer})
+	n.config.Session.Inspect.Doctor = n.checkup.Report
+	config.Session.Metrics.Watch(func(emit metrics.Emit) { n.checkup.EmitGauges(n.ctx, emit) })
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Unsealer.Report(), n.Member(), n.Session()) })
 	return n
 }
@@ -184,6 +191,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(emergencyToken{n}.run)
 	}
 	n.Go(n.run)
+	n.Go(n.checkup.Run)
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
 	n.Go(n.Membership.Follow)
 	n.Go(n.Membership.Tend)
@@ -280,6 +288,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Membership.Serve(mux)
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
+		mux.Handle("POST "+checkup.Path, n.checkup)
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
 		mux.Handle("POST "+emergencyPath, emergencyToken{n})
 		mux.Handle("POST "+finalBackupPath, finalBackup{n})

@@ -2,15 +2,18 @@ package node
 
 import (
 	"context"
+	"io"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/cluster/verify"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // scheduleHost adapts the node for scheduled snapshots. They run in a Session, so current never returns nil.
-func scheduleHost(current func() *member.Member, files member.Files) schedule.Host {
-	return schedule.Host{
+func scheduleHost(current func() *member.Member, files member.Files, block *restore.Source) schedule.Host {
+	host := schedule.Host{
 		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },
 		Raw:     func() storage.Store { return current().Store },
 		DataDir: func() string { return files.Path() },
@@ -18,5 +21,10 @@ func scheduleHost(current func() *member.Member, files member.Files) schedule.Ho
 			name, err := current().Name(ctx)
 			return name.ID, err
 		},
+		Verify: func(ctx context.Context, file io.ReadSeeker) error { return verify.Rehearse(ctx, current(), file) },
 	}
+	if block != nil {
+		host.SelectRestore = block.Select
+	}
+	return host
 }

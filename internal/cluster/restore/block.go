@@ -58,11 +58,7 @@ func (r *Restorer) hasCluster() bool {
 // The error matches offsite.ErrEmpty only if a new cluster may be founded instead.
 func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err error) {
 	source := r.config.Source
-	catalog, err := source.open()
-	if err == nil {
-		defer catalog.Close()
-		s, err = catalog.Select(ctx, offsite.Query{At: source.At, ClusterID: source.ClusterID})
-	}
+	s, err = source.Select(ctx)
 	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // these imply that a snapshot exists
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}

@@ -5,6 +5,7 @@
 package restore
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -47,4 +48,14 @@ func (s *Source) open() (*offsite.Catalog, error) {
 		return nil, err
 	}
 	return offsite.Open(c)
+}
+
+// Select returns the snapshot that the block would restore.
+func (s *Source) Select(ctx context.Context) (offsite.Snapshot, error) {
+	catalog, err := s.open()
+	if err != nil {
+		return offsite.Snapshot{}, err
+	}
+	defer catalog.Close()
+	return catalog.Select(ctx, offsite.Query{At: s.At, ClusterID: s.ClusterID})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -19,7 +20,8 @@ type sealManager struct {
 	removed func() bool
 
 	seals        atomic.Pointer[Seals]
-	reconfigured chan struct{} // wakes renewTokens
+	reconfigured chan struct{}  // wakes renewTokens
+	recheck      chan time.Time // see Recheck
 
 	mu      sync.Mutex
 	closed  bool
@@ -37,7 +39,7 @@ func idOf(n seal.Named) sealID { return sealID{n.Name, n.Type, n.Key, n.Disabled
 
 func newSealManager(c Config) *sealManager {
 	s := &sealManager{node: c.Node, joiner: c.Joiner, removed: c.Removed, unwrapper: unwrapper{newNodeKeys(c.Files, c.Logger), c.Logger},
-		reconfigured: make(chan struct{}, 1), results: map[sealID]checkResult{}, logged: map[sealID]string{}}
+		reconfigured: make(chan struct{}, 1), recheck: make(chan time.Time), results: map[sealID]checkResult{}, logged: map[sealID]string{}}
 	s.seals.Store(newSeals(c.Options))
 	return s
 }

@@ -87,6 +87,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 	var seals *Seals
 	var schedules []schedule
 	var pruned *checkInput
+	var since time.Time // see Recheck
 	for {
 		in := s.currentInput()
 		if in.seals != seals {
@@ -100,7 +101,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 			outdated := in.outdates(due.input, n)
 			if due.input = in; outdated {
 				due.pause = 0
-			} else if time.Now().Before(due.next) {
+			} else if time.Now().Before(due.next) && !s.passedBefore(n, since) {
 				continue
 			}
 			due.running.Store(true)
@@ -120,6 +121,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case since = <-s.recheck:
 		case <-beat.Next(lookEvery(in.member)):
 		}
 	}

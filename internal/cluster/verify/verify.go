@@ -79,6 +79,10 @@ func (s *Snapshot) Unseal(ctx context.Context, key []byte) error {
 		return ErrWrongKeys
 	}
 	defer clear(root)
+	return s.openKeyring(ctx, root)
+}
+
+func (s *Snapshot) openKeyring(ctx context.Context, root []byte) error {
 	store := storage.NewMem()
 	if err := store.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: barrier.KeyringPath, Value: s.keyring}}}); err != nil {
 		return err

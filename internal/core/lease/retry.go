@@ -82,6 +82,27 @@ func AllIrrevocable(ctx context.Context, store storage.Store, queues []MountQueu
 	}
 }
 
+// CountFailing counts the leases whose last revocation failed, minutes before they become irrevocable. It reads only the leases
+// that are due within the longest backoff.
+func CountFailing(ctx context.Context, store storage.Store) (n int, err error) {
+	queues, err := Queues(ctx, store)
+	for _, q := range queues {
+		for it, err := range DueAfter(ctx, store, q.Kind, "", time.Now().Add(rotation.MaxBackoff+time.Second)) {
+			if err != nil {
+				return n, err
+			}
+			l, _, err := Open(q.Namespace).Get(ctx, storage.Begin(store), it.ID)
+			if err != nil {
+				return n, err
+			}
+			if l != nil && l.Error != "" {
+				n++
+			}
+		}
+	}
+	return n, err
+}
+
 // RequeuePostponed makes irrevocable leases due now if an earlier release postponed them by a day. It returns their number.
 func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err error) {
 	queues, err := Queues(ctx, store)

@@ -48,6 +48,8 @@ type device struct {
 	stale   bool          // reopen before the next write
 	closed  bool
 
+	succeeded time.Time // start of the last write; zero if it failed
+
 	trouble trouble // the goroutine's
 }
 
@@ -208,7 +210,9 @@ func (d *device) run() {
 			b.err = d.sink.write(b.records, b.ends, began.Add(d.settings.timeout))
 			d.trouble.note(d.logger, b.err)
 			d.mu.Lock()
-			d.began = time.Time{}
+			if d.began, d.succeeded = (time.Time{}), began; b.err != nil {
+				d.succeeded = time.Time{}
+			}
 			d.mu.Unlock()
 			if cap(b.records) <= maxPending {
 				d.spares.Put(b)

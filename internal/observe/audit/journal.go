@@ -114,6 +114,7 @@ type Devices struct{ list []*recorder }
 
 // recorder is a device with its own form of records.
 type recorder struct {
+	path     string
 	device   *device
 	fault    error // why there is no device
 	settings settings
@@ -143,7 +144,7 @@ func (l *Log) devices(s *State, specs []Spec) *Devices {
 		if _, taken := overlap(specs, spec.Path); taken && !declared {
 			continue // the configuration has taken its place
 		}
-		r := &recorder{headers: headers}
+		r := &recorder{path: spec.Path, headers: headers}
 		if ids = append(ids, spec.ID); len(s.Key) == 0 {
 			r.fault = errors.New("this cluster has no audit key yet: the active node will generate it")
 		} else if r.device, r.fault = l.open(spec, declared); r.fault == nil {

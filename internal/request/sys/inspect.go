@@ -9,11 +9,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
 )
 
 // Inspect is what may be looked at of the server that a Session is in.
 type Inspect struct {
+	Doctor  func(context.Context) (doctor.Report, error)
 	Flights *inspect.Flights
 	Logs    *inspect.Logs
 	Config  map[string]any // of this node, without secrets; see sys/config/state

@@ -127,6 +127,7 @@ func (c *Config) system() []engine.Route {
 			hostRoutes(),
 			metricsRoutes(c.Metrics),
 			metricsHistoryRoutes(c.History),
+			doctorRoutes(c.Inspect.Doctor),
 			inspectRoutes{c.Inspect}.routes(),
 			quotaRoutes{c.Quotas}.routes(),
 			operateRoutes(c.Node),

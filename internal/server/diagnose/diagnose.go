@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/settings"
 )
@@ -155,4 +156,15 @@ func checkConfig(paths, warnings []string, loadErr error) (out []result) {
 		}
 	}
 	return out
+}
+
+// fromReading converts the result of a check that the doctor shares.
+func fromReading(name string, r doctor.Reading, advice string) result {
+	switch r.Status {
+	case doctor.OK:
+		return success(name, "%s", r.Text)
+	case doctor.Warning:
+		return warning(name, "%s", r.Text).advise("%s", advice)
+	}
+	return failure(name, "%s", r.Text).advise("%s", advice)
 }

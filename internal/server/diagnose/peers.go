@@ -10,12 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
-
-// maxSkew is the clock skew between nodes that triggers a warning.
-const maxSkew = 2 * time.Second
 
 // checkPeers probes the retry_join nodes. The member list is in the database, which only the server may open.
 func checkPeers(ctx context.Context, c *server.Config) []result {
@@ -90,7 +88,7 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 		return warning(name, "%v", err).advise("Start that node, or check the address, its scheme and the firewall."), ""
 	}
 	checks := []result{success("State", "%s", state)}
-	if skew := state.skew.Abs(); skew >= maxSkew {
+	if skew := state.skew.Abs(); skew >= doctor.MaxSkew {
 		checks = append(checks, warning("Clock", "that node's clock differs from this node's by %s", skew.Round(time.Second)).advise(clockAdvice))
 	}
 	if own := sealType(c); state.Initialized && !state.Migration && state.SealType != own {

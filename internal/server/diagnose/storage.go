@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
@@ -72,27 +73,12 @@ func checkOwners(dir string) (out []result) {
 	return out
 }
 
-// Free space thresholds for a warning and a failure.
-const (
-	lowDisk  = 1 << 30
-	fullDisk = 64 << 20
-)
-
 func checkDisk(u *disk.UsageStat) []result {
-	const name, advice = "Disk", "Free some space or enlarge the volume: the server cannot write on a full disk."
-	space := success(name, "%d MiB free, %.0f%% used", u.Free>>20, u.UsedPercent)
+	space := fromReading("Disk", doctor.CheckDisk(u), "Delete files or enlarge the volume: the server cannot write on a full disk.")
 	switch {
-	case u.Free < fullDisk:
-		space = failure(name, "only %s", space.Message).advise(advice)
-	case u.InodesTotal > 0 && u.InodesFree < 100:
-		space = failure(name, "only %d inodes are free", u.InodesFree).advise("Delete files that you do not need from this file system.")
-	case u.Free < lowDisk && u.UsedPercent > 50, u.UsedPercent > 95:
-		space = warning(name, "only %s", space.Message).advise(advice)
-	}
-	switch u.Fstype {
-	case "tmpfs", "ramfs":
+	case doctor.IsVolatile(u):
 		return []result{space, warning("File system", "%s loses its data on reboot", u.Fstype).advise("Put the storage directory on a disk.")}
-	case "nfs", "cifs", "smb":
+	case u.Fstype == "nfs", u.Fstype == "cifs", u.Fstype == "smb":
 		return []result{space, warning("File system", "%s may lose writes and locks that Raft relies on", u.Fstype).advise("Use a local disk or a block volume.")}
 	}
 	return []result{space}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 )
 
@@ -45,19 +46,8 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 // checkChain checks the dates and the order of a chain, which starts with the server's certificate.
 func checkChain(chain []*x509.Certificate, now time.Time) (out []result) {
 	for i, cert := range chain {
-		name, end := "Certificate "+cert.Subject.String(), cert.NotAfter.UTC().Format(time.RFC3339)
-		// Short-lived certificates are always close to expiry, so they only get a warning once their renewal is overdue.
-		notice := min(30*24*time.Hour, cert.NotAfter.Sub(cert.NotBefore)/5)
-		switch {
-		case now.Before(cert.NotBefore):
-			out = append(out, failure(name, "not valid before %s", cert.NotBefore.UTC().Format(time.RFC3339)).advise("Check the clocks of this machine and of the CA."))
-		case now.After(cert.NotAfter):
-			out = append(out, failure(name, "expired at %s", end).advise("Replace the certificate. A running server loads the new files automatically."))
-		case cert.NotAfter.Sub(now) < notice:
-			out = append(out, warning(name, "expires at %s", end).advise("Renew the certificate. A running server loads the new files automatically."))
-		default:
-			out = append(out, success(name, "valid until %s", end))
-		}
+		name := "Certificate " + cert.Subject.String()
+		out = append(out, fromReading(name, doctor.CheckCertificate(name, cert, now), "Check the clock, and renew the certificate. A running server loads the new files automatically."))
 		if i > 0 && chain[i-1].CheckSignatureFrom(cert) != nil {
 			out = append(out, warning(name, "this certificate did not sign the previous certificate in the file").advise("In tls_cert_file, put the server's certificate first, then its issuer, and so on."))
 		}

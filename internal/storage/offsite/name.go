@@ -90,6 +90,12 @@ type Snapshot struct {
 // Installation returns the ID of the installation that took s.
 func (s Snapshot) Installation() string { return InstallationOf(s.WriterID) }
 
+// Covers reports whether s is the snapshot at url, or a later one of the same installation.
+func (s Snapshot) Covers(url string) bool {
+	other, ok := parseKey(url)
+	return ok && s.ClusterID == other.ClusterID && s.Installation() == other.Installation() && s.Index >= other.Index
+}
+
 // OfSchedule reports whether a schedule with this name took s.
 func (s Snapshot) OfSchedule(name string) bool { return s.schedule == scheduleTag(name) }
 

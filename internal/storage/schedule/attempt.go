@@ -102,8 +102,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
 	}
-	// The client cancels a stalled request. This limit catches one that is merely very slow.
-	limit := 10*time.Minute + time.Duration(upload.Size/10_000)*time.Second
+	limit := transferLimit(upload.Size)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the upload took more than %v; check the network", limit))
 	defer cancel()
 	upload.Check = func(r io.Reader) error { return a.Source.CheckSnapshot(ctx, r) }
@@ -112,6 +111,11 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 		a.listing.Snapshots = slices.Insert(a.listing.Snapshots, 0, stored)
 	}
 	return upload.Size, err
+}
+
+// transferLimit catches a transfer that is very slow. The client cancels one that has stalled.
+func transferLimit(size int64) time.Duration {
+	return 10*time.Minute + time.Duration(size/10_000)*time.Second
 }
 
 // spoolFile creates an unlinked file in dir, so that a crash leaves nothing behind.

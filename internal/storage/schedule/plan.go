@@ -1,5 +1,5 @@
-// Package schedule takes, stores and prunes scheduled snapshots. The active node runs one worker for each plan. Plans and their
-// status are replicated, so the next active node continues them. The package never decrypts or restores a snapshot.
+// Package schedule takes, stores, rehearses and prunes scheduled snapshots. The active node runs one worker for each plan. Plans and their
+// status are replicated, so the next active node continues them.
 //
 // docs/format/snapshot.md specifies the stored formats.
 package schedule

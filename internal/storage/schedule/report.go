@@ -78,6 +78,14 @@ func (s *Scheduler) Reports(ctx context.Context) ([]Report, error) {
 	return reports, nil
 }
 
+// Overdue reports whether the plan has missed a whole interval.
+func (r Report) Overdue() bool { return r.Age-r.Plan.Interval > max(r.Plan.Interval, time.Minute) }
+
+// Lagging reports whether a change has waited much longer than OnChange and the cost limits explain.
+func (r Report) Lagging() bool {
+	return r.Plan.OnChange > 0 && r.Behind-r.Plan.OnChange > burst+2*cost(r.LastEnd.Sub(r.LastStart), r.LastSize)
+}
+
 // Problem explains why the plan has no current backup, or is "" if it has one.
 func (r Report) Problem() string {
 	switch {
@@ -89,7 +97,7 @@ func (r Report) Problem() string {
 		return fmt.Sprintf("The schedule %q has a warning: %s", r.Name, r.Bucket.warning(r.Name))
 	case r.LastStart.IsZero():
 		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)
-	case r.Age-r.Plan.Interval > max(r.Plan.Interval, time.Minute):
+	case r.Overdue():
 		return fmt.Sprintf("The last snapshot of the schedule %q is %s old.", r.Name, r.Age.Round(time.Second))
 	}
 	return ""

@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"io"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -23,6 +25,10 @@ type Host struct {
 	Raw       func() storage.Store
 	DataDir   func() string
 	ClusterID func(context.Context) (string, error)
+	// Verify decrypts a whole snapshot with the cluster's current keys. nil: nothing is rehearsed.
+	Verify func(context.Context, io.ReadSeeker) error
+	// SelectRestore returns the snapshot that the configuration's restore block chooses. It is nil without such a block.
+	SelectRestore func(context.Context) (offsite.Snapshot, error)
 }
 
 type Config struct {
@@ -114,6 +120,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 		return err
 	}
 	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
+	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
 	now := time.Now()
 	w.backlog.assumed.Store(&now)
 	if !st.Changed.IsZero() {

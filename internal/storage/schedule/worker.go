@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/beat"
@@ -12,13 +13,14 @@ import (
 // worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Resume write its status.
 type worker struct {
 	Config
-	name     string
-	plan     Plan
-	version  uint64
-	backlog  backlog
-	requests chan snapshotRequest
-	cancel   context.CancelFunc
-	done     chan struct{}
+	name      string
+	plan      Plan
+	version   uint64
+	backlog   backlog
+	rehearser rehearser
+	requests  chan snapshotRequest
+	cancel    context.CancelFunc
+	done      chan struct{}
 }
 
 // sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
@@ -39,6 +41,11 @@ func (w *worker) stop() bool {
 
 func (w *worker) run(ctx context.Context) {
 	defer close(w.done)
+	if w.plan.S3 != nil && w.Verify != nil {
+		var rehearsals sync.WaitGroup
+		defer rehearsals.Wait()
+		rehearsals.Go(func() { w.rehearser.run(ctx) })
+	}
 	for {
 		if err := w.tick(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, errPlanChanged) {
 			w.Logger.Error("cannot update the status of a snapshot schedule; trying again", "name", w.name, "error", err)

@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+func doctorCommand() *command {
+	return &command{
+		name: "doctor", synopsis: "Check whether the cluster is safe",
+		usage: "[options]", output: formatted,
+		help: `
+Checks whether the cluster would survive a lost node, a power cut and the loss of every disk. It also checks the key
+holders, audit devices, revocations, rotations, disks, certificates and clocks, and says how to fix each problem.
+The token needs the read capability on sys/doctor. A node that is sealed or has no quorum reports only its own state.
+
+Exit codes: 0 no problem, 1 a critical problem, 2 only warnings, 3 something could not be checked.`,
+		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+			client.SetMaxRetries(0) // an outage is a result
+			report, err := fetchReport(ctx, client.WithNamespace(""))
+			if err == nil {
+				err = c.print(report, func() string { return formatReport(report) })
+			}
+			switch {
+			case err != nil, report.Status == doctor.OK, report.Status == doctor.Development:
+				return err
+			case report.Status == doctor.Critical:
+				return silent(1)
+			case report.Status == doctor.Warning:
+				return silent(2)
+			}
+			return silent(3)
+		}),
+	}
+}
+
+// fetchReport returns the server's report, or else one that says why there is none.
+func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
+	var resp struct{ Data doctor.Report }
+	err := requestJSON(ctx, client, http.MethodGet, "sys/doctor", nil, &resp)
+	switch {
+	case described(err), err == nil && resp.Data.Status != "":
+		return resp.Data, err
+	case err == nil:
+		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")
+	}
+	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + strings.Replace(hint(err), "\n\n", ". ", 1))}
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
+		describeRefusal(ctx, client, refused, &o)
+	}
+	return o.Report(time.Now()), nil
+}
+
+func describeRefusal(ctx context.Context, client *api.Client, refused *api.ResponseError, o *doctor.Outage) {
+	text := strings.Join(refused.Errors, "; ")
+	switch refused.StatusCode {
+	case http.StatusForbidden:
+		o.Denied = true
+		return
+	case http.StatusNotFound:
+		o.Err = errors.New("the active node has no sys/doctor, so upgrade it")
+		return
+	}
+	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
+	o.NoLeader, o.AuditFails = strings.Contains(text, "active cluster node not found"), strings.Contains(text, "no audit device could record")
+	o.Sealed = strings.Contains(text, "Vault is sealed") // behind a load balancer, the status may come from another node
+	status, err := fetchStatus(ctx, client)
+	if err != nil {
+		return
+	}
+	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
+	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal}
+	for _, s := range status.Seals {
+		if s.UnhealthySince != "" {
+			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})
+		}
+	}
+}
+
+// formatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
+func formatReport(r doctor.Report) string {
+	const indent = "          "
+	lines, printed := []string{printable(r.Summary), ""}, map[string]bool{"vault operator doctor": true}
+	for _, c := range r.Checks {
+		lines = append(lines, printable(fmt.Sprintf("%-10s%s", c.Status, c.Question)))
+		if c.Summary != "" {
+			lines = append(lines, indent+printable(c.Summary))
+		}
+		for _, f := range c.Findings {
+			if f.Severity != c.Status {
+				f.Message = fmt.Sprintf("(%s) %s", f.Severity, f.Message)
+			}
+			if lines = append(lines, indent+printable(f.Message)); !printed[f.Fix] {
+				for command := range strings.SplitSeq(f.Fix, "\n") {
+					lines = append(lines, indent+"    "+printable(command))
+				}
+			}
+			printed[f.Fix] = true
+		}
+	}
+	return strings.TrimSpace(strings.Join(lines, "\n"))
+}

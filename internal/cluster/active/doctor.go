@@ -1,0 +1,60 @@
+package active
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// TestAudit tests this node's audit devices, unless they have written a record after since.
+func (s *Session) TestAudit(ctx context.Context, since time.Time) ([]audit.Health, error) {
+	devices, err := s.importer.audit.Devices(ctx, storage.Begin(s.store))
+	return devices.Test(ctx, since), err
+}
+
+// CountStuck counts the revocations and rotations that are not succeeding.
+func (s *Session) CountStuck(ctx context.Context) (gateway.Stuck, error) {
+	return gateway.CountStuck(ctx, s.store, s.mounts)
+}
+
+// UnreadablePolicies returns the policies of the root namespace that a policy review reports as unreadable.
+func (s *Session) UnreadablePolicies(ctx context.Context) (names []string, err error) {
+	err = acl.Open(namespace.RootID, nil).Visit(ctx, s.store, func(p policy.Salvaged) error {
+		if p.DeniesAll || len(p.Denied) > 0 {
+			names = append(names, p.Name)
+		}
+		return ctx.Err()
+	})
+	return names, err
+}
+
+// CheckSchedules returns the state of all snapshot schedules. See schedule.Scheduler.Rehearse for maxAge.
+func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]doctor.Schedule, error) {
+	reports, err := s.schedules.Reports(ctx)
+	all := make([]doctor.Schedule, len(reports))
+	var rehearsals sync.WaitGroup
+	for i, r := range reports {
+		d := &all[i]
+		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Overdue() || r.Lagging(),
+			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind}
+		if r.Plan.S3 == nil {
+			continue
+		}
+		if d.Bucket, d.Endpoint = r.Plan.S3.Bucket, r.Plan.S3.Endpoint; !d.Stale {
+			rehearsals.Go(func() {
+				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
+				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
+			})
+		}
+	}
+	rehearsals.Wait()
+	return all, err
+}

@@ -1,0 +1,156 @@
+// Package checkup collects the facts for the doctor's report. Every node checks its own seals, audit devices, disks and
+// certificates, and the active node asks them all.
+//
+// Reports are computed on demand, one at a time, so an idle cluster pays nothing and many readers cost no more than one.
+package checkup
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	// localTimeout leaves time for a slow TPM or HSM.
+	localTimeout  = 12 * time.Second
+	reportTimeout = localTimeout + 3*time.Second
+
+	// scrapeMaxAge is how long scrapes reuse the checks that providers charge for, or that write a record.
+	scrapeMaxAge = 5 * time.Minute
+	// A scrape reuses a report for scrapeReuse. If a new one takes longer than scrapeWait, it accepts one up to scrapeMaxAge old.
+	scrapeReuse = 10 * time.Second
+	scrapeWait  = 3 * time.Second
+)
+
+// Options describes the process that the node runs in.
+type Options struct {
+	Dev       bool
+	Namespace string // in Kubernetes; "" on other machines
+	AuditFile string // see doctor.Facts
+	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
+	Certificates func() ([]doctor.Reading, error)
+}
+
+// Node is the state of this node. Each method may return nil.
+type Node interface {
+	Member() *member.Member
+	Session() *active.Session
+	Reader() *active.Session
+}
+
+type Config struct {
+	Options
+	Node             Node
+	Files            member.Files
+	APIAddr, Version string
+	Membership       *membership.Membership
+	Unsealer         *unseal.Unsealer
+}
+
+// Collector computes reports while Run runs. It is safe for concurrent use.
+type Collector struct {
+	Config
+	requests chan request
+	last     atomic.Pointer[result]
+}
+
+type request struct {
+	since  time.Time     // a report that began later will do
+	maxAge time.Duration // of the checks of seals, buckets and audit devices
+	done   chan *result  // receives nil if this node is not active
+}
+
+type result struct {
+	doctor.Report
+	began   time.Time
+	maxAge  time.Duration
+	session *active.Session
+}
+
+func New(c Config) *Collector { return &Collector{Config: c, requests: make(chan request)} }
+
+// Run serves requests until ctx is done.
+func (c *Collector) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case req := <-c.requests:
+			r, session := c.last.Load(), c.Node.Session()
+			if session != nil && (r == nil || r.session != session || !r.began.After(req.since) || r.maxAge > req.maxAge) {
+				r = &result{began: time.Now(), maxAge: req.maxAge, session: session}
+				r.Report = doctor.Evaluate(c.collect(ctx, session, req.maxAge))
+			}
+			if session == nil || session != c.Node.Session() {
+				r = nil
+			}
+			c.last.Store(r)
+			req.done <- r
+		}
+	}
+}
+
+func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Duration) (doctor.Report, error) {
+	req := request{since, maxAge, make(chan *result, 1)}
+	select {
+	case c.requests <- req:
+	case <-ctx.Done():
+	}
+	select {
+	case r := <-req.done:
+		if r == nil {
+			return doctor.Report{}, storage.ErrNotLeader
+		}
+		return r.Report, nil
+	case <-ctx.Done():
+		return doctor.Report{}, ctx.Err()
+	}
+}
+
+// Report checks everything now. It returns storage.ErrNotLeader unless this node is active.
+func (c *Collector) Report(ctx context.Context) (doctor.Report, error) {
+	if c.Dev {
+		return doctor.ForDevelopment(time.Now()), nil
+	}
+	return c.get(ctx, time.Now(), 0)
+}
+
+// EmitGauges emits the report on the active node.
+func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
+	session := c.Node.Session()
+	if c.Dev || session == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, scrapeWait)
+	defer cancel()
+	report, err := c.get(ctx, time.Now().Add(-scrapeReuse), scrapeMaxAge)
+	switch last := c.last.Load(); {
+	case err == nil:
+	case errors.Is(err, storage.ErrNotLeader):
+		return
+	case last != nil && last.session == session && time.Since(last.began) < scrapeMaxAge:
+		report = last.Report
+	default:
+		report = doctor.Outage{Err: err}.Report(time.Now())
+	}
+	for _, check := range report.Checks {
+		id := metrics.Label{Name: "check", Value: check.ID}
+		emit("doctor.status", float64(check.Status.Rank()), id)
+		counts := map[doctor.Finding]float64{}
+		for _, f := range check.Findings {
+			counts[doctor.Finding{Code: f.Code, Severity: f.Severity}]++
+		}
+		for f, n := range counts {
+			emit("doctor.findings", n, id, metrics.Label{Name: "code", Value: f.Code}, metrics.Label{Name: "severity", Value: string(f.Severity)})
+		}
+	}
+}

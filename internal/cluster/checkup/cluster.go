@@ -1,0 +1,98 @@
+package checkup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/declare"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+// collect gathers the facts of the whole cluster. Whatever needs the network runs concurrently.
+func (c *Collector) collect(ctx context.Context, s *active.Session, maxAge time.Duration) doctor.Facts {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	m := c.Node.Member()
+	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile}
+	var keysErr, policiesErr, schedulesErr error
+	var checks sync.WaitGroup
+	checks.Go(func() { f.Members = c.members(ctx, m, maxAge) })
+	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge) })
+	f.Keys, keysErr = describeKeys(ctx, m)
+	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
+	stuck, stuckErr := s.CountStuck(ctx)
+	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
+	f.FailingLeases, f.OverdueLeases, f.FailingRotations = max(failing, stuck.IrrevocableLeases), stuck.OverdueLeases, stuck.FailingRotations
+	checks.Wait()
+	f.Errors = map[string]error{doctor.Power: keysErr, doctor.Backup: cmp.Or(keysErr, schedulesErr), doctor.Access: cmp.Or(keysErr, policiesErr), doctor.Resources: cmp.Or(stuckErr, failingErr)}
+	f.Now = time.Now()
+	return f
+}
+
+func describeKeys(ctx context.Context, m *member.Member) (k doctor.Keys, err error) {
+	c, _, err := m.Seal()
+	if err != nil {
+		return k, err
+	}
+	k = doctor.Keys{Shares: c.Shares, Threshold: c.Threshold, Auto: c.Auto(), SharesUnseal: c.SharesUnseal()}
+	if k.Discarded, err = ceremony.LacksHolders(ctx, m); err == nil && !k.SharesUnseal && k.Shares == 1 {
+		k.MaybeDiscarded, err = declare.Applied(ctx, m.Barrier)
+	}
+	return k, err
+}
+
+func (c *Collector) members(ctx context.Context, m *member.Member, maxAge time.Duration) []doctor.Member {
+	servers := m.Store.Servers()
+	pilot, _ := c.Membership.AutopilotState(ctx) // without it, every standby's health is unknown
+	all := make([]doctor.Member, len(servers))
+	var asked sync.WaitGroup
+	for i, s := range servers {
+		d := &all[i]
+		*d = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
+		if m.Port != nil {
+			d.Address = s.Address
+		}
+		if s.ID == c.Files.NodeID {
+			d.Active, d.Responds, d.Autopilot, d.APIAddr, d.Version = true, true, doctor.OK, c.APIAddr, c.Version
+			asked.Go(func() { d.Local = new(c.local(ctx, m, maxAge)) })
+			continue
+		}
+		if health, known := pilot.Servers[s.ID]; health.Healthy {
+			d.Autopilot = doctor.OK
+		} else if known {
+			d.Autopilot = doctor.Warning
+		}
+		asked.Go(func() { askMember(ctx, m, d, maxAge) })
+	}
+	asked.Wait()
+	slices.SortFunc(all, func(a, b doctor.Member) int { return cmp.Compare(a.ID, b.ID) })
+	return all
+}
+
+// askMember asks for the state first, because every release has it, and its short timeout finds a node that hangs.
+func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge time.Duration) {
+	st, err := m.AskState(ctx, d.Address)
+	if err != nil || st.NodeID != d.ID {
+		return
+	}
+	d.Responds, d.Sealed, d.APIAddr, d.Version = true, st.Sealed, st.APIAddr, st.Version
+	var resp response
+	sent := time.Now()
+	err = m.Ask(ctx, reportTimeout, http.MethodPost, d.Address, Path+"?max_age="+maxAge.String(), nil, &resp)
+	if status, ok := errors.AsType[*member.StatusError](err); ok {
+		d.Outdated = status.Code == http.StatusNotFound
+	}
+	if err == nil {
+		// With equal clocks, neither message can arrive before it was sent.
+		d.Local, d.Skew = &resp.Local, max(0, sent.Sub(resp.Received), time.Until(resp.Sent))
+	}
+}

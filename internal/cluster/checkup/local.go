@@ -1,0 +1,130 @@
+package checkup
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/disk"
+
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/storage/seal"
+)
+
+// Path is where a node checks itself for the active node, on the cluster port.
+const Path = "/cluster/v1/checkup"
+
+type response struct {
+	doctor.Local
+	Received time.Time `json:"received"`
+	Sent     time.Time `json:"sent"`
+}
+
+// ServeHTTP serves Path, even while the node is sealed.
+func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	received, m := time.Now(), c.Node.Member()
+	maxAge, err := time.ParseDuration(r.URL.Query().Get("max_age"))
+	if m == nil || err != nil || maxAge < 0 {
+		http.Error(w, "this node is starting, or max_age is invalid", http.StatusServiceUnavailable)
+		return
+	}
+	local := c.local(r.Context(), m, maxAge)
+	member.WriteAnswer(w, response{local, received, time.Now()})
+}
+
+// local checks this node. Each goroutine sets different fields.
+func (c *Collector) local(ctx context.Context, m *member.Member, maxAge time.Duration) (l doctor.Local) {
+	ctx, cancel := context.WithTimeout(ctx, localTimeout)
+	defer cancel()
+	since := time.Now().Add(-maxAge)
+	var checks sync.WaitGroup
+	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
+	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
+	l.Unreachable, l.AddressWarning = unreachable(ctx, m), c.Membership.Addresses.Warning()
+	if c.Certificates != nil {
+		var err error
+		if l.Certificates, err = c.Certificates(); err != nil {
+			l.TLSError = err.Error()
+		}
+	}
+	checks.Wait()
+	return l
+}
+
+func unreachable(ctx context.Context, m *member.Member) []string {
+	others := m.Others()
+	ids := make([]string, len(others))
+	var asked sync.WaitGroup
+	for i, s := range others {
+		asked.Go(func() {
+			if st, err := m.AskState(ctx, s.Address); err != nil || st.NodeID != s.ID {
+				ids[i] = s.ID
+			}
+		})
+	}
+	asked.Wait()
+	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
+}
+
+func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time.Time, l *doctor.Local) {
+	c.Unsealer.Recheck(ctx, since)
+	report, seals := c.Unsealer.Report(), c.Unsealer.Seals()
+	stored, known, _ := m.Seal() // a failed storage stops the node
+	l.SealChange, l.SealMigration = report.Pending > 0, known && seals.Migrating(stored)
+	for _, s := range report.Seals {
+		if s.Type == seal.Shamir || !s.Needed && !s.Healthy {
+			continue
+		}
+		status := doctor.OK
+		switch {
+		case s.Failed():
+			status = doctor.Critical
+		case s.Problem == unseal.ProblemUnchecked, s.Enrolled && s.LastCheck.Before(since):
+			status = doctor.Unknown
+		}
+		perNode := slices.ContainsFunc(seals.Configured, func(n seal.Named) bool { return n.Name == s.Name && n.PerNode })
+		l.Seals = append(l.Seals, doctor.Seal{Reading: doctor.Reading{Name: s.Name, Status: status, Text: s.Problem}, Enrolled: s.Enrolled, PerNode: perNode})
+	}
+}
+
+// checkAudit returns the directories of the audit files that work. Asking about another's disk could hang.
+func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time.Time, l *doctor.Local) (dirs []string) {
+	s := cmp.Or(c.Node.Session(), c.Node.Reader())
+	if s == nil || c.Node.Session() == nil && !m.CaughtUp() {
+		return nil
+	}
+	devices, err := s.TestAudit(ctx, since)
+	l.AuditChecked = err == nil
+	for _, h := range devices {
+		d := doctor.AuditDevice{Path: h.Path, Unconfirmed: h.UDP}
+		if h.Err != nil {
+			d.Error = h.Err.Error()
+		} else if info, err := os.Stat(h.File); err == nil && info.Mode().IsRegular() {
+			dirs = append(dirs, filepath.Dir(h.File))
+		}
+		l.Audit = append(l.Audit, d)
+	}
+	return dirs
+}
+
+func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Local) {
+	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
+		dirs = append(dirs, c.Files.Path())
+	}
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
+		usage, err := disk.UsageWithContext(ctx, dir)
+		if err != nil {
+			l.Disks = append(l.Disks, doctor.Reading{Name: dir, Status: doctor.Unknown, Text: err.Error()})
+			continue
+		}
+		l.Disks = append(l.Disks, doctor.CheckDisk(usage))
+		l.Volatile = l.Volatile || dir == c.Files.Path() && doctor.IsVolatile(usage)
+	}
+}

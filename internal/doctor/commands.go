@@ -1,0 +1,89 @@
+package doctor
+
+import (
+	"cmp"
+	"net"
+	"strings"
+)
+
+const (
+	rerun       = "vault operator doctor"
+	applySeals  = "vault operator seals apply  # once per key holder"
+	sealsStatus = "vault operator seals status"
+	addSchedule = "vault write sys/storage/raft/snapshot-auto/config/offsite storage_type=aws-s3 interval=1h on_change=10s path_prefix=strongroom" +
+		" aws_s3_endpoint=<ENDPOINT> aws_s3_bucket=<BUCKET> aws_access_key_id=<ACCESS_KEY_ID> aws_secret_access_key=<SECRET_ACCESS_KEY>"
+)
+
+// commands builds the fixes that differ between pods and machines with systemd.
+type commands struct{ namespace string }
+
+func (f Facts) commands() commands { return commands{f.Namespace} }
+
+// choose returns one of two templates, with {ns} and {node} filled in.
+func (c commands) choose(m Member, pod, machine string) string {
+	host, _, _ := net.SplitHostPort(m.Address)
+	template, node := machine, cmp.Or(quote(host), "<HOST>")
+	if c.namespace != "" {
+		name, _, _ := strings.Cut(host, ".")
+		if template, node = pod, quote(name); host == "" || net.ParseIP(host) != nil {
+			node = "<POD>"
+		}
+	}
+	return strings.NewReplacer("{ns}", quote(c.namespace), "{node}", node).Replace(template)
+}
+
+func (c commands) start(m Member) string {
+	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl start strongroom")
+}
+
+func (c commands) logs(m Member) string {
+	return c.choose(m, "kubectl logs -n {ns} {node}", "ssh {node} sudo journalctl -u strongroom")
+}
+
+func (c commands) run(m Member, command string) string {
+	return c.choose(m, "kubectl exec -it -n {ns} {node} -- ", "ssh {node} ") + command
+}
+
+func (c commands) unseal(m Member, flags string) string {
+	if c.namespace != "" {
+		return c.run(m, "vault operator unseal"+flags)
+	}
+	return "vault operator unseal" + flags + " -address=" + cmp.Or(quote(m.APIAddr), "<ADDRESS>")
+}
+
+func (c commands) upgrade(m Member) string {
+	return c.choose(m, "kubectl delete pod -n {ns} {node}  # after helm upgrade; one pod at a time",
+		"ssh {node} sudo systemctl restart strongroom  # after installing the new version; one node at a time")
+}
+
+// configure returns a Helm upgrade with flags, or the command for a machine.
+func (c commands) configure(m Member, flags, machine string) string {
+	return c.choose(m, helmUpgrade+flags, machine)
+}
+
+const helmUpgrade = "helm upgrade <RELEASE> <CHART> -n {ns} --reuse-values "
+
+func (c commands) replaceCertificate(m Member) string {
+	return c.choose(m, "kubectl create secret tls <TLS_SECRET> -n {ns} --cert=<CERT_FILE> --key=<KEY_FILE> --dry-run=client -o yaml | kubectl apply -f -",
+		"scp <CERT_FILE> <KEY_FILE> {node}:<TLS_DIRECTORY>")
+}
+
+// addAutoSeal keeps the key shares, so that losing the new key loses no data.
+func (c commands) addAutoSeal() string {
+	return "# Anyone with this key and a disk can read all data. Other seals: docs/operations/auto-unseal.md\n" + c.choose(Member{},
+		`kubectl create secret generic vault-unseal -n {ns} --from-literal=current_key="$(openssl rand -hex 32)"
+`+helmUpgrade+`--set-json 'server.seals=[{"type":"static","secretName":"vault-unseal","secretKeys":["current_key"],"config":{"current_key_id":"1"}},{"type":"shamir"}]'
+kubectl delete pod -n {ns} <POD>  # each pod in turn; unseal it before you delete the next
+`, `(umask 077; openssl rand -out <KEY_FILE> 32)  # as the server's user; copy it to every node, but not to the data's disk
+printf '\nenable_multiseal = true\nseal "static" {\n  priority = 1\n  current_key_id = "1"\n  current_key = "file://<KEY_FILE>"\n}\nseal "shamir" {}\n' >> <CONFIG_FILE>  # on every node
+sudo systemctl reload strongroom  # on every node
+`) + applySeals
+}
+
+// quote makes s one shell word. It leaves "" empty.
+func quote(s string) string {
+	if strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:") == "" {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

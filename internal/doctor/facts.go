@@ -1,0 +1,124 @@
+package doctor
+
+import "time"
+
+// Facts is what the active node has found out about its cluster.
+type Facts struct {
+	Now       time.Time
+	Namespace string // in Kubernetes; "" on other machines
+	Members   []Member
+	Keys      Keys
+	Schedules []Schedule
+
+	AuditFile                                      string // a file that the API may enable as an audit device, or ""
+	UnreadablePolicies                             []string
+	FailingLeases, OverdueLeases, FailingRotations int
+
+	Errors map[string]error // by check: why its facts are incomplete
+}
+
+// Member is a node in the Raft configuration.
+type Member struct {
+	ID, Address, APIAddr string
+	Version              string
+	Active, Sealed       bool
+	Voter, WantsVote     bool
+	Responds             bool
+	Autopilot            Status        // OK if it has caught up, Unknown if autopilot has not said, and otherwise Warning
+	Outdated             bool          // its release has no Local
+	Skew                 time.Duration // a lower bound of its clock's distance from the active node's
+	Local                *Local        // nil if it sent none
+}
+
+// Local is what only a node itself can check. Nodes of different releases exchange it.
+type Local struct {
+	Unreachable    []string      `json:"unreachable"` // the IDs of the members that it cannot reach
+	AddressWarning string        `json:"address_warning"`
+	Volatile       bool          `json:"volatile"` // its data is in memory
+	Seals          []Seal        `json:"seals"`    // the auto seals that it depends on
+	SealChange     bool          `json:"seal_change"`
+	SealMigration  bool          `json:"seal_migration"`
+	TLSError       string        `json:"tls_error"` // why a listener would not start
+	AuditChecked   bool          `json:"audit_checked"`
+	Audit          []AuditDevice `json:"audit"`
+	Disks          []Reading     `json:"disks"`
+	Certificates   []Reading     `json:"certificates"`
+}
+
+// Reading is the state of one named thing.
+type Reading struct {
+	Name   string `json:"name"`
+	Status Status `json:"status"`
+	Text   string `json:"text"`
+}
+
+// Seal is an auto seal on one node.
+type Seal struct {
+	Reading
+	Enrolled bool `json:"enrolled"`
+	PerNode  bool `json:"per_node"`
+}
+
+// AuditDevice is an audit device on one node.
+type AuditDevice struct {
+	Path        string `json:"path"`
+	Error       string `json:"error"`
+	Unconfirmed bool   `json:"unconfirmed"` // a write succeeds even if nothing receives it
+}
+
+// Keys describes the cluster's key shares.
+type Keys struct {
+	Shares, Threshold int
+	Auto              bool // the cluster has an auto seal
+	SharesUnseal      bool
+	Discarded         bool // nobody received the shares
+	MaybeDiscarded    bool // an earlier release may have discarded them without a record
+}
+
+// Schedule is a snapshot schedule.
+type Schedule struct {
+	Name     string
+	Bucket   string // "" for a directory
+	Endpoint string
+	Problem  string // a sentence
+	Failing  bool   // Problem is about the last attempt
+	Rival    bool   // Problem is about another copy of the cluster
+	Stale    bool
+	Taken    time.Time     // of the last good snapshot, or zero
+	Behind   time.Duration // the age of the oldest change that it lacks
+
+	Rehearsed    time.Time
+	Rehearsal    error // nil: a restore would work
+	Unrestorable bool  // Rehearsal proves that it would not
+	RestoreBlock error // why the configuration's restore block would not choose this schedule's snapshot
+}
+
+// Evaluate answers every question.
+func Evaluate(f Facts) Report {
+	r := newReport(f.Now)
+	for id, evaluate := range map[string]func(*Check){
+		Nodes: f.checkNodes, Power: f.checkPower, Backup: f.checkBackup, Access: f.checkAccess, Audit: f.checkAudit, Resources: f.checkResources,
+	} {
+		if err := f.Errors[id]; err != nil {
+			r.Check(id).add(Unknown, "not_checked", rerun, "The check failed: %v", err)
+		} else {
+			evaluate(r.Check(id))
+		}
+	}
+	return r.summarize()
+}
+
+// inspected returns the members that have sent their Local, and adds a finding for each of the others.
+func (f Facts) inspected(c *Check) (members []Member) {
+	for _, m := range f.Members {
+		switch {
+		case m.Local != nil:
+			members = append(members, m)
+		case m.Outdated:
+			c.add(Unknown, "node_not_checked", f.commands().upgrade(m), "Node %s cannot be checked, because it runs an earlier release", m.ID)
+		default:
+			c.add(Unknown, "node_not_checked", f.commands().start(m), "Node %s did not respond to this check", m.ID)
+		}
+	}
+	return members
+}

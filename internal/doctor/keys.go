@@ -1,0 +1,87 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+)
+
+func (s Seal) unseals() bool { return s.Enrolled && s.Status == OK }
+
+func (k Keys) shares() string {
+	return fmt.Sprintf("%d of %s", k.Threshold, plural(k.Shares, "key share"))
+}
+
+// findSeal returns a matching seal of any member.
+func (f Facts) findSeal(matches func(Seal) bool) (Seal, bool) {
+	for _, m := range f.Members {
+		if m.Local != nil {
+			if i := slices.IndexFunc(m.Local.Seals, matches); i >= 0 {
+				return m.Local.Seals[i], true
+			}
+		}
+	}
+	return Seal{}, false
+}
+
+func (f Facts) checkPower(c *Check) {
+	cmd, pending := f.commands(), false
+	for _, m := range f.inspected(c) {
+		pending = pending || m.Local.SealChange
+		f.checkSeals(c, m)
+		if m.Local.Volatile {
+			c.add(Critical, "storage_volatile", "vault operator raft snapshot save backup.snap  # then move the storage to a disk",
+				"Node %s keeps its data in memory", m.ID)
+		}
+		if m.Local.TLSError != "" {
+			c.add(Critical, "tls_files_invalid", cmd.replaceCertificate(m), "Node %s would not start: %s", m.ID, m.Local.TLSError)
+		}
+	}
+	fix := cmd.addAutoSeal()
+	if pending {
+		fix = applySeals
+		c.add(Warning, "seal_change_pending", fix, "A change of seals is waiting for the key holders' approval")
+	}
+	if !f.Keys.Auto {
+		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
+	}
+	c.Summary = "Every node can unseal itself."
+}
+
+func (f Facts) checkSeals(c *Check, m Member) {
+	if m.Local.SealMigration {
+		c.add(Warning, "seal_change_pending", f.commands().unseal(m, " -migrate"), "Node %s needs a person after a restart, until its seal migration is complete", m.ID)
+		return
+	}
+	stranded, before := f.Keys.Auto && !slices.ContainsFunc(m.Local.Seals, Seal.unseals), len(c.Findings)
+	for _, s := range m.Local.Seals {
+		switch {
+		case s.Status == OK:
+		case s.Status == Unknown:
+			c.add(Unknown, "not_checked", sealsStatus, "The check of the seal %q on node %s has not finished", s.Name, m.ID)
+		case stranded:
+			c.add(Critical, "seal_unhealthy", sealsStatus, "Node %s would stay sealed, because its seal %q fails (%s)", m.ID, s.Name, s.Text)
+		default:
+			c.add(Warning, "seal_unhealthy", sealsStatus, "The seal %q fails on node %s (%s)", s.Name, m.ID, s.Text)
+		}
+	}
+	if stranded && len(c.Findings) == before {
+		c.add(Critical, "seal_unhealthy", sealsStatus, "Node %s would stay sealed, because it has none of the cluster's auto seals", m.ID)
+	}
+}
+
+func (f Facts) checkAccess(c *Check) {
+	c.Summary = fmt.Sprintf("The holders of %s can generate a root token.", f.Keys.shares())
+	switch _, sealWorks := f.findSeal(Seal.unseals); {
+	case f.Keys.Discarded && sealWorks:
+		c.Summary = "Nobody has recovery keys, but emergency_token_file can issue a root token."
+	case f.Keys.Discarded:
+		c.add(Critical, "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
+			"Nobody has recovery keys, and no node has a working seal for emergency_token_file")
+	case f.Keys.MaybeDiscarded:
+		c.add(Unknown, "key_holders_unknown", "vault operator rekey -init -target=recovery -key-shares=5 -key-threshold=3  # without the key: vault operator export",
+			"If the cluster initialized itself under an earlier release, nobody has its only recovery key")
+	}
+	for _, name := range f.UnreadablePolicies {
+		c.add(Warning, "unreadable_policy", "vault policy review\nvault policy write "+quote(name)+" <FILE>", "The policy %q cannot be parsed completely, which may lock out its users", name)
+	}
+}

@@ -1,0 +1,81 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+)
+
+func (f Facts) checkNodes(c *Check) {
+	voters, ready, wanted := 0, 0, 0
+	for _, m := range f.Members {
+		if m.Voter || m.WantsVote {
+			wanted++
+		}
+		if m.Voter {
+			if voters++; m.Responds && !m.Sealed && m.Autopilot != Warning {
+				ready++
+			}
+		}
+	}
+	tolerance := ready - (voters/2 + 1)
+	for _, m := range f.Members {
+		severity := Warning
+		if m.Voter && tolerance < 1 {
+			severity = Critical
+		}
+		f.checkMember(c, m, severity, fmt.Sprintf("%d of %d voters are ready", ready, voters))
+	}
+	if wanted < 3 {
+		fix := f.commands().configure(Member{}, "--set server.ha.replicas=3", "vault operator raft join -address=<NEW_NODE_ADDRESS> "+quote(f.active().APIAddr))
+		if f.active().Address == "" {
+			fix = "vault operator raft snapshot save backup.snap  # then restore it to a cluster with raft storage: docs/operations/backup.md"
+		}
+		c.add(Warning, "too_few_nodes", fix, "The cluster has only %s, so losing a node stops it", plural(voters, "voter"))
+	}
+	c.Summary = fmt.Sprintf("All %d nodes are unsealed and caught up, so %d can fail.", len(f.Members), tolerance)
+}
+
+func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
+	cmd := f.commands()
+	switch {
+	case !m.Responds:
+		c.add(severity, "node_unreachable", cmd.start(m), "Node %s is unreachable at %s, so %s", m.ID, m.Address, quorum)
+		return
+	case m.Sealed:
+		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorum)
+	case m.Autopilot == Warning:
+		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorum)
+	case !m.Voter && m.WantsVote:
+		c.add(Warning, "node_not_voter", "vault operator raft autopilot state", "Node %s is not a voter yet", m.ID)
+	case m.Autopilot != OK:
+		c.add(Unknown, "not_checked", rerun, "Autopilot has not checked node %s yet", m.ID)
+	}
+	switch active := f.active(); {
+	case m.Outdated:
+		c.add(Warning, "version_mismatch", cmd.upgrade(m), "Node %s runs an earlier release than the active node", m.ID)
+	case m.Version != active.Version:
+		c.add(Warning, "version_mismatch", cmd.upgrade(Member{}), "Node %s runs version %s, but node %s runs %s", m.ID, m.Version, active.ID, active.Version)
+	case m.Local == nil:
+		c.add(Unknown, "node_not_checked", cmd.logs(m), "Node %s did not say whether it reaches the other nodes", m.ID)
+	}
+	if m.Local == nil {
+		return
+	}
+	if m.Local.AddressWarning != "" {
+		c.add(Warning, "node_address", "vault operator raft list-peers", "Node %s reports: %s", m.ID, m.Local.AddressWarning)
+	}
+	for _, other := range f.Members {
+		if other.Responds && slices.Contains(m.Local.Unreachable, other.ID) {
+			c.add(Critical, "node_partitioned", cmd.logs(m), "Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
+		}
+	}
+}
+
+func (f Facts) active() Member {
+	for _, m := range f.Members {
+		if m.Active {
+			return m
+		}
+	}
+	return Member{}
+}

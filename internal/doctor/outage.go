@@ -1,0 +1,54 @@
+package doctor
+
+import "time"
+
+// Outage is what anyone can learn from a node that cannot serve the report. Such a node cannot check a token either.
+type Outage struct {
+	Address                        string
+	Err                            error // the cause, if no other field has it
+	Uninitialized, Removed, Sealed bool
+	NoLeader, AuditFails, Denied   bool
+	Keys                           Keys      // zero if unknown
+	FailingSeals                   []Reading // of this node
+}
+
+// Report returns the findings of the outage. Every other question is unknown.
+func (o Outage) Report(now time.Time) Report {
+	r, address := newReport(now), " -address="+quote(o.Address)
+	nodes, power := r.Check(Nodes), r.Check(Power)
+	switch {
+	case o.Removed:
+		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md", "This node was removed from the cluster")
+	case o.Uninitialized:
+		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
+	case o.Sealed:
+		nodes.add(Critical, "node_sealed", "vault operator unseal"+address, "This node is sealed, and only an unsealed node has the whole report")
+	case o.NoLeader:
+		nodes.add(Critical, "no_leader", "vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md",
+			"There is no active node, because this node cannot reach a quorum")
+	case o.AuditFails:
+		r.Check(Audit).add(Critical, "audit_failing", "vault operator diagnose -config=<CONFIG_FILE>  # on the active node, whose log has each device's error",
+			"No audit device works on the active node, so it rejects requests")
+	case o.Denied:
+		nodes.add(Unknown, "permission_denied", "vault login", "Permission denied: the report needs a valid token with the read capability on sys/doctor")
+	default:
+		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
+	}
+	if o.Keys.Threshold > 0 && !o.Keys.Auto {
+		power.add(Warning, "manual_unseal", rerun+"  # has the steps once the cluster serves", "A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
+	}
+	for _, s := range o.FailingSeals {
+		power.add(Critical, "seal_unhealthy", "vault status"+address, "The seal %q fails on this node (%s)", s.Name, s.Text)
+	}
+	for i := range r.Checks {
+		if c := &r.Checks[i]; c.Findings == nil {
+			c.add(Unknown, "not_checked", rerun, "This needs the active node's report")
+		}
+	}
+	return r.summarize()
+}
+
+// ForDevelopment returns the report of a development server.
+func ForDevelopment(now time.Time) Report {
+	return Report{Status: Development, Summary: "This is a development server, so nothing was checked.", CheckedAt: now.UTC(), Checks: []Check{}}
+}

@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"crypto/x509"
+	"fmt"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/disk"
+)
+
+// MaxSkew is the difference between two nodes' clocks that causes a warning.
+const MaxSkew = 2 * time.Second
+
+func (f Facts) checkResources(c *Check) {
+	cmd := f.commands()
+	repair := cmd.logs(f.active()) + "  # names the system to repair; the server then retries by itself"
+	if n := f.FailingLeases; n > 0 {
+		c.add(Warning, "revocation_failing", repair, "The revocation of %s is failing, so the credentials may still work", plural(n, "lease"))
+	}
+	if n := f.OverdueLeases; n > 0 {
+		c.add(Warning, "revocation_overdue", repair, "The revocation of %s is overdue, probably because a database hangs", plural(n, "lease"))
+	}
+	if n := f.FailingRotations; n > 0 {
+		c.add(Warning, "rotation_failing", repair, "The rotation of %s is failing or overdue", plural(n, "password"))
+	}
+	for _, m := range f.inspected(c) {
+		for _, d := range m.Local.Disks {
+			if d.Status != OK {
+				c.add(d.Status, "disk_space", cmd.run(m, "df -h "+quote(d.Name)+"  # then free space, or enlarge the volume"), "The disk of %s on node %s needs attention: %s", d.Name, m.ID, d.Text)
+			}
+		}
+		for _, cert := range m.Local.Certificates {
+			if cert.Status != OK {
+				c.add(cert.Status, "certificate_expiry", cmd.replaceCertificate(m), "The certificate in %s on node %s needs attention: %s", cert.Name, m.ID, cert.Text)
+			}
+		}
+		if m.Skew >= MaxSkew {
+			c.add(Warning, "clock_skew", "sudo timedatectl set-ntp true  # on every machine", "The clocks of nodes %s and %s differ by %s", m.ID, f.active().ID, duration(m.Skew))
+		}
+	}
+	c.Summary = "No revocation or rotation is stuck, and no disk or certificate is running out."
+	if len(f.Members) > 1 {
+		c.Summary += " The clocks agree."
+	}
+}
+
+// Free space thresholds for a warning and a critical finding.
+const (
+	lowDisk  = 1 << 30
+	fullDisk = 64 << 20
+)
+
+// CheckDisk judges a file system's free space.
+func CheckDisk(u *disk.UsageStat) Reading {
+	space := fmt.Sprintf("%d MiB free, %.0f%% used", u.Free>>20, u.UsedPercent)
+	switch {
+	case u.Free < fullDisk:
+		return Reading{u.Path, Critical, "only " + space}
+	case u.InodesTotal > 0 && u.InodesFree < 100:
+		return Reading{u.Path, Critical, fmt.Sprintf("only %d inodes are free", u.InodesFree)}
+	case u.Free < lowDisk && u.UsedPercent > 50, u.UsedPercent > 95:
+		return Reading{u.Path, Warning, "only " + space}
+	}
+	return Reading{u.Path, OK, space}
+}
+
+// IsVolatile reports whether a file system loses its data on reboot.
+func IsVolatile(u *disk.UsageStat) bool { return u.Fstype == "tmpfs" || u.Fstype == "ramfs" }
+
+// CheckCertificate judges a certificate's dates.
+func CheckCertificate(name string, cert *x509.Certificate, now time.Time) Reading {
+	end := cert.NotAfter.UTC().Format(time.RFC3339)
+	// Short-lived certificates are always close to expiry, so they only get a warning once their renewal is overdue.
+	notice := min(30*24*time.Hour, cert.NotAfter.Sub(cert.NotBefore)/5)
+	switch {
+	case now.Before(cert.NotBefore):
+		return Reading{name, Critical, "not valid before " + cert.NotBefore.UTC().Format(time.RFC3339)}
+	case now.After(cert.NotAfter):
+		return Reading{name, Critical, "expired at " + end}
+	case cert.NotAfter.Sub(now) < notice:
+		return Reading{name, Warning, "expires at " + end}
+	}
+	return Reading{name, OK, "valid until " + end}
+}

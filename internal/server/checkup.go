@@ -1,0 +1,34 @@
+package server
+
+import (
+	"cmp"
+	"crypto/x509"
+	"os"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/checkup"
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+func (s *running) checkupOptions() checkup.Options {
+	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(), Certificates: s.checkCertificates}
+}
+
+// checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.
+func (s *running) checkCertificates() (readings []doctor.Reading, err error) {
+	if !s.listening.Load() {
+		return []doctor.Reading{{Name: "tls_cert_file", Status: doctor.Unknown, Text: "the listeners are starting"}}, nil
+	}
+	for _, c := range s.certs {
+		for _, der := range c.current.Load().Certificates[0].Certificate {
+			if cert, err := x509.ParseCertificate(der); err != nil {
+				readings = append(readings, doctor.Reading{Name: c.files.CertFile, Status: doctor.Critical, Text: err.Error()})
+			} else {
+				readings = append(readings, doctor.CheckCertificate(c.files.CertFile, cert, time.Now()))
+			}
+		}
+		_, loadErr := ServerTLS(c.files)
+		err = cmp.Or(err, loadErr)
+	}
+	return readings, err
+}

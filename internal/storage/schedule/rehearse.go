@@ -1,0 +1,215 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
+
+const (
+	rehearseEvery = 24 * time.Hour
+	// rehearsalRate limits the extra downloads that reports and failures cause, in bytes per second.
+	rehearsalRate = 10_000
+	// rehearsalWait is how long a report waits for a download, before it uses the previous result.
+	rehearsalWait = 3 * time.Second
+)
+
+// Rehearsal says whether a restore from a plan's bucket would work.
+type Rehearsal struct {
+	At           time.Time // of the last download
+	Err          error
+	RestoreBlock error // why Host.SelectRestore does not choose the plan's newest snapshot
+}
+
+// Unrestorable reports whether Err proves that a restore would fail or lose data. After other errors that is unknown.
+func (r Rehearsal) Unrestorable() bool {
+	_, ok := errors.AsType[unrestorableError](r.Err)
+	return ok || slices.ContainsFunc([]error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged, bucket.ErrNotFound},
+		func(kind error) bool { return errors.Is(r.Err, kind) })
+}
+
+type unrestorableError struct{ error }
+
+var (
+	errRehearsing = errors.New("the rehearsal has not finished yet")
+	// ErrOldKeys means that a snapshot needs other keys than the cluster has now.
+	ErrOldKeys = errors.New("the newest snapshot predates the last change of keys or seals, so keep the old ones")
+)
+
+// rehearser restores a plan's newest snapshot on trial. It runs beside the worker, so that a slow download delays no snapshot.
+// Its results stay in memory: a new active node or a changed plan rehearses again.
+type rehearser struct {
+	worker               *worker
+	requests             chan chan struct{} // each is closed after a download, if one was due
+	selected, downloaded atomic.Pointer[trial]
+}
+
+// trial is the outcome of a selection or download, and the plan's status before it.
+type trial struct {
+	Rehearsal
+	status Status
+}
+
+// Rehearse checks that a restore would choose the plan's newest snapshot, and adds the result of the last download.
+// It reuses a selection up to maxAge old. A maxAge of 0 also repeats the download, within rehearsalRate.
+func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Duration) Rehearsal {
+	w := (*s.workers.Load())[name]
+	version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
+	if err != nil || w == nil || w.version != version {
+		return Rehearsal{Err: cmp.Or(err, errRehearsing)}
+	}
+	r := &w.rehearser
+	if maxAge == 0 {
+		r.request(ctx)
+	}
+	st, err := r.status(ctx)
+	sealVersion, versionErr := w.Store.Version(ctx, sealKey)
+	if err = cmp.Or(err, versionErr); err != nil {
+		return Rehearsal{Err: err}
+	}
+	if sealVersion != st.SealVersion {
+		return Rehearsal{Err: unrestorableError{ErrOldKeys}}
+	}
+	selected := r.selected.Load()
+	if selected == nil || time.Since(selected.At) >= maxAge || selected.Err != nil && selected.status.LastURL != st.LastURL {
+		selected = r.try(ctx, false)
+		r.selected.Store(selected)
+	}
+	last := r.downloaded.Load()
+	switch {
+	case selected.Err != nil:
+		return selected.Rehearsal
+	case last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour:
+		return Rehearsal{Err: errRehearsing}
+	}
+	return Rehearsal{At: last.At, Err: last.Err, RestoreBlock: selected.RestoreBlock}
+}
+
+func (r *rehearser) request(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
+	defer cancel()
+	done := make(chan struct{})
+	select {
+	case r.requests <- done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+func (r *rehearser) status(ctx context.Context) (Status, error) {
+	return r.worker.plan.loadStatus(ctx, storage.Begin(r.worker.Store), r.worker.name)
+}
+
+func (r *rehearser) run(ctx context.Context) {
+	for {
+		var done chan struct{}
+		select {
+		case <-ctx.Done():
+			return
+		case done = <-r.requests:
+		case <-beat.Next(10 * time.Second):
+		}
+		if st, err := r.status(ctx); err == nil && r.downloaded.Load().due(st, done != nil) {
+			t := r.try(ctx, true)
+			if ctx.Err() != nil {
+				return
+			}
+			if r.downloaded.Store(t); t.Err != nil {
+				r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", t.Err)
+			}
+		}
+		if done != nil {
+			close(done)
+		}
+	}
+}
+
+// due reports whether a download should follow t, which is nil before the first.
+func (t *trial) due(st Status, requested bool) bool {
+	switch {
+	case st.LastURL == "":
+		return false
+	case t == nil, t.status.SealVersion != st.SealVersion, t.Err != nil && t.status.LastURL != st.LastURL:
+		return true
+	}
+	age, pause := time.Since(t.At), time.Duration(st.LastSize/rehearsalRate)*time.Second
+	return age >= rehearseEvery || age >= pause && (requested || t.Err != nil && age >= longestRetry)
+}
+
+// try selects the snapshot, and optionally downloads it. If a newer snapshot was stored meanwhile, retention may have caused
+// a failure, so it tries again.
+func (r *rehearser) try(ctx context.Context, download bool) *trial {
+	t := new(trial)
+	for attempt := range 3 {
+		st, err := r.status(ctx)
+		if attempt > 0 && (err != nil || t.Err == nil || st.LastURL == t.status.LastURL) {
+			break
+		}
+		if t = (&trial{Rehearsal{At: time.Now(), Err: err}, st}); err == nil {
+			t.Err = r.restore(ctx, t, download)
+		}
+	}
+	return t
+}
+
+func (r *rehearser) restore(ctx context.Context, t *trial, download bool) error {
+	w := r.worker
+	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
+	defer cancel()
+	catalog, err := w.plan.openCatalog()
+	if err != nil {
+		return err
+	}
+	defer catalog.Close()
+	chosen, err := r.choose(ctx, catalog, t)
+	if err != nil || !download {
+		return err
+	}
+	file, err := spoolFile(w.DataDir())
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := catalog.Download(ctx, chosen, file, nil); err != nil {
+		return err
+	}
+	if err := w.Verify(ctx, file); err != nil && ctx.Err() == nil {
+		return unrestorableError{err}
+	}
+	return ctx.Err()
+}
+
+// choose returns the snapshot that a restore would use. The restore block goes first, because its cluster_id can resolve
+// a prefix that several clusters share.
+func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *trial) (offsite.Snapshot, error) {
+	requireNewest := func(s offsite.Snapshot, err error) (offsite.Snapshot, error) {
+		switch {
+		case err != nil:
+		case !strings.HasPrefix(s.URL, catalog.URL()) || !s.Covers(t.status.LastURL):
+			err = unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
+		case s.Deleted():
+			err = unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
+		}
+		return s, err
+	}
+	if selectRestore := r.worker.SelectRestore; selectRestore != nil {
+		s, err := requireNewest(selectRestore(ctx))
+		if t.RestoreBlock = err; err == nil {
+			return s, nil
+		}
+	}
+	return requireNewest(catalog.Select(ctx, offsite.Query{}))
+}
