@@ -66,7 +66,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		o.Denied = true
 		return
 	case http.StatusNotFound:
-		o.Err = errors.New("the active node has no sys/doctor, so upgrade it")
+		o.Err = errors.New("this node or the active node has no sys/doctor, so upgrade both")
 		return
 	}
 	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)

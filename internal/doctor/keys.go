@@ -8,7 +8,10 @@ import (
 func (s Seal) unseals() bool { return s.Enrolled && s.Status == OK }
 
 func (k Keys) shares() string {
-	return fmt.Sprintf("%d of %s", k.Threshold, plural(k.Shares, "key share"))
+	if k.Shares == 1 {
+		return "the key share"
+	}
+	return fmt.Sprintf("%d of the %d key shares", k.Threshold, k.Shares)
 }
 
 // findSeal returns a matching seal of any member.
@@ -70,7 +73,7 @@ func (f Facts) checkSeals(c *Check, m Member) {
 }
 
 func (f Facts) checkAccess(c *Check) {
-	c.Summary = fmt.Sprintf("The holders of %s can generate a root token.", f.Keys.shares())
+	c.Summary = fmt.Sprintf("You can generate a root token with %s.", f.Keys.shares())
 	switch _, sealWorks := f.findSeal(Seal.unseals); {
 	case f.Keys.Discarded && sealWorks:
 		c.Summary = "Nobody has recovery keys, but emergency_token_file can issue a root token."

@@ -1,0 +1,97 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+)
+
+func healthy(nodes int) Facts {
+	now := time.Now()
+	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Rehearsed: now}}}
+	for i := range nodes {
+		local := &Local{AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
+		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,
+			Voter: true, WantsVote: true, Responds: true, Autopilot: OK, Local: local})
+	}
+	return f
+}
+
+func codes(r Report) string {
+	var all []string
+	for _, c := range r.Checks {
+		for _, f := range c.Findings {
+			all = append(all, string(f.Severity)+" "+f.Code)
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+// test/integration/doctor causes the other findings on real clusters.
+func TestFindings(t *testing.T) {
+	for _, c := range []struct {
+		want   string
+		nodes  int
+		change func(f *Facts, m *Member)
+	}{
+		{"", 3, func(*Facts, *Member) {}},
+		{"", 4, func(_ *Facts, m *Member) { m.Voter, m.WantsVote = false, false }},
+		{"warning too_few_nodes", 3, func(_ *Facts, m *Member) { m.Voter, m.WantsVote = false, false }},
+		{"warning too_few_nodes", 2, func(*Facts, *Member) {}},
+		{"warning node_not_voter", 3, func(_ *Facts, m *Member) { m.Voter = false }},
+		{"critical node_behind", 4, func(_ *Facts, m *Member) { m.Autopilot = Warning }},
+		{"warning node_behind", 5, func(_ *Facts, m *Member) { m.Autopilot = Warning }},
+		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Autopilot = Unknown }},
+		{"warning version_mismatch", 3, func(_ *Facts, m *Member) { m.Version = "2" }},
+		{"critical node_partitioned", 3, func(_ *Facts, m *Member) { m.Local.Unreachable = []string{"n2"} }},
+		{"warning node_address", 3, func(_ *Facts, m *Member) { m.Local.AddressWarning = "moved" }},
+		{"critical storage_volatile", 3, func(_ *Facts, m *Member) { m.Local.Volatile = true }},
+		{"critical seal_unhealthy", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Enrolled = false }},
+		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Status = Unknown }},
+		{"warning seal_unhealthy", 3, func(_ *Facts, m *Member) {
+			m.Local.Seals = append(m.Local.Seals, Seal{Reading: Reading{Status: Critical}})
+		}},
+		{"warning seal_change_pending", 3, func(_ *Facts, m *Member) { m.Local.SealMigration = true }},
+		{"warning too_few_nodes, critical backup_unrestorable", 2, func(f *Facts, m *Member) { f.Members[0].Local.Seals[0].PerNode, m.Local.Seals[0].PerNode = true, true }},
+		{"critical backup_missing", 3, func(f *Facts, _ *Member) { f.Schedules[0].Bucket = "" }},
+		{"critical backup_missing", 3, func(f *Facts, _ *Member) { f.Schedules[0].Endpoint = "http://minio.minio.svc:9000" }},
+		{"critical backup_missing", 3, func(f *Facts, _ *Member) { f.Schedules[0].Endpoint = "minio.minio.svc.cluster.local" }},
+		{"critical backup_stale", 3, func(f *Facts, _ *Member) { f.Schedules[0].Stale = true }},
+		{"warning backup_stale", 3, func(f *Facts, _ *Member) { f.Schedules = append(f.Schedules, Schedule{Stale: true}) }},
+		{"warning backup_behind", 3, func(f *Facts, _ *Member) { f.Schedules[0].Behind = 48 * time.Hour }},
+		{"unknown not_checked", 3, func(f *Facts, _ *Member) { f.Errors = map[string]error{Backup: errors.New("no storage")} }},
+		{"unknown key_holders_unknown", 3, func(f *Facts, _ *Member) { f.Keys.MaybeDiscarded = true }},
+		{"warning unreadable_policy", 3, func(f *Facts, _ *Member) { f.UnreadablePolicies = []string{"admin"} }},
+		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.AuditChecked = false }},
+		{"warning audit_failing", 3, func(_ *Facts, m *Member) { m.Local.Audit = append(m.Local.Audit, AuditDevice{Error: "full"}) }},
+		{"warning revocation_overdue", 3, func(f *Facts, _ *Member) { f.OverdueLeases = 1 }},
+		{"warning clock_skew", 3, func(_ *Facts, m *Member) { m.Skew = time.Minute }},
+	} {
+		f := healthy(c.nodes)
+		c.change(&f, &f.Members[1])
+		if r := Evaluate(f); codes(r) != c.want || (r.Status == OK) != (c.want == "") {
+			t.Errorf("got %s with %q, want %q", r.Status, codes(r), c.want)
+		}
+	}
+}
+
+func TestNothingIsOKInAnOutage(t *testing.T) {
+	for _, o := range []Outage{{}, {Sealed: true}, {NoLeader: true}, {AuditFails: true}, {Denied: true}, {Removed: true}, {Uninitialized: true}} {
+		for _, c := range o.Report(time.Now()).Checks {
+			if c.Status.Rank() < Unknown.Rank() {
+				t.Errorf("%+v: %s is %s", o, c.ID, c.Status)
+			}
+		}
+	}
+}
+
+func TestNamesStayOneShellWord(t *testing.T) {
+	for _, name := range []string{"r2", "a b", "it's", "a$(echo b)c", "a;b", "*", "a\nb"} {
+		if out, err := exec.Command("sh", "-c", "printf %s. "+quote(name)).Output(); err != nil || string(out) != name+"." {
+			t.Errorf("%q became %q: %v", name, out, err)
+		}
+	}
+}

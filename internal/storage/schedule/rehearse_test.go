@@ -1,0 +1,49 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// A bucket's sockets would stop the bubble's clock, so the rehearser gets a directory.
+func TestRehearsalIsDailyAndRetried(t *testing.T) {
+	planned(t, func(p *Plan) { p.Interval = 100 * time.Hour }, func(t *testing.T, _ string, cluster *fakeCluster, _ storage.Store, _ func() Status) {
+		time.Sleep(time.Minute)
+		cluster.stop()
+		var downloads atomic.Int32
+		w := (*cluster.scheduler.workers.Load())["local"]
+		w.Verify = func(context.Context, io.ReadSeeker) error {
+			if downloads.Add(1) == 2 {
+				return errors.New("damaged")
+			}
+			return nil
+		}
+		if r := cluster.scheduler.Rehearse(t.Context(), "local", time.Minute); r.Err != errRehearsing || r.Unrestorable() {
+			t.Errorf("before the first download: %+v", r)
+		}
+		go w.rehearser.run(t.Context())
+		for _, step := range []struct {
+			sleep     time.Duration
+			downloads int32
+		}{{time.Minute, 1}, {23 * time.Hour, 1}, {time.Hour, 2}, {time.Minute, 2}, {longestRetry, 3}} {
+			time.Sleep(step.sleep)
+			r, fails := cluster.scheduler.Rehearse(t.Context(), "local", time.Minute), step.downloads == 2
+			if downloads.Load() != step.downloads || r.Unrestorable() != fails || (r.Err != nil) != fails {
+				t.Errorf("%+v: %d downloads, %+v", step, downloads.Load(), r)
+			}
+		}
+	})
+}
+
+func TestRequestsDownloadLargeSnapshotsRarely(t *testing.T) {
+	last := &trial{Rehearsal: Rehearsal{At: time.Now().Add(-time.Hour)}}
+	if !last.due(Status{LastURL: "u", LastSize: 1 << 20}, true) || last.due(Status{LastURL: "u", LastSize: 100 << 20}, true) {
+		t.Error("after an hour, a request must download 1 MiB again, but not 100 MiB")
+	}
+}
