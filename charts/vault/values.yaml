@@ -799,15 +799,18 @@ serverTelemetry:
   prometheusRules:
     enabled: false
     selectors: {}
-    # Alerts for missing, failing and stale snapshots. See docs/operations/backup.md.
+    # Alerts for a missing leader, sealed servers, and the findings of "vault operator doctor" that the next two values do not cover.
+    # See docs/operations/monitoring.md. With server.ha, a second ServiceMonitor scrapes every server for the alerts' metrics,
+    # unless serviceMonitor.matchLabels is set.
+    healthAlerts: true
+    # Alerts for the findings of the check "backup", such as missing, failing and stale snapshots.
     backupAlerts: true
-    # Alerts for an unhealthy seal and for seal changes that await approval. See docs/operations/metrics.md.
-    # With server.ha, a second ServiceMonitor scrapes the seal metrics of every server, unless serviceMonitor.matchLabels is set.
+    # Alerts for the findings of the check "power", such as a failing seal or manual unsealing.
     sealAlerts: true
     # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/kv.md#find-stale-secrets.
     secretAlerts: true
     # Your own rules, added as a separate group.
     rules: []
-    # - alert: vault-sealed
-    #   expr: vault_core_unsealed == 0
+    # - alert: vault-busy
+    #   expr: vault_core_in_flight_requests > 1000
     #   for: 5m

@@ -409,6 +409,7 @@ serverTelemetry:
   prometheusRules:
     backupAlerts: true
     enabled: false
+    healthAlerts: true
     rules: []
     sealAlerts: true
     secretAlerts: true

@@ -10,6 +10,12 @@ server.restore.at: remove this value after the restore. Otherwise the next resto
 {{- if and (include "vault.restore.on" .) (regexMatch "\\.snap/*$" (toString .Values.server.restore.url)) }}
 server.restore.url: names a single snapshot. After the restore, set the URL to the prefix that holds the snapshots. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
+{{- $monitor := .Values.serverTelemetry.serviceMonitor -}}
+{{- if and (include "vault.alerts.groups" .) (or $monitor.enabled .Values.global.serverTelemetry.prometheusOperator) (not $monitor.authorization) -}}
+{{- if not (regexMatch "(?m)^([^#\\n]*|\\{.*)unauthenticated_metrics_access\\W+[tT1]" (include "vault.config" .)) }}
+serverTelemetry.serviceMonitor.authorization: is not set, and no listener sets unauthenticated_metrics_access, so the servers refuse every scrape. See docs/operations/monitoring.md
+{{- end -}}
+{{- end -}}
 {{- if and (include "vault.injector.offByDefault" .) (include "vault.externalAddr" .) (not (include "vault.csi.on" .)) (not .Values.csi.driver.enabled) }}
 injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set injector.enabled=true to run an injector, or false to silence this warning
 {{- end -}}
@@ -71,7 +77,7 @@ server.standalone.config server.ha.raft server.dataStorage: servers without serv
 {{- if not $server.serviceAccount.create }}
 server.serviceAccount.createSecret server.serviceAccount.annotations server.serviceAccount.extraLabels: server.serviceAccount.create is false
 {{- end }}
-{{- if not (or .Values.serverTelemetry.prometheusRules.rules (and (or .Values.serverTelemetry.prometheusRules.backupAlerts .Values.serverTelemetry.prometheusRules.sealAlerts .Values.serverTelemetry.prometheusRules.secretAlerts) (ne $mode "dev"))) }}
+{{- if not (or .Values.serverTelemetry.prometheusRules.rules (include "vault.alerts.groups" .)) }}
 serverTelemetry.prometheusRules.enabled: serverTelemetry.prometheusRules.rules is empty and no built-in alert applies
 {{- end }}
 {{- end -}}

@@ -1,9 +1,7 @@
 {{- include "vault.defaults" . -}}
 {{- $rules := .Values.serverTelemetry.prometheusRules }}
-{{- $backup := and $rules.backupAlerts (ne (include "vault.mode" .) "dev") }}
-{{- $seal := and $rules.sealAlerts (ne (include "vault.mode" .) "dev") }}
-{{- $secrets := and $rules.secretAlerts (ne (include "vault.mode" .) "dev") }}
-{{- if and (include "vault.runs" .) $rules.enabled (or $rules.rules $backup $seal $secrets) }}
+{{- $groups := include "vault.alerts.groups" . | splitList " " | compact }}
+{{- if and (include "vault.runs" .) $rules.enabled (or $rules.rules $groups) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -15,19 +13,12 @@ spec:
       rules:
         {{- toYaml . | nindent 8 }}
     {{- end }}
-    {{- if $backup }}
-    - name: {{ include "vault.fullname" . }}-backup
+    {{- $namespace := include "vault.namespace" . }}
+    {{- $name := include "vault.fullname" . }}
+    {{- $context := dict "rules" $rules "name" $name "namespace" $namespace "release" (printf "%s/%s" $namespace $name) "pods" (printf "namespace=%q,pod=~\"%s-[0-9]+\"" $namespace $name) }}
+    {{- range $groups }}
+    - name: {{ $name }}-{{ . }}
       rules:
-        {{- include "vault.alerts.backup" . | nindent 8 }}
-    {{- end }}
-    {{- if $seal }}
-    - name: {{ include "vault.fullname" . }}-seal
-      rules:
-        {{- include "vault.alerts.seal" . | nindent 8 }}
-    {{- end }}
-    {{- if $secrets }}
-    - name: {{ include "vault.fullname" . }}-secrets
-      rules:
-        {{- include "vault.alerts.secrets" . | nindent 8 }}
+        {{- include (print "vault.alerts." .) $context | trim | nindent 8 }}
     {{- end }}
 {{- end }}

@@ -8,10 +8,12 @@
 {{- end }}
 {{- $ha := eq (include "vault.mode" .) "ha" }}
 {{- $scrapes := list (dict "name" (include "vault.fullname" .) "labels" ($labels | default (dict ($ha | ternary "vault-active" "vault-internal") "true")) "metricRelabelings" $monitor.metricRelabelings) }}
-{{- /* A seal can fail on a standby alone. Its other metrics are dropped, so that dashboards still see only the active server. */}}
-{{- $rules := .Values.serverTelemetry.prometheusRules }}
-{{- if and $ha (not $labels) $rules.enabled $rules.sealAlerts }}
-{{- $keep := list (dict "action" "keep" "sourceLabels" (list "__name__") "regex" "vault_seal_(healthy|pending_changes)") }}
+{{- /*
+The internal Service has the standbys and sealed servers too, and needs no service_registration.
+Most of their metrics are dropped, so that dashboards still see only the active server.
+*/}}
+{{- if and $ha (not $labels) (contains "report" (include "vault.alerts.groups" .)) }}
+{{- $keep := list (dict "action" "keep" "sourceLabels" (list "__name__") "regex" "vault_(core_unsealed|doctor_.+|seal_healthy|seal_pending_changes)") }}
 {{- $scrapes = append $scrapes (dict "name" (printf "%s-seals" (include "vault.fullname" .)) "labels" (dict "vault-internal" "true") "metricRelabelings" $keep) }}
 {{- end }}
 {{- range $scrape := $scrapes }}

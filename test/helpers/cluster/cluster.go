@@ -38,6 +38,9 @@ type Options struct {
 	Stderr io.Writer          // gets the output of go build; nil: os.Stderr
 	BinDir string             // with the server's programs; "": what Build makes
 
+	// Listener is HCL for every node's listener block.
+	Listener string
+
 	// TLSDir has tls.crt and tls.key, a self-signed certificate that every node serves; "": no TLS.
 	TLSDir string
 
@@ -154,7 +157,7 @@ func (c *Cluster) start(ctx context.Context, options Options) error {
 		if options.Node != nil {
 			extra += "\n" + options.Node(i)
 		}
-		if err := n.configure(options.Log, extra); err != nil {
+		if err := n.configure(options.Log, options.Listener, extra); err != nil {
 			return err
 		}
 		if err := n.launch(); err != nil {

@@ -50,7 +50,7 @@ func newNode(c *Cluster, i int, host string, port int, env []string) *Node {
 }
 
 // configure writes the configuration file, in which extra comes last.
-func (n *Node) configure(level, extra string) error {
+func (n *Node) configure(level, listener, extra string) error {
 	if level == "" {
 		level = "info"
 	}
@@ -63,6 +63,9 @@ func (n *Node) configure(level, extra string) error {
 	if n.tlsDir != "" {
 		security = fmt.Sprintf("tls_cert_file   = %q\n  tls_key_file    = %q", n.certificate(), filepath.Join(n.tlsDir, "tls.key"))
 		trust = fmt.Sprintf("    leader_ca_cert_file = %q\n", n.certificate())
+	}
+	if listener != "" {
+		security += "\n  " + listener
 	}
 	_, address, _ := strings.Cut(n.Addr, "://")
 	var raftSettings strings.Builder

@@ -2,17 +2,7 @@
 
 package charts
 
-import (
-	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
-	"testing"
-
-	"sigs.k8s.io/yaml"
-
-	"github.com/strongroom/strongroom/test/helpers/apt"
-)
+import "testing"
 
 func TestVaultRestore(t *testing.T) {
 	const set = "server-statefulset.yaml"
@@ -44,41 +34,4 @@ func TestVaultRestore(t *testing.T) {
 			map[string]string{fromSecret("AWS_REGION") + ".name": "mine"}),
 		statefulSet("the pod's identity", bucket[:1], map[string]string{fromSecret("AWS_ACCESS_KEY_ID") + ".name": ""}),
 	})
-}
-
-func TestVaultBackupAlerts(t *testing.T) { testAlerts(t, "testdata/backup-alerts.yaml") }
-
-func TestVaultSealAlerts(t *testing.T) { testAlerts(t, "testdata/seal-alerts.yaml") }
-
-func TestVaultSecretAlerts(t *testing.T) { testAlerts(t, "testdata/secret-alerts.yaml") }
-
-func testAlerts(t *testing.T, series string) {
-	vault.testAlerts(t, series, "--set", "serverTelemetry.prometheusRules.enabled=true")
-}
-
-// testAlerts renders the chart with args, and evaluates its alerts with Prometheus' promtool on the series in a file.
-func (c chart) testAlerts(t *testing.T, series string, args ...string) {
-	t.Parallel()
-	promtool, err := apt.Unpack("promtool", "promtool", "prometheus") // it has its own package since Debian 13
-	if err != nil {
-		t.Fatal(err)
-	}
-	rendered, err := c.template(t, args...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := objects(t, rendered)
-	rules, err := yaml.Marshal(all[slices.IndexFunc(all, func(o object) bool { return o.GetKind() == "PrometheusRule" })].Object["spec"])
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	for name, text := range map[string]string{"rules.yaml": string(rules), "test.yaml": read(t, series)} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", filepath.Join(dir, "test.yaml")).CombinedOutput(); err != nil {
-		t.Errorf("promtool: %v\n%s", err, out)
-	}
 }

@@ -285,7 +285,7 @@ func TestVaultTelemetry(t *testing.T) {
 		{name: "ha", set: with(on, raft...), file: monitor, want: map[string]string{".spec.selector.matchLabels.vault-active": "true"}},
 		{name: "the standbys' seals", set: with(with(on, raft...), ruled[0]), file: monitor, named: "vault-seals", want: map[string]string{
 			".spec.selector.matchLabels.vault-internal": "true", ".spec.selector.matchLabels.vault-active": "",
-			end + ".metricRelabelings[*].action": "keep", end + ".metricRelabelings[*].regex": "vault_seal_(healthy|pending_changes)",
+			end + ".metricRelabelings[*].action": "keep", end + ".metricRelabelings[*].regex": "*seal_healthy*",
 		}},
 		{name: "no standbys without the alerts", set: with(on, raft...), file: monitor, named: "vault-seals", none: true},
 		{name: "no standbys in standalone mode", set: with(on, ruled[0]), file: monitor, named: "vault-seals", none: true},
@@ -306,12 +306,19 @@ func TestVaultTelemetry(t *testing.T) {
 				end + ".tlsConfig.foo": "bar", end + ".authorization.type": "x", end + ".metricRelabelings[*]": "foo", end + ".relabelings[*]": "foo",
 			}},
 		{name: "off", set: ruled[1:], file: rules, none: true},
-		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-backup vault-seal vault-secrets"}},
+		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-report vault-secrets"}},
 		{name: "no backups in development mode", set: with(dev, ruled[0]), file: rules, none: true},
-		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, want: map[string]string{".spec.groups[*].name": "vault-seal"}},
-		{name: "no rules", set: with(ruled[:1], "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.sealAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, none: true},
+		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=false", "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, want: map[string]string{
+			".spec.groups[*].rules[*].alert": "StrongroomReportMissing StrongroomSealUnhealthy StrongroomSealChangePending StrongroomFinding",
+		}},
+		{name: "values reused from a release without healthAlerts", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=null"), file: rules, want: map[string]string{
+			".spec.groups[0].rules[*].alert": "StrongroomNoLeader *",
+		}},
+		{name: "scrapes would be refused", set: with(on, ruled[0]), file: "warnings-configmap.yaml", want: map[string]string{".data.warnings": "*refuse every scrape*"}},
+		{name: "public metrics", set: with(on, ruled[0], `server.standalone.config=unauthenticated_metrics_access = "true"`), file: "warnings-configmap.yaml", none: true},
+		{name: "no rules", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=false", "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.sealAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, none: true},
 		{name: "by default", set: ruled, file: rules, want: map[string]string{
-			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-backup vault-seal vault-secrets", ".spec.groups[0].rules[0].foo": "bar",
+			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-report vault-secrets", ".spec.groups[0].rules[0].foo": "bar",
 		}},
 		{name: "selectors", set: with(ruled, "serverTelemetry.prometheusRules.selectors.baz=qux"), file: rules, want: map[string]string{
 			".metadata.labels.release": "", ".metadata.labels.baz": "qux",

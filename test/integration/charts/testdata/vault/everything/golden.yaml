@@ -966,47 +966,88 @@ spec:
         - alert: vault-sealed
           expr: vault_core_unsealed == 0
           for: 5m
-    - name: vault-backup
+    - name: vault-report
       rules:
+        # One series for each code, with its highest severity.
+        - record: strongroom:findings:recent
+          labels: {"namespace":"vault","statefulset":"vault"}
+          expr: |-
+            max by (code, severity) (last_over_time(vault_doctor_findings{namespace="vault",pod=~"vault-[0-9]+",check=~"backup|nodes|access|audit|resources|power",severity="critical"}[5m]))
+            or on (code) label_replace(
+              max by (code) (last_over_time(vault_doctor_findings{namespace="vault",pod=~"vault-[0-9]+",check=~"backup|nodes|access|audit|resources|power"}[5m]))
+              or label_replace(
+                count(max by (pod) (vault_core_unsealed{namespace="vault",pod=~"vault-[0-9]+"}) == 0)
+                and on () (max_over_time(vault_core_active{namespace="vault",pod=~"vault-[0-9]+"}[5m]) == 1 or max_over_time(vault_doctor_status{namespace="vault",pod=~"vault-[0-9]+"}[5m]))
+                unless on () last_over_time(vault_doctor_findings{namespace="vault",pod=~"vault-[0-9]+",code="node_unreachable"}[5m]),
+                "code", "node_sealed", "", ""),
+              "severity", "warning", "", "")
+        # The codes that have lasted 15 minutes. With "for", an alert would resolve and wait again when its finding becomes critical.
+        - record: strongroom:findings:lasting
+          expr: |-
+            strongroom:findings:recent{namespace="vault",statefulset="vault"}
+            and on (code) count_over_time((max by (code) (strongroom:findings:recent{namespace="vault",statefulset="vault"}))[16m:1m]) >= 15
+        - alert: StrongroomNoLeader
+          expr: absent(vault_core_active{namespace="vault",pod=~"vault-[0-9]+"} == 1 or vault_doctor_status{namespace="vault",pod=~"vault-[0-9]+"})
+          for: 3m
+          labels: {"namespace":"vault","severity":"critical","statefulset":"vault"}
+          annotations:
+            summary: vault/vault has no active server, or Prometheus cannot scrape it
+            description: "The servers may be sealed, down or without a quorum. Run: vault operator doctor. If a server is active, check Prometheus' targets."
+        - alert: StrongroomReportMissing
+          expr: absent_over_time(vault_doctor_status{namespace="vault",pod=~"vault-[0-9]+"}[5m]) and on () (max_over_time(vault_core_active{namespace="vault",pod=~"vault-[0-9]+"}[5m]) == 1 or max_over_time(vault_doctor_status{namespace="vault",pod=~"vault-[0-9]+"}[5m]))
+          for: 10m
+          labels: {"namespace":"vault","severity":"warning","statefulset":"vault"}
+          annotations:
+            summary: Prometheus gets no report from vault/vault, so its findings cannot alert
+            description: Check that a server is active, runs this chart's release, and does not filter the doctor metrics.
+        - alert: StrongroomNodeSealed
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="node_sealed"}
+          annotations:
+            summary: vault/vault has a sealed server
+            description: "For the cause and the fix, run: vault operator doctor. If it names no sealed node, a pod has not joined the cluster."
         - alert: StrongroomBackupMissing
-          expr: absent(vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+",storage_type!="local"})
-          for: 1h
-          labels: {severity: warning}
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_missing"}
+          for: 45m
           annotations:
-            summary: vault/vault writes no snapshots to a bucket
-            description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
+            summary: vault/vault has no off-site backup
+            description: "For the cause and the fix, run: vault operator doctor"
         - alert: StrongroomBackupFailing
-          expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
-          for: 15m
-          labels: {severity: warning}
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_failing"}
+            unless (strongroom:findings:lasting{code=~"backup_failing"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"backup_stale"})
           annotations:
-            summary: Snapshots of vault/vault are failing
-            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
+            summary: vault/vault fails to store snapshots
+            description: "For the cause and the fix, run: vault operator doctor"
         - alert: StrongroomBackupStale
-          expr: >-
-            max by (namespace, name) (vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+"})
-            > 2 * max by (namespace, name) (vault_autosnapshots_interval_seconds{namespace="vault",pod=~"vault-[0-9]+"})
-          for: 15m
-          labels: {severity: critical}
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_stale"}
           annotations:
-            summary: The last good snapshot of vault/vault is older than twice the snapshot interval
-            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
-    - name: vault-seal
-      rules:
+            summary: vault/vault has a schedule without a recent snapshot
+            description: "For the cause and the fix, run: vault operator doctor"
         - alert: StrongroomSealUnhealthy
-          expr: min by (namespace, pod, name, type) (vault_seal_healthy{namespace="vault",pod=~"vault-[0-9]+"}) == 0
-          for: 15m
-          labels: {severity: critical}
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="seal_unhealthy"}
           annotations:
-            summary: "The seal {{ $labels.name }} of vault/vault fails on {{ $labels.pod }}"
-            description: "This seal would not unseal the server after a restart. For the cause, run: kubectl -n vault exec {{ $labels.pod }} -- vault status"
+            summary: vault/vault has a failing seal
+            description: "For the cause and the fix, run: vault operator doctor"
         - alert: StrongroomSealChangePending
-          expr: max by (namespace) (vault_seal_pending_changes{namespace="vault",pod=~"vault-[0-9]+"}) > 0
-          for: 1h
-          labels: {severity: warning}
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="seal_change_pending"}
+          for: 45m
           annotations:
-            summary: The configured seals of vault/vault differ from the enrolled seals
-            description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"
+            summary: vault/vault has a change of seals that awaits the key holders
+            description: "For the cause and the fix, run: vault operator doctor"
+        - alert: StrongroomFinding
+          expr: |-
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code!~"node_sealed|backup_missing|backup_failing|backup_stale|seal_unhealthy|seal_change_pending"}
+            unless (strongroom:findings:lasting{code=~"backup_not_rehearsed|backup_behind"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"backup_failing|backup_stale"})
+            unless (strongroom:findings:lasting{code=~"node_not_checked"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed|node_unreachable|version_mismatch"})
+            unless (strongroom:findings:lasting{code=~"too_few_nodes"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed"})
+          annotations:
+            summary: vault/vault reports {{ $labels.code }}
+            description: "For the cause and the fix, run: vault operator doctor"
     - name: vault-secrets
       rules:
         - alert: StrongroomSecretsDue
@@ -1102,7 +1143,7 @@ spec:
           name: metrics
       metricRelabelings:
         - action: keep
-          regex: vault_seal_(healthy|pending_changes)
+          regex: vault_(core_unsealed|doctor_.+|seal_healthy|seal_pending_changes)
           sourceLabels:
           - __name__
   namespaceSelector:
