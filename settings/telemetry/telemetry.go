@@ -98,7 +98,7 @@ func unsent(path string) settings.Setter {
 		if f.Value == "" {
 			return nil
 		}
-		return f.Errorf("this service is not supported: use statsd_address or dogstatsd_addr, or scrape the metrics at %s?format=prometheus (docs/operations/metrics.md)", path)
+		return f.Errorf("this service is not supported: use statsd_address or dogstatsd_addr, or scrape the metrics at %s?format=prometheus (docs/operations/monitoring.md)", path)
 	}
 }
 

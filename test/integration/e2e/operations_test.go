@@ -316,9 +316,9 @@ func clusterRunbooks() []runbook {
 		{path: "../../../docs/operations/README.md", blocks: []seen{
 			{"Conventions", "export VAULT_ADDR=https://vault-0.example.com:8200", []string{loggedIn}, nil},
 		}},
-		{path: "../../../docs/operations/health.md", blocks: []seen{
-			{"Check a cluster's health", listPeers, []string{`^vault-0 +\S+ +leader +true$`, `^Healthy: +true$`, `^Failure Tolerance: +1$`}, nil},
-			{"Check one node", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n429\n\z`}, nil},
+		{path: "../../../docs/operations/monitoring.md", blocks: []seen{
+			{"Check one node", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n\z`},
+				alsoType("vault operator raft autopilot state", `^Failure Tolerance: +1$`)},
 		}},
 		{path: "../../../docs/operations/auto-unseal.md", blocks: []seen{
 			{"Restart a node", "ssh vault-2 sudo systemctl restart strongroom", []string{nothing}, nil},
