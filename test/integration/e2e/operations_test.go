@@ -317,8 +317,8 @@ func clusterRunbooks() []runbook {
 			{"Conventions", "export VAULT_ADDR=https://vault-0.example.com:8200", []string{loggedIn}, nil},
 		}},
 		{path: "../../../docs/operations/monitoring.md", blocks: []seen{
-			{"Check one node", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n\z`},
-				alsoType("vault operator raft autopilot state", `^Failure Tolerance: +1$`)},
+			{"Check the nodes", "vault operator raft autopilot state", []string{`^Healthy: +true$`, `^Failure Tolerance: +1$`}, nil},
+			{"Check the nodes", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n\z`}, nil},
 		}},
 		{path: "../../../docs/operations/auto-unseal.md", blocks: []seen{
 			{"Restart a node", "ssh vault-2 sudo systemctl restart strongroom", []string{nothing}, nil},
