@@ -799,13 +799,13 @@ serverTelemetry:
   prometheusRules:
     enabled: false
     selectors: {}
-    # Alerts for a missing leader, sealed servers, and the findings of "vault operator doctor" that the next two values do not cover.
+    # Alerts for a missing leader, sealed servers, and the findings of "vault operator doctor".
     # See docs/operations/monitoring.md. With server.ha, a second ServiceMonitor scrapes every server for the alerts' metrics,
     # unless serviceMonitor.matchLabels is set.
     healthAlerts: true
-    # Alerts for the findings of the check "backup", such as missing, failing and stale snapshots.
+    # Alerts for missing, failing and stale snapshots. false also omits the findings of the check "backup".
     backupAlerts: true
-    # Alerts for the findings of the check "power", such as a failing seal or manual unsealing.
+    # Alerts for an unhealthy seal and for seal changes that await approval. false also omits the findings of the check "power".
     sealAlerts: true
     # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/kv.md#find-stale-secrets.
     secretAlerts: true

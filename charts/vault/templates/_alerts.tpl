@@ -2,7 +2,9 @@
 {{- define "vault.alerts.groups" -}}
 {{- $rules := .Values.serverTelemetry.prometheusRules -}}
 {{- if and $rules.enabled (include "vault.runs" .) (ne (include "vault.mode" .) "dev") -}}
-{{- if or $rules.healthAlerts $rules.backupAlerts $rules.sealAlerts }}report {{ end -}}
+{{- if $rules.healthAlerts }}report {{ end -}}
+{{- if $rules.backupAlerts }}backup {{ end -}}
+{{- if $rules.sealAlerts }}seal {{ end -}}
 {{- if $rules.secretAlerts }}secrets{{ end -}}
 {{- end -}}
 {{- end -}}
@@ -29,21 +31,18 @@ and ranges of five minutes bridge a failover. A failed scrape or a deleted pod h
     max by (code, severity) (last_over_time(vault_doctor_findings{ {{- $findings }},severity="critical"}[5m]))
     or on (code) label_replace(
       max by (code) (last_over_time(vault_doctor_findings{ {{- $findings }}}[5m]))
-      {{- if .rules.healthAlerts }}
       {{- /* The report does not know a sealed pod that has never joined, and calls one that has lost its volume unreachable. */}}
       or label_replace(
         count(max by (pod) (vault_core_unsealed{ {{- .pods }}}) == 0)
         and on () {{ $leader }}
         unless on () last_over_time(vault_doctor_findings{ {{- .pods }},code="node_unreachable"}[5m]),
-        "code", "node_sealed", "", "")
-      {{- end }},
+        "code", "node_sealed", "", ""),
       "severity", "warning", "", "")
 # The codes that have lasted 15 minutes. With "for", an alert would resolve and wait again when its finding becomes critical.
 - record: strongroom:findings:lasting
   expr: |-
     strongroom:findings:recent{ {{- $own }}}
     and on (code) count_over_time((max by (code) (strongroom:findings:recent{ {{- $own }}}))[16m:1m]) >= 15
-{{- if .rules.healthAlerts }}
 - alert: StrongroomNoLeader
   expr: absent(vault_core_active{ {{- .pods }}} == 1 or vault_doctor_status{ {{- .pods }}})
   for: 3m
@@ -51,46 +50,76 @@ and ranges of five minutes bridge a failover. A failed scrape or a deleted pod h
   annotations:
     summary: {{ .release }} has no active server, or Prometheus cannot scrape it
     description: "The servers may be sealed, down or without a quorum. Run: vault operator doctor. If a server is active, check Prometheus' targets."
-{{- end }}
 - alert: StrongroomReportMissing
-  expr: absent_over_time(vault_doctor_status{ {{- .pods }}}[5m]){{ if .rules.healthAlerts }} and on () {{ $leader }}{{ end }}
+  expr: absent_over_time(vault_doctor_status{ {{- .pods }}}[5m]) and on () {{ $leader }}
   for: 10m
   labels: {{ $warning }}
   annotations:
     summary: Prometheus gets no report from {{ .release }}, so its findings cannot alert
     description: Check that a server is active, runs this chart's release, and does not filter the doctor metrics.
-{{- $named := list }}
-{{- $alerts := list }}
-{{- range include "vault.alerts.named" . | fromYamlArray }}
-{{- $named = append $named .code }}
-{{- if get $.rules .value }}{{ $alerts = append $alerts (set . "match" (printf "code=%q" .code)) }}{{ end }}
-{{- end }}
-{{- /* A finding does not alert while its likely cause does. */}}
-{{- $causes := dict "node_not_checked" "node_sealed|node_unreachable|version_mismatch" "too_few_nodes" "node_sealed" "backup_not_rehearsed|backup_behind" "backup_failing|backup_stale" }}
-{{- range append $alerts (dict "name" "Finding" "match" (printf "code!~%q" (join "|" $named)) "summary" "reports {{ $labels.code }}" "causes" $causes) }}
-- alert: Strongroom{{ .name }}
-  expr: |-
-    strongroom:findings:lasting{ {{- $own }},{{ .match }}}
-    {{- range $effect, $cause := .causes }}
-    unless (strongroom:findings:lasting{code=~"{{ $effect }}"} and on () strongroom:findings:lasting{ {{- $own }},code=~"{{ $cause }}"})
-    {{- end }}
-  {{- with .for }}
-  for: {{ . }}
-  {{- end }}
+- alert: StrongroomNodeSealed
+  expr: strongroom:findings:lasting{ {{- $own }},code="node_sealed"}
   annotations:
-    summary: {{ $.release }} {{ .summary }}
-    description: "For the cause and the fix, run: vault operator doctor{{ .hint }}"
-{{- end }}
+    summary: {{ .release }} has a sealed server
+    description: "Run: vault operator doctor. If it names no sealed node, a pod has not joined the cluster."
+{{- /* A finding does not alert while its likely cause does, or an alert of the next two groups, which names the schedule or seal. */}}
+- alert: StrongroomFinding
+  expr: |-
+    strongroom:findings:lasting{ {{- $own }},code!="node_sealed"}
+    {{- range $code, $cause := dict "node_not_checked" "node_sealed|node_unreachable|version_mismatch" "too_few_nodes" "node_sealed" }}
+    unless (strongroom:findings:lasting{code="{{ $code }}"} and on () strongroom:findings:lasting{ {{- $own }},code=~"{{ $cause }}"})
+    {{- end }}
+    {{- range $alert, $codes := dict "BackupMissing" "backup_missing" "BackupFailing" "backup_failing|backup_not_rehearsed" "BackupStale" "backup_stale" "SealUnhealthy" "seal_unhealthy" "SealChangePending" "seal_change_pending" }}
+    unless (strongroom:findings:lasting{code=~"{{ $codes }}"} and on (namespace) last_over_time(ALERTS{alertname="Strongroom{{ $alert }}"}[12m]))
+    {{- end }}
+  annotations:
+    summary: {{ .release }} reports {{ "{{ $labels.code }}" }}
+    description: "For the cause and the fix, run: vault operator doctor"
 {{- end -}}
 
-{{/* The findings that have their own alert. Users route on these names. */}}
-{{- define "vault.alerts.named" -}}
-- {name: NodeSealed, code: node_sealed, value: healthAlerts, summary: has a sealed server, hint: ". If it names no sealed node, a pod has not joined the cluster."}
-- {name: BackupMissing, code: backup_missing, value: backupAlerts, summary: has no off-site backup, for: 45m}
-- {name: BackupFailing, code: backup_failing, value: backupAlerts, summary: fails to store snapshots, causes: {backup_failing: backup_stale}}
-- {name: BackupStale, code: backup_stale, value: backupAlerts, summary: has a schedule without a recent snapshot}
-- {name: SealUnhealthy, code: seal_unhealthy, value: sealAlerts, summary: has a failing seal}
-- {name: SealChangePending, code: seal_change_pending, value: sealAlerts, summary: has a change of seals that awaits the key holders, for: 45m}
+{{/* The alerts about backups, as a YAML list of Prometheus rules. Only the active server reports these metrics. */}}
+{{- define "vault.alerts.backup" -}}
+- alert: StrongroomBackupMissing
+  expr: absent(vault_autosnapshots_last_success_age_seconds{ {{- .pods }},storage_type!="local"})
+  for: 1h
+  labels: {severity: warning}
+  annotations:
+    summary: {{ .release }} writes no snapshots to a bucket
+    description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
+- alert: StrongroomBackupFailing
+  expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{ {{- .pods }}}) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: Snapshots of {{ .release }} are failing
+    description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ "{{ $labels.name }}" }}"
+- alert: StrongroomBackupStale
+  expr: >-
+    max by (namespace, name) (vault_autosnapshots_last_success_age_seconds{ {{- .pods }}})
+    > 2 * max by (namespace, name) (vault_autosnapshots_interval_seconds{ {{- .pods }}})
+  for: 15m
+  labels: {severity: critical}
+  annotations:
+    summary: The last good snapshot of {{ .release }} is older than twice the snapshot interval
+    description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ "{{ $labels.name }}" }}"
+{{- end -}}
+
+{{/* The alerts about seals. Each server reports its own seals, so the chart adds a ServiceMonitor for the standbys. */}}
+{{- define "vault.alerts.seal" -}}
+- alert: StrongroomSealUnhealthy
+  expr: min by (namespace, pod, name, type) (vault_seal_healthy{ {{- .pods }}}) == 0
+  for: 15m
+  labels: {severity: critical}
+  annotations:
+    summary: "The seal {{ "{{ $labels.name }}" }} of {{ .release }} fails on {{ "{{ $labels.pod }}" }}"
+    description: "This seal would not unseal the server after a restart. For the cause, run: kubectl -n {{ .namespace }} exec {{ "{{ $labels.pod }}" }} -- vault status"
+- alert: StrongroomSealChangePending
+  expr: max by (namespace) (vault_seal_pending_changes{ {{- .pods }}}) > 0
+  for: 1h
+  labels: {severity: warning}
+  annotations:
+    summary: The configured seals of {{ .release }} differ from the enrolled seals
+    description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"
 {{- end -}}
 
 {{/* The alert about KV secrets. The range bridges a failover: a new active server reports after its first check. */}}

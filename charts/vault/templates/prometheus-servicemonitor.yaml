@@ -12,7 +12,7 @@
 The internal Service has the standbys and sealed servers too, and needs no service_registration.
 Most of their metrics are dropped, so that dashboards still see only the active server.
 */}}
-{{- if and $ha (not $labels) (contains "report" (include "vault.alerts.groups" .)) }}
+{{- if and $ha (not $labels) (regexMatch "report|seal" (include "vault.alerts.groups" .)) }}
 {{- $keep := list (dict "action" "keep" "sourceLabels" (list "__name__") "regex" "vault_(core_unsealed|doctor_.+|seal_healthy|seal_pending_changes)") }}
 {{- $scrapes = append $scrapes (dict "name" (printf "%s-seals" (include "vault.fullname" .)) "labels" (dict "vault-internal" "true") "metricRelabelings" $keep) }}
 {{- end }}

@@ -29,6 +29,14 @@ import (
 
 const withAlerts = "serverTelemetry.serviceMonitor.enabled=true,serverTelemetry.prometheusRules.enabled=true"
 
+func TestVaultBackupAlerts(t *testing.T) {
+	vault.testAlerts(t, "testdata/backup-alerts.yaml", "--set", withAlerts+",serverTelemetry.prometheusRules.healthAlerts=false")
+}
+
+func TestVaultSealAlerts(t *testing.T) {
+	vault.testAlerts(t, "testdata/seal-alerts.yaml", "--set", withAlerts)
+}
+
 func TestVaultSecretAlerts(t *testing.T) {
 	vault.testAlerts(t, "testdata/secret-alerts.yaml", "--set", withAlerts)
 }
@@ -39,7 +47,7 @@ type timeline map[string]string
 // firing maps a minute to all the alerts that fire from then on, each as NAME/SEVERITY/CODE.
 type firing map[int]string
 
-// expectAlerts checks every minute of 70.
+// expectAlerts checks every minute before StrongroomBackupMissing can fire.
 func expectAlerts(t *testing.T, values string, input timeline, want firing) {
 	t.Helper()
 	var test strings.Builder
@@ -49,7 +57,7 @@ func expectAlerts(t *testing.T, values string, input timeline, want firing) {
 	}
 	test.WriteString("  promql_expr_test:\n")
 	var alerts []string
-	for minute := range 70 {
+	for minute := range 60 {
 		if changed, ok := want[minute]; ok {
 			alerts = strings.Fields(changed)
 		}
@@ -84,21 +92,25 @@ func TestVaultReportAlerts(t *testing.T) {
 		"findings outlast a failover": {"", timeline{report: before, nextReport: after,
 			finding(0, "backup", "backup_missing", "critical"): before, finding(1, "backup", "backup_missing", "critical"): after,
 			finding(0, "power", "seal_unhealthy", "warning"): before, finding(1, "power", "seal_unhealthy", "warning"): after,
-		}, firing{14: "SealUnhealthy/warning/seal_unhealthy", 59: "SealUnhealthy/warning/seal_unhealthy BackupMissing/critical/backup_missing"}},
+		}, firing{14: "Finding/warning/seal_unhealthy"}},
+		"a seal alerts once": {"", timeline{report: always, finding(0, "power", "seal_unhealthy", "critical"): before, `vault_seal_healthy{pod="vault-1"}`: "0x29 1x40"},
+			firing{15: "SealUnhealthy/critical/", 30: ""}},
+		"a bucket in the cluster": {"", timeline{report: always, finding(0, "backup", "backup_missing", "critical"): always,
+			`vault_autosnapshots_last_success_age_seconds{pod="vault-0"}`: always}, firing{14: "Finding/critical/backup_missing"}},
 		"a finding becomes critical": {"", timeline{report: always, finding(0, "resources", "disk_space", "warning"): always, finding(0, "resources", "disk_space", "critical"): after},
 			firing{14: "Finding/warning/disk_space", 32: "Finding/critical/disk_space"}},
 		"a dead bucket": {"", timeline{report: always, finding(0, "backup", "backup_failing", "warning"): always,
 			finding(0, "backup", "backup_not_rehearsed", "unknown"): before, finding(0, "backup", "backup_stale", "critical"): after,
-		}, firing{14: "BackupFailing/warning/backup_failing", 46: "BackupStale/critical/backup_stale"}},
+			`vault_autosnapshots_consecutive_errors{pod="vault-0"}`: always,
+		}, firing{15: "BackupFailing/warning/", 46: "BackupFailing/warning/ Finding/critical/backup_stale"}},
 		"a lost volume": {"", timeline{report: always, `vault_core_unsealed{pod="vault-2"}`: "0x70",
 			finding(0, "nodes", "node_unreachable", "critical"): always, finding(0, "power", "node_not_checked", "unknown"): always,
 		}, firing{14: "Finding/critical/node_unreachable"}},
-		"a pod joins late":        {"", timeline{report: always, `vault_core_unsealed{pod="vault-2"}`: "0x29 1x40"}, firing{14: "NodeSealed/warning/node_sealed", 30: ""}},
-		"only another release":    {"", timeline{report: before, `vault_doctor_status{pod="vault-test-0"}`: always}, firing{33: "NoLeader/critical/"}},
-		"an earlier release":      {"", timeline{`vault_core_active{pod="vault-0"}`: always}, firing{10: "ReportMissing/warning/"}},
-		"only healthAlerts":       {rules + "backupAlerts=false" + rules + "sealAlerts=false", unsafe, firing{14: "Finding/warning/not_checked"}},
-		"no healthAlerts":         {rules + "healthAlerts=false", unsafe, firing{59: "BackupMissing/critical/backup_missing SealChangePending/warning/seal_change_pending"}},
-		"no healthAlerts or pods": {rules + "healthAlerts=false", nil, firing{10: "ReportMissing/warning/"}},
+		"a pod joins late":     {"", timeline{report: always, `vault_core_unsealed{pod="vault-2"}`: "0x29 1x40"}, firing{14: "NodeSealed/warning/node_sealed", 30: ""}},
+		"only another release": {"", timeline{report: before, `vault_doctor_status{pod="vault-test-0"}`: always}, firing{33: "NoLeader/critical/"}},
+		"an earlier release":   {"", timeline{`vault_core_active{pod="vault-0"}`: always}, firing{10: "ReportMissing/warning/"}},
+		"only healthAlerts":    {rules + "backupAlerts=false" + rules + "sealAlerts=false", unsafe, firing{14: "Finding/warning/not_checked"}},
+		"no healthAlerts":      {rules + "healthAlerts=false", unsafe, nil},
 	} {
 		t.Run(name, func(t *testing.T) { expectAlerts(t, c.values, c.input, c.want) })
 	}
@@ -158,7 +170,7 @@ func TestVaultAlertsOnRealServers(t *testing.T) {
 					return strings.Contains(all, filepath.Base(want)) && !settling.MatchString(all)
 				})
 				want += " Finding/warning/manual_unseal Finding/warning/audit_missing"
-				expectAlerts(t, values, input, firing{14: want, 59: want + " BackupMissing/critical/backup_missing"})
+				expectAlerts(t, values, input, firing{14: want})
 
 				// Without the report, only the nodes' own gauges are left.
 				maps.DeleteFunc(input, func(series, _ string) bool { return strings.HasPrefix(series, "vault_doctor_findings") })

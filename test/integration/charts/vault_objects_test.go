@@ -306,10 +306,10 @@ func TestVaultTelemetry(t *testing.T) {
 				end + ".tlsConfig.foo": "bar", end + ".authorization.type": "x", end + ".metricRelabelings[*]": "foo", end + ".relabelings[*]": "foo",
 			}},
 		{name: "off", set: ruled[1:], file: rules, none: true},
-		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-report vault-secrets"}},
+		{name: "only the chart's alerts", set: ruled[:1], file: rules, want: map[string]string{".spec.groups[*].name": "vault-report vault-backup vault-seal vault-secrets"}},
 		{name: "no backups in development mode", set: with(dev, ruled[0]), file: rules, none: true},
 		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=false", "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, want: map[string]string{
-			".spec.groups[*].rules[*].alert": "StrongroomReportMissing StrongroomSealUnhealthy StrongroomSealChangePending StrongroomFinding",
+			".spec.groups[*].rules[*].alert": "StrongroomSealUnhealthy StrongroomSealChangePending",
 		}},
 		{name: "values reused from a release without healthAlerts", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=null"), file: rules, want: map[string]string{
 			".spec.groups[0].rules[*].alert": "StrongroomNoLeader *",
@@ -318,7 +318,7 @@ func TestVaultTelemetry(t *testing.T) {
 		{name: "public metrics", set: with(on, ruled[0], `server.standalone.config=unauthenticated_metrics_access = "true"`), file: "warnings-configmap.yaml", none: true},
 		{name: "no rules", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=false", "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.sealAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, none: true},
 		{name: "by default", set: ruled, file: rules, want: map[string]string{
-			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-report vault-secrets", ".spec.groups[0].rules[0].foo": "bar",
+			".metadata.labels.release": "prometheus", ".spec.groups[*].name": "vault vault-report vault-backup vault-seal vault-secrets", ".spec.groups[0].rules[0].foo": "bar",
 		}},
 		{name: "selectors", set: with(ruled, "serverTelemetry.prometheusRules.selectors.baz=qux"), file: rules, want: map[string]string{
 			".metadata.labels.release": "", ".metadata.labels.baz": "qux",

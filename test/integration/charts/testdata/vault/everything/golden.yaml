@@ -1001,53 +1001,64 @@ spec:
             summary: Prometheus gets no report from vault/vault, so its findings cannot alert
             description: Check that a server is active, runs this chart's release, and does not filter the doctor metrics.
         - alert: StrongroomNodeSealed
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="node_sealed"}
+          expr: strongroom:findings:lasting{namespace="vault",statefulset="vault",code="node_sealed"}
           annotations:
             summary: vault/vault has a sealed server
-            description: "For the cause and the fix, run: vault operator doctor. If it names no sealed node, a pod has not joined the cluster."
-        - alert: StrongroomBackupMissing
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_missing"}
-          for: 45m
-          annotations:
-            summary: vault/vault has no off-site backup
-            description: "For the cause and the fix, run: vault operator doctor"
-        - alert: StrongroomBackupFailing
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_failing"}
-            unless (strongroom:findings:lasting{code=~"backup_failing"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"backup_stale"})
-          annotations:
-            summary: vault/vault fails to store snapshots
-            description: "For the cause and the fix, run: vault operator doctor"
-        - alert: StrongroomBackupStale
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="backup_stale"}
-          annotations:
-            summary: vault/vault has a schedule without a recent snapshot
-            description: "For the cause and the fix, run: vault operator doctor"
-        - alert: StrongroomSealUnhealthy
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="seal_unhealthy"}
-          annotations:
-            summary: vault/vault has a failing seal
-            description: "For the cause and the fix, run: vault operator doctor"
-        - alert: StrongroomSealChangePending
-          expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code="seal_change_pending"}
-          for: 45m
-          annotations:
-            summary: vault/vault has a change of seals that awaits the key holders
-            description: "For the cause and the fix, run: vault operator doctor"
+            description: "Run: vault operator doctor. If it names no sealed node, a pod has not joined the cluster."
         - alert: StrongroomFinding
           expr: |-
-            strongroom:findings:lasting{namespace="vault",statefulset="vault",code!~"node_sealed|backup_missing|backup_failing|backup_stale|seal_unhealthy|seal_change_pending"}
-            unless (strongroom:findings:lasting{code=~"backup_not_rehearsed|backup_behind"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"backup_failing|backup_stale"})
-            unless (strongroom:findings:lasting{code=~"node_not_checked"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed|node_unreachable|version_mismatch"})
-            unless (strongroom:findings:lasting{code=~"too_few_nodes"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed"})
+            strongroom:findings:lasting{namespace="vault",statefulset="vault",code!="node_sealed"}
+            unless (strongroom:findings:lasting{code="node_not_checked"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed|node_unreachable|version_mismatch"})
+            unless (strongroom:findings:lasting{code="too_few_nodes"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed"})
+            unless (strongroom:findings:lasting{code=~"backup_failing|backup_not_rehearsed"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupFailing"}[12m]))
+            unless (strongroom:findings:lasting{code=~"backup_missing"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupMissing"}[12m]))
+            unless (strongroom:findings:lasting{code=~"backup_stale"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupStale"}[12m]))
+            unless (strongroom:findings:lasting{code=~"seal_change_pending"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealChangePending"}[12m]))
+            unless (strongroom:findings:lasting{code=~"seal_unhealthy"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealUnhealthy"}[12m]))
           annotations:
             summary: vault/vault reports {{ $labels.code }}
             description: "For the cause and the fix, run: vault operator doctor"
+    - name: vault-backup
+      rules:
+        - alert: StrongroomBackupMissing
+          expr: absent(vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+",storage_type!="local"})
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: vault/vault writes no snapshots to a bucket
+            description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
+        - alert: StrongroomBackupFailing
+          expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: Snapshots of vault/vault are failing
+            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
+        - alert: StrongroomBackupStale
+          expr: >-
+            max by (namespace, name) (vault_autosnapshots_last_success_age_seconds{namespace="vault",pod=~"vault-[0-9]+"})
+            > 2 * max by (namespace, name) (vault_autosnapshots_interval_seconds{namespace="vault",pod=~"vault-[0-9]+"})
+          for: 15m
+          labels: {severity: critical}
+          annotations:
+            summary: The last good snapshot of vault/vault is older than twice the snapshot interval
+            description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
+    - name: vault-seal
+      rules:
+        - alert: StrongroomSealUnhealthy
+          expr: min by (namespace, pod, name, type) (vault_seal_healthy{namespace="vault",pod=~"vault-[0-9]+"}) == 0
+          for: 15m
+          labels: {severity: critical}
+          annotations:
+            summary: "The seal {{ $labels.name }} of vault/vault fails on {{ $labels.pod }}"
+            description: "This seal would not unseal the server after a restart. For the cause, run: kubectl -n vault exec {{ $labels.pod }} -- vault status"
+        - alert: StrongroomSealChangePending
+          expr: max by (namespace) (vault_seal_pending_changes{namespace="vault",pod=~"vault-[0-9]+"}) > 0
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: The configured seals of vault/vault differ from the enrolled seals
+            description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"
     - name: vault-secrets
       rules:
         - alert: StrongroomSecretsDue
