@@ -28,5 +28,12 @@ func openJournal(ctx context.Context, c Config) (*audit.Journal, error) {
 			return nil, fmt.Errorf("active: prepare the audit log: %w", err)
 		}
 	}
-	return log.Journal(namespace.RootID), nil
+	journal := log.Journal(namespace.RootID)
+	journal.Peers, _ = c.Node.(audit.Peers)
+	return journal, nil
+}
+
+// ScanAudit reads this node's audit log for a search on another node.
+func (s *Session) ScanAudit(ctx context.Context, r audit.ScanRequest) (audit.Scan, error) {
+	return s.importer.audit.Scan(ctx, storage.Begin(s.store), r)
 }

@@ -136,7 +136,7 @@ func New(config Config) *Node {
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
-	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}}, n.logger
+	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}, auditScan{n}}, n.logger
 	if config.History != nil {
 		n.config.Session.History = clusterHistory{n}.report
 	}
@@ -280,6 +280,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Membership.Serve(mux)
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
+		mux.Handle("POST "+auditScanPath, auditScan{n})
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
 		mux.Handle("POST "+emergencyPath, emergencyToken{n})
 		mux.Handle("POST "+finalBackupPath, finalBackup{n})

@@ -72,6 +72,7 @@ type system struct {
 	*Snapshots
 	ceremony.Keyring
 	sealer
+	auditScan
 }
 
 type sealer interface{ Seal(context.Context) error }

@@ -50,6 +50,8 @@ func initialize(ctx context.Context, tx *storage.Tx, key string) error {
 // Journal is a Log beside the stored state, for one Session. Safe for concurrent
 // use. A nil *Journal records nothing.
 type Journal struct {
+	Peers Peers // set before the first Search; nil: there are no other nodes
+
 	log *Log
 	key string // of the State
 

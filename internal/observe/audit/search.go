@@ -6,18 +6,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"io/fs"
+	"math"
 	"os"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// What one call of Search may cost.
+// What one call of Search may cost on each node.
 const (
 	maxScan   = 4 << 20 // bytes of the file that are looked at
 	maxRecord = 1 << 20 // bytes; a longer record is passed over
@@ -25,65 +24,67 @@ const (
 	searchGap = 64 << 10
 )
 
-// Query says which records are wanted, the newest first. What is empty matches
-// every record.
+// Query selects records. An empty field matches every record. Nodes send it to each other as JSON.
 type Query struct {
-	Device     string // path; "": the first file device
-	From, To   time.Time
-	Type       string // request or response
-	Operation  string
-	PathPrefix string // of the request's path
-	Name       string // entity id, display name or client's metadata holds it, in any case
-	Request    string // id of the request
-	ErrorsOnly bool
-	Limit      int    // 0: 100
-	Cursor     string // Page.Next of the page before; "": the end of the file
+	Node       string    `json:"-"`      // "": all nodes
+	Device     string    `json:"device"` // path; "": each node's first file device
+	From       time.Time `json:"from"`
+	To         time.Time `json:"to"`
+	Type       string    `json:"type"` // request or response
+	Operation  string    `json:"operation"`
+	PathPrefix string    `json:"path_prefix"`
+	Name       string    `json:"name"` // the entity ID, or part of the display name or metadata, in any case
+	Request    string    `json:"request_id"`
+	ErrorsOnly bool      `json:"errors_only"`
+	Limit      int       `json:"limit"`  // 0: 100
+	Cursor     string    `json:"cursor"` // Page.Next, or a position in a ScanRequest; "": the newest record
 }
 
-// Page is a part of what was found.
-type Page struct {
-	Device  string            `json:"device"`
-	Node    string            `json:"node_id"`
-	Records []json.RawMessage `json:"records"` // as they stand in the file
-	// Next continues where this call stopped, which may be before it had found
-	// Limit records; "": the file begins here.
-	Next    string `json:"next"`
-	Scanned int64  `json:"scanned_bytes"`
-	Skipped int    `json:"skipped_lines"` // that are no records
+// Scan is the result of reading part of one node's file backwards.
+type Scan struct {
+	Failure Reason   `json:"failure,omitempty"` // if set, the other fields are empty
+	Device  string   `json:"device"`
+	File    uint64   `json:"file"`  // see fingerprint
+	Start   int64    `json:"start"` // offset at which reading began
+	Matches []hit    `json:"matches"`
+	End     progress `json:"end"`  // its Time is that of the last record read
+	More    bool     `json:"more"` // there may be matches before End
 }
 
-// AuditSummary is what a record of the search itself holds: not the records
-// that it found, or the log would grow by being read.
-func (p *Page) AuditSummary() any {
-	return map[string]any{"device": p.Device, "records": len(p.Records), "scanned_bytes": p.Scanned}
+// progress is a point from which a Scan can be resumed.
+type progress struct {
+	Offset  int64 `json:"offset"`
+	Time    int64 `json:"time"`    // Unix nanoseconds
+	Skipped int   `json:"skipped"` // lines since Scan.Start
 }
 
-// Search looks through the file of a device of this node, backwards from its end.
-func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, error) {
-	k, err := j.load(ctx, tx)
+// hit is a record, and the point from which a Scan would find it first.
+type hit struct {
+	progress
+	Record []byte `json:"record"`
+}
+
+var errRotated = invalidf("cursor belongs to another file: the log was rotated, or the request reached another node; start again without cursor")
+
+// scan reads this node's file. An error gives the details of Scan.Failure.
+func (d *Devices) scan(ctx context.Context, q Query) (Scan, error) {
+	dev, err := d.searchable(q.Device)
 	if err != nil {
-		return nil, err
+		return Scan{Failure: noDevice}, err
 	}
-	d, err := k.devices.searchable(q.Device)
-	if err != nil {
-		return nil, err
+	s := Scan{Device: dev.spec.Path}
+	f, err := os.OpenFile(dev.sink.(*file).path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a named pipe would block
+	if err == nil {
+		defer f.Close()
+		err = s.read(ctx, f, q, dev.settings.prefix)
 	}
-	if q.Limit == 0 {
-		q.Limit = 100
+	switch missing := errors.Is(err, fs.ErrNotExist); {
+	case err == nil, missing && q.Cursor == "": // nothing has been recorded since the last rotation
+		return s, nil
+	case missing, errors.Is(err, errRotated):
+		return Scan{Failure: rotated}, errRotated
 	}
-	if q.Limit < 1 || q.Limit > maxFound {
-		return nil, invalidf("limit must be between 1 and %d", maxFound)
-	}
-	p := &Page{Device: d.spec.Path, Node: j.log.options.Node, Records: []json.RawMessage{}}
-	f, err := os.Open(d.sink.(*file).path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return p, nil // nothing has been recorded since it was rotated away
-	}
-	if err != nil {
-		return nil, fmt.Errorf("audit: search: %w", err)
-	}
-	defer f.Close()
-	return p, p.read(ctx, f, q, d.settings.prefix)
+	return Scan{Failure: unreadable}, fmt.Errorf("audit: search: %w", err)
 }
 
 // searchable is the file device at path.
@@ -115,25 +116,6 @@ func (d *Devices) searchable(path string) (*device, error) {
 	return nil, invalidf("this node has no file audit device to search: declare one in the server's configuration, such as audit \"file\" \"main\" { file_path = … }")
 }
 
-// position is where a search goes on: before offset in the file of that identity.
-type position struct {
-	file   uint64 // inode
-	offset int64
-}
-
-func (p position) String() string { return fmt.Sprintf("%x-%x", p.file, p.offset) }
-
-func parsePosition(text string) (position, error) {
-	a, b, ok := strings.Cut(text, "-")
-	id, err := strconv.ParseUint(a, 16, 64)
-	offset, oerr := strconv.ParseInt(b, 16, 64)
-	p := position{id, offset}
-	if !ok || err != nil || oerr != nil || offset < 0 || p.String() != text {
-		return position{}, invalidf("cursor must be the \"next\" value of an earlier response")
-	}
-	return p, nil
-}
-
 // identity tells a file from the one that follows it at its path.
 func identity(info fs.FileInfo) uint64 {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -142,46 +124,66 @@ func identity(info fs.FileInfo) uint64 {
 	return 0
 }
 
-// read fills p with what q wants of f, from where its cursor says.
-func (p *Page) read(ctx context.Context, f *os.File, q Query, prefix string) error {
+// fingerprint identifies a file by its inode and first line. The inode alone survives copytruncate, and repeats across machines.
+func fingerprint(f io.ReaderAt, inode uint64) (uint64, error) {
+	buf := make([]byte, 4096)
+	n, err := f.ReadAt(buf, 0)
+	if err != nil && err != io.EOF {
+		return 0, err
+	}
+	line, _, _ := bytes.Cut(buf[:n], []byte("\n"))
+	h := fnv.New64a()
+	h.Write(line)
+	return h.Sum64() ^ inode, nil
+}
+
+// read fills s with the matches before q's cursor.
+func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
-	at := position{identity(info), info.Size()}
+	if !info.Mode().IsRegular() {
+		*s = Scan{Failure: unreadable}
+		return nil
+	}
+	if s.File, err = fingerprint(f, identity(info)); err != nil {
+		return err
+	}
+	s.Start = info.Size()
 	if q.Cursor != "" {
 		from, err := parsePosition(q.Cursor)
 		if err != nil {
 			return err
 		}
-		if from.file != at.file || from.offset > at.offset {
-			return invalidf("cursor belongs to another file: the log was rotated, or the request reached another node; start again without cursor")
+		if from.file != s.File && from.file != identity(info) || from.offset > s.Start { // earlier releases used the inode
+			return errRotated
 		}
-		at = from
+		s.Start = from.offset
 	}
-	b := &backwards{from: f, offset: at.offset}
-	for len(p.Records) < q.Limit && p.Scanned < maxScan && ctx.Err() == nil {
+	b := &backwards{from: f, offset: s.Start}
+	s.End = progress{Offset: s.Start, Time: math.MaxInt64}
+	for b.offset > 0 && len(s.Matches) < min(q.Limit, maxFound) && s.Start-b.offset < maxScan && ctx.Err() == nil {
 		line, err := b.line()
-		if err == io.EOF {
-			return nil // Next is empty
-		}
 		if err != nil {
-			return fmt.Errorf("audit: search: %w", err)
+			return err
 		}
-		p.Scanned = at.offset - b.offset
-		wanted, older, ok := q.matches(bytes.TrimPrefix(line, []byte(prefix)))
+		line = bytes.TrimPrefix(line, []byte(prefix))
+		at, wanted, ok := q.matches(line)
 		switch {
-		case !ok && len(bytes.TrimSpace(line)) > 0:
-			p.Skipped++
-		case older: // records stand in the order of time, but for moments
+		case ok && !q.From.IsZero() && at.Before(q.From.Add(-slack)):
 			return nil
-		case wanted:
-			p.Records = append(p.Records, bytes.Clone(bytes.TrimPrefix(line, []byte(prefix))))
+		case ok:
+			s.End.Time = at.UnixNano()
+		case len(bytes.TrimSpace(line)) > 0, s.End.Offset-b.offset > maxRecord:
+			s.End.Skipped++
 		}
+		if wanted {
+			s.Matches = append(s.Matches, hit{s.End, bytes.Clone(line)})
+		}
+		s.End.Offset = b.offset
 	}
-	if b.offset > 0 {
-		p.Next = position{at.file, b.offset}.String()
-	}
+	s.More = b.offset > 0
 	return ctx.Err()
 }
 
@@ -211,24 +213,19 @@ type person struct {
 // than it was made.
 const slack = time.Minute
 
-// matches says whether q wants a record, whether it is of so long before
-// q.From that all further ones are too, and whether line is a record at all.
-func (q *Query) matches(line []byte) (wanted, older, ok bool) {
-	// Most lines are told apart before they are decoded.
-	if len(line) == 0 || line[0] != '{' || !json.Valid(line) {
-		return false, false, false
-	}
+// matches returns a record's time, and whether q selects it. ok is false if line is not a record.
+func (q *Query) matches(line []byte) (at time.Time, wanted, ok bool) {
 	var h head
 	if json.Unmarshal(line, &h) != nil || h.Type == "" {
-		return false, false, false
+		return at, false, false
 	}
-	if !q.From.IsZero() && h.Time.Before(q.From) {
-		return false, h.Time.Before(q.From.Add(-slack)), true
+	if h.Time.Before(q.From) {
+		return h.Time, false, true
 	}
 	wanted = (q.To.IsZero() || !h.Time.After(q.To)) && (q.Type == "" || h.Type == q.Type) && (q.Operation == "" || h.Request.Operation == q.Operation) &&
 		strings.HasPrefix(h.Request.Path, q.PathPrefix) && (q.Request == "" || h.Request.ID == q.Request) && (!q.ErrorsOnly || h.Error != "") &&
 		(q.Name == "" || h.Auth.is(q.Name) || h.Response.Auth.is(q.Name))
-	return wanted, false, true
+	return h.Time, wanted, true
 }
 
 func (p person) is(name string) bool {
@@ -282,7 +279,9 @@ func (b *backwards) line() ([]byte, error) {
 		}
 		step := min(b.offset-int64(len(b.buf)), searchGap)
 		grown := make([]byte, step+int64(len(b.buf)))
-		if _, err := b.from.ReadAt(grown[:step], b.offset-int64(len(b.buf))-step); err != nil && err != io.EOF {
+		if _, err := b.from.ReadAt(grown[:step], b.offset-int64(len(b.buf))-step); err == io.EOF {
+			return nil, errRotated // truncated during the search
+		} else if err != nil {
 			return nil, err
 		}
 		copy(grown[step:], b.buf)

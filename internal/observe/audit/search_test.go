@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -120,7 +121,7 @@ func TestSearchPages(t *testing.T) {
 		}
 	}
 	slices.Reverse(all)
-	if !slices.Equal(got, all) || skipped != 1 {
+	if !slices.Equal(got, all) || skipped != 2 {
 		t.Errorf("found %d of %d, %d skipped", len(got), len(all), skipped)
 	}
 	// Nothing matches: each call ends all the same, with where to go on.
@@ -178,10 +179,16 @@ func TestSearchRefuses(t *testing.T) {
 func FuzzCursor(f *testing.F) {
 	f.Add("1f-200")
 	f.Add("-")
+	f.Add(cursor{"a": "1f-200", "b": finished, "c": string(Sealed)}.String())
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := parsePosition(text)
 		if err == nil && (p.String() != text || p.offset < 0) {
 			t.Errorf("%q is %+v", text, p)
+		}
+		if c, err := parseCursor(text, "a"); err == nil {
+			if again, err := parseCursor(c.String(), "b"); err != nil || !maps.Equal(c, again) {
+				t.Errorf("%q is %v, and then %v: %v", text, c, again, err)
+			}
 		}
 	})
 }

@@ -33,7 +33,7 @@ func (r auditRoutes) routes() []engine.Route {
 		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header.", Fields: header, Sudo: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]audit.Header{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.readHeader), Write: call.Handle(r.writeHeader), Delete: call.Handle(r.deleteHeader)},
-		{Path: "internal/audit/search", Help: "Search the log of a file audit device on this node. The newest records come first.", Sudo: true, AnyNode: true,
+		{Path: "internal/audit/search", Help: "Search the logs of a file audit device on all nodes. The newest records come first.", Sudo: true, AnyNode: true,
 			Fields: param.Fields[searchInput](), Answers: engine.Answers{engine.Read: audit.Page{}}, Read: call.Handle(r.searchAudit)},
 	}
 }
@@ -64,6 +64,7 @@ type deviceInput struct {
 }
 
 type searchInput struct {
+	Node       string `param:"node_id" help:"Search only the log of this node. The default is all nodes."`
 	Device     string `param:"device" help:"Path of the audit device, as listed in sys/audit. The default is the first file device."`
 	From       string `param:"from" help:"Start of the time range, in RFC 3339 format or as Unix time in seconds."`
 	To         string `param:"to" help:"End of the time range, in RFC 3339 format or as Unix time in seconds."`
@@ -82,7 +83,7 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	if err != nil {
 		return nil, err
 	}
-	q := audit.Query{Device: in.Device, Type: in.Type, Operation: in.Operation, PathPrefix: in.PathPrefix, Name: in.Name,
+	q := audit.Query{Node: in.Node, Device: in.Device, Type: in.Type, Operation: in.Operation, PathPrefix: in.PathPrefix, Name: in.Name,
 		Request: in.Request, ErrorsOnly: in.ErrorsOnly, Limit: int(min(max(in.Limit, -1), 1<<20)), Cursor: in.Cursor}
 	if q.From, err = moment("from", in.From); err != nil {
 		return nil, err
@@ -94,16 +95,17 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	if err != nil {
 		return nil, auditError(err)
 	}
-	return &engine.Response{Data: page}, nil
+	return &engine.Response{Data: page, Warnings: page.Warnings()}, nil
 }
 
 // moment parses the parameter name as a time. An empty string is the zero time.
 func moment(name, text string) (time.Time, error) {
+	const lastSecond = 253402300799 // of the year 9999: JSON cannot carry a later time to other nodes
 	if text == "" {
 		return time.Time{}, nil
 	}
 	if seconds, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return time.Unix(seconds, 0), nil
+		return time.Unix(min(max(seconds, 0), lastSecond), 0).UTC(), nil
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {

@@ -1,0 +1,241 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Peers reaches the other members of the cluster.
+type Peers interface {
+	PeerIDs() []string
+	// ScanAudit calls Journal.Scan on a member, with a timeout. It reports errors in Scan.Failure.
+	ScanAudit(ctx context.Context, id string, r ScanRequest) Scan
+}
+
+// Reason says why a node's records are missing from a search.
+type Reason string
+
+const (
+	Unreachable Reason = "unreachable"
+	TimedOut    Reason = "timeout"
+	Sealed      Reason = "sealed"
+	Unsupported Reason = "unsupported"
+	NotReady    Reason = "not_ready"
+	noDevice    Reason = "no_device"
+	unreadable  Reason = "unreadable"
+	rotated     Reason = "rotated"
+	notIncluded Reason = "not_included"
+)
+
+var explanations = map[Reason]string{
+	Unreachable: "it is unreachable",
+	TimedOut:    "it did not respond in time",
+	Sealed:      "it is sealed",
+	Unsupported: "it runs an older release; upgrade it, or send the search to its own address",
+	NotReady:    "it is not ready to serve requests; search again",
+	noDevice:    "it has no matching audit device that writes to a file without log_raw",
+	unreadable:  "it cannot read its audit file",
+	rotated:     "its audit file was rotated during the search",
+	notIncluded: "the search began without it; search again",
+}
+
+// Page is one page of a search.
+type Page struct {
+	Missing  []MissingNode     `json:"missing_nodes"` // on this page or an earlier one
+	Searched []string          `json:"searched_nodes"`
+	Device   string            `json:"device"`
+	Node     string            `json:"node_id"` // that merged the records
+	Records  []json.RawMessage `json:"records"`
+	// Next continues the search, even if this page has fewer than Limit records. It is empty on the last page.
+	Next    string `json:"next"`
+	Scanned int64  `json:"scanned_bytes"`
+	Skipped int    `json:"skipped_lines"` // damaged, or longer than maxRecord
+}
+
+// MissingNode is a node that could not be searched.
+type MissingNode struct {
+	ID      string `json:"node_id"`
+	Reason  Reason `json:"reason"`
+	Message string `json:"message"`
+}
+
+// AuditSummary omits the records, or the log would grow by being read.
+func (p *Page) AuditSummary() any {
+	return map[string]any{"device": p.Device, "records": len(p.Records), "scanned_bytes": p.Scanned}
+}
+
+// Warnings names the missing nodes.
+func (p *Page) Warnings() (messages []string) {
+	for _, n := range p.Missing {
+		messages = append(messages, n.Message)
+	}
+	return messages
+}
+
+// ScanRequest asks one node for its part of a page.
+type ScanRequest struct {
+	Query Query `json:"query"`
+	// Proof shows that the sender is unsealed, because a cluster certificate alone can be copied from a disk.
+	// It depends on the recipient's ID, because another node may have taken over the address.
+	Proof []byte `json:"proof"`
+}
+
+func (s *State) searchProof(recipient string) []byte { return salt(s.Key, "search/"+recipient) }
+
+// Scan serves another node's Search. That node has authorized and audited the request.
+func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan, error) {
+	k, err := j.load(ctx, tx)
+	if err != nil {
+		return Scan{}, err
+	}
+	if len(k.state.Key) == 0 || !hmac.Equal(r.Proof, k.state.searchProof(j.log.options.Node)) {
+		return Scan{Failure: Unreachable}, nil
+	}
+	s, _ := k.devices.scan(ctx, r.Query) // s.Failure reports the error
+	return s, nil
+}
+
+// Search merges the records of all nodes, newest first. It holds at most one Scan of each node in memory.
+// A node that fails is left out of all later pages too: its records would be out of order, and each page would wait for it.
+func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, error) {
+	k, err := j.load(ctx, tx)
+	if err != nil {
+		return nil, err
+	}
+	if q.Limit = cmp.Or(q.Limit, 100); q.Limit < 1 || q.Limit > maxFound {
+		return nil, invalidf("limit must be between 1 and %d", maxFound)
+	}
+	from, err := j.startCursor(q)
+	if err != nil {
+		return nil, err
+	}
+	self, ids := j.log.options.Node, slices.Sorted(maps.Keys(from))
+	scans := make([]Scan, len(ids))
+	var localErr error
+	var done sync.WaitGroup
+	for i, id := range ids {
+		part := q
+		switch part.Cursor = from[id]; {
+		case part.Cursor == finished:
+		case explanations[Reason(part.Cursor)] != "":
+			scans[i].Failure = Reason(part.Cursor)
+		case id == self:
+			done.Go(func() { scans[i], localErr = k.devices.scan(ctx, part) })
+		case j.Peers == nil:
+			scans[i].Failure = Unreachable
+		default:
+			done.Go(func() { scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{part, k.state.searchProof(id)}) })
+		}
+	}
+	done.Wait()
+	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Searched: []string{}}
+	p.summarize(ids, scans)
+	if len(p.Searched) > 0 || localErr == nil {
+		return p, ctx.Err()
+	}
+	if _, invalid := errors.AsType[*Invalid](localErr); invalid && len(ids) > 1 {
+		return nil, invalidf("%v. %s", localErr, strings.Join(p.Warnings(), " "))
+	}
+	return nil, localErr
+}
+
+// startCursor returns the state of each node that q covers. On the first page, all states are empty.
+func (j *Journal) startCursor(q Query) (c cursor, err error) {
+	members := []string{j.log.options.Node}
+	if j.Peers != nil {
+		members = append(members, j.Peers.PeerIDs()...)
+	}
+	c, initial := cursor{}, ""
+	if q.Cursor != "" {
+		if c, err = parseCursor(q.Cursor, j.log.options.Node); err != nil {
+			return nil, err
+		}
+		initial = string(notIncluded)
+	}
+	for _, id := range members {
+		c[id] = cmp.Or(c[id], initial)
+	}
+	if q.Node == "" {
+		return c, nil
+	}
+	if !slices.Contains(members, q.Node) {
+		return nil, invalidf("node_id must be one of the cluster's members: %s", strings.Join(members, ", "))
+	}
+	return cursor{q.Node: c[q.Node]}, nil
+}
+
+// resumePoint returns where the node's next Scan begins, and whether it needs one.
+func (s *Scan) resumePoint() (progress, bool) {
+	if len(s.Matches) > 0 {
+		return s.Matches[0].progress, true
+	}
+	return s.End, s.More
+}
+
+// mergeScans removes up to limit of the newest matches from scans, and returns their records.
+// It takes each node's matches in file order, so one offset separates returned records from the rest, whatever the clocks did.
+func mergeScans(scans []Scan, limit int) []json.RawMessage {
+	for i, s := range scans { // nodes may share one file
+		if s.File != 0 && slices.ContainsFunc(scans[:i], func(other Scan) bool { return other.File == s.File }) {
+			scans[i] = Scan{}
+		}
+	}
+	var taken []hit
+	for len(taken) < limit {
+		var newest *Scan
+		var latest int64
+		for i := range scans {
+			if at, ok := scans[i].resumePoint(); ok && (newest == nil || at.Time > latest) {
+				newest, latest = &scans[i], at.Time
+			}
+		}
+		if newest == nil || len(newest.Matches) == 0 { // the next record may be in the part that this node has not read yet
+			break
+		}
+		taken, newest.Matches = append(taken, newest.Matches[0]), newest.Matches[1:]
+	}
+	// Concurrent requests reach a file slightly out of order.
+	slices.SortStableFunc(taken, func(a, b hit) int { return cmp.Compare(b.Time, a.Time) })
+	records := make([]json.RawMessage, len(taken))
+	for i, m := range taken {
+		records[i] = m.Record
+	}
+	return records
+}
+
+// summarize sets p's nodes, counts and cursor from what mergeScans left in scans.
+func (p *Page) summarize(ids []string, scans []Scan) {
+	next, more := cursor{}, false
+	for i, id := range ids {
+		s := &scans[i]
+		if s.Failure != "" {
+			next[id] = string(s.Failure)
+			p.Missing = append(p.Missing, MissingNode{id, s.Failure, fmt.Sprintf("Records of node %s are missing: %s.", id, explanations[s.Failure])})
+			continue
+		}
+		next[id] = finished
+		at, ok := s.resumePoint()
+		if ok {
+			next[id], more = position{s.File, at.Offset}.String(), true
+		}
+		if p.Device == "" || id == p.Node {
+			p.Device = cmp.Or(s.Device, p.Device)
+		}
+		p.Searched = append(p.Searched, id)
+		p.Scanned += s.Start - at.Offset
+		p.Skipped += at.Skipped
+	}
+	if more {
+		p.Next = next.String()
+	}
+}
