@@ -13,7 +13,7 @@ func auditGroup() *command {
 	return &command{
 		name: "audit", synopsis: "Manage audit devices",
 		help: "An audit device records every request and response, with secrets replaced by hashes.",
-		sub:  []*command{auditDisableCommand(), auditEnableCommand(), auditListCommand()},
+		sub:  []*command{auditDisableCommand(), auditEnableCommand(), auditListCommand(), auditSearchCommand()},
 	}
 }
 

@@ -18,18 +18,24 @@ const release = "e0fdd71"
 // Program is the server program of that release, built from the history.
 func Program(t testing.TB) string {
 	t.Helper()
-	return Keep(t, "strongroom", func() string {
+	return Release(t, release)
+}
+
+// Release returns the server binary of a released commit.
+func Release(t testing.TB, commit string) string {
+	t.Helper()
+	return keep(t, commit, "strongroom", func() string {
 		root, err := gobuild.Root()
 		if err != nil {
 			t.Fatal(err)
 		}
-		look := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "cat-file", "-e", release+"^{commit}")
+		look := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "cat-file", "-e", commit+"^{commit}")
 		look.Dir = root
 		if look.Run() != nil {
 			t.Fatal("this test builds the former release from the history: git fetch --unshallow")
 		}
 		sources := t.TempDir()
-		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", release, sources)
+		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", commit, sources)
 		useCurrentRaft(t, root, sources)
 		made := filepath.Join(sources, "former")
 		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", made, "./cmd/strongroom")
@@ -49,11 +55,16 @@ func useCurrentRaft(t testing.TB, root, sources string) {
 // Keep is the file name, where the tests keep other programs. Once, it is copied from what build returns. It replaces others with its extension.
 func Keep(t testing.TB, name string, build func() (path string)) string {
 	t.Helper()
+	return keep(t, release, name, build)
+}
+
+func keep(t testing.TB, commit, name string, build func() (path string)) string {
+	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(cache, "strongroom", "released", release, name)
+	file := filepath.Join(cache, "strongroom", "released", commit, name)
 	if _, err := os.Stat(file); err == nil {
 		return file
 	}
