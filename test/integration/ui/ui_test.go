@@ -80,12 +80,14 @@ func TestUI(t *testing.T) {
 
 // browse runs a part's steps on three new servers.
 func browse(t *testing.T, program, node string, env, serverEnv []string) {
-	// One file for all three: each node appends whole lines, and the page on any of them then finds what any of them was asked.
-	audit := fmt.Sprintf("audit \"file\" \"main\" {\n  file_path = %q\n}", filepath.Join(t.TempDir(), "audit.log"))
-	if slices.Contains(env, "PART=everybody") { // it tests the first day
-		audit = fmt.Sprintf("audit_directories = [%q, %q]", filepath.Join(t.TempDir(), "not", "there"), t.TempDir())
+	audit := func(int) string {
+		return fmt.Sprintf("audit \"file\" \"main\" {\n  file_path = %q\n}", filepath.Join(t.TempDir(), "audit.log"))
 	}
-	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Config: "ui = true\n" + audit, Env: append(serverEnv, "GOMAXPROCS=1")}) // the browser has use for the other core
+	if slices.Contains(env, "PART=everybody") { // it tests the first day
+		directories := fmt.Sprintf("audit_directories = [%q, %q]", filepath.Join(t.TempDir(), "not", "there"), t.TempDir())
+		audit = func(int) string { return directories }
+	}
+	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Config: "ui = true\n", Node: audit, Env: append(serverEnv, "GOMAXPROCS=1")}) // the browser has use for the other core
 	ctx := t.Context()
 	if end, ok := t.Deadline(); ok { // in time to say which step it was that took so long
 		var cancel context.CancelFunc

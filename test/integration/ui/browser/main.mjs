@@ -2,6 +2,7 @@
 import { browser, closePages, endAnswers, seen, takeComplaints } from './lib.mjs'
 import * as access from './access.mjs'
 import * as account from './account.mjs'
+import * as audit from './audit.mjs'
 import * as backup from './backup.mjs'
 import * as database from './database.mjs'
 import * as destroy from './destroy.mjs'
@@ -144,6 +145,7 @@ const parts = {
     ['a narrow policy, access', access.narrowAccess],
     ['names that look like HTML', access.accessMarkup],
     ['audit log', operate.audit],
+    ['audit log: all nodes', audit.allNodes],
     ['recorded headers', operate.headers],
     ['quotas', operate.quotas],
     ['browsers', operate.browsers],

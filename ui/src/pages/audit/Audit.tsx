@@ -31,7 +31,7 @@ export default function Audit() {
           maySearch && {
             id: 'log',
             label: 'Log',
-            show: () => (isLoading ? <Loading /> : hasNoFile ? <NoLog /> : <Log key={sought} holds={holds} onHolds={setHolds} />),
+            show: () => (isLoading ? <Loading /> : <Log key={sought} holds={holds} onHolds={setHolds} fallback={hasNoFile && <NoLog />} />),
           },
           mayList && { id: 'devices', label: 'Devices', show: () => <Devices /> },
           mayHeaders && { id: 'headers', label: 'Headers', show: () => <Headers /> },

@@ -1,10 +1,10 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { now } from '../../api/clock'
-import { haStatus, mounts } from '../../api/queries'
-import { Badge, Button, Check, Empty, Loading, Problem, Segments, Select, Table, TextField } from '../../kit'
+import { mounts } from '../../api/queries'
+import { Badge, Button, Check, Empty, Loading, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
-import { type AuditRecord, devices, type Filter, logged, noFilter, search } from './audit'
+import { type AuditRecord, devices, type Filter, logged, noFilter, type Page, search } from './audit'
 import { Detail } from './Detail'
 
 const spans: { value: string; label: string }[] = [
@@ -26,8 +26,8 @@ const idOf = (r: AuditRecord) => r.request.id + r.type
 // What consoles, this one too, ask all the time to know what to offer.
 const isChecking = (path: string) => /^(sys\/(internal\/|capabilities-self$|ha-status$|leader$)|auth\/token\/lookup-self$)/.test(path)
 
-/** The audit log of the node that this page comes from. */
-export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string) => void }) {
+/** The audit logs of all nodes. `fallback` replaces the page if no node can be searched. */
+export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (text: string) => void; fallback?: ReactNode }) {
   const [filter, setFilter] = useState<Filter>(() => ({ ...noFilter, from: since(3600), path: asked() }))
   const [span, setSpan] = useState('3600')
   const [typed, setTyped] = useState(() => ({ path: asked(), name: '' }))
@@ -62,6 +62,7 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
     if (value !== 'own') set({ from: value && since(Number(value)), to: '' })
   }
   const files = all.filter((d) => d.type === 'file')
+  if (fallback && found.error) return fallback
   return (
     <div className="stack">
       <form
@@ -140,6 +141,7 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
           </div>
         </div>
       </form>
+      <Incomplete pages={live && tail.data ? [...pages, tail.data] : pages} />
       {found.error ? (
         <Problem error={found.error} retry={() => void found.refetch()} />
       ) : !found.data ? (
@@ -152,7 +154,7 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
               {held.length > shown.length && `, ${(held.length - shown.length).toLocaleString('en')} hidden`}
               {live && '; new records appear automatically'}
             </span>
-            <From node={pages[0]?.node_id ?? ''} scanned={pages.reduce((n, p) => n + p.scanned_bytes, 0)} />
+            <Sources pages={pages} />
           </div>
           {live && tail.error ? (
             <div className="pad-s">
@@ -221,13 +223,28 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
   )
 }
 
-/** Whose log this is; others have their own. */
-function From({ node, scanned }: { node: string; scanned: number }) {
-  const { data = [] } = useQuery({ ...haStatus, refetchInterval: false })
+function Sources({ pages }: { pages: Page[] }) {
+  const skipped = pages.reduce((n, p) => n + p.skipped_lines, 0)
   return (
     <span>
-      Log of node {node}, {bytes(scanned)} read{data.length > 1 && '; each node has its own log'}
+      Read {bytes(pages.reduce((n, p) => n + p.scanned_bytes, 0))} from {pages[0]?.searched_nodes.join(', ') || 'no node'}
+      {skipped > 0 && `; skipped ${skipped} damaged or oversized ${skipped === 1 ? 'line' : 'lines'}`}
     </span>
+  )
+}
+
+function Incomplete({ pages }: { pages: Page[] }) {
+  const messages = [...new Set(pages.flatMap((p) => p.missing_nodes.map((n) => n.message)))]
+  if (messages.length === 0) return null
+  return (
+    <Note kind="warn">
+      <div role="status">
+        <strong>These results are incomplete.</strong>
+        {messages.map((message) => (
+          <div key={message}>{message}</div>
+        ))}
+      </div>
+    </Note>
   )
 }
 

@@ -66,14 +66,23 @@ const query = (f: Filter) => ({
   errors_only: f.errors || undefined,
 })
 
+// During an upgrade, the response can come from a node that does not ask the others.
+const olderRelease = (node_id: string): Page['missing_nodes'][number] => ({
+  node_id,
+  reason: 'unsupported',
+  message: `Only node ${node_id} was searched: it runs an older release, which does not ask the other nodes.`,
+})
+
 /** The records that match, the newest first, from `cursor` on: as many calls as it takes to have some. */
 export async function search(f: Filter, cursor: string, signal?: AbortSignal): Promise<Page> {
-  const all: Page = { device: '', node_id: '', records: [], next: cursor, scanned_bytes: 0, skipped_lines: 0 }
+  const all: Page = { device: '', node_id: '', records: [], next: cursor, scanned_bytes: 0, skipped_lines: 0, searched_nodes: [], missing_nodes: [] }
   for (let i = 0; i < rounds; i++) {
     const { data } = await read('sys/internal/audit/search', { query: { ...query(f), limit: wanted, cursor: all.next || undefined }, signal })
     all.device = data.device
     all.node_id = data.node_id
     all.records.push(...(data.records as AuditRecord[])) // the document says nothing of them: they are lines of a file
+    all.searched_nodes = data.searched_nodes ?? [data.node_id]
+    all.missing_nodes = data.missing_nodes ?? [olderRelease(data.node_id)]
     all.next = data.next
     all.scanned_bytes += data.scanned_bytes
     all.skipped_lines += data.skipped_lines
