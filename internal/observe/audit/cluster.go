@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -101,6 +102,8 @@ func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan
 	if len(k.state.Key) == 0 || !hmac.Equal(r.Proof, k.state.searchProof(j.log.options.Node)) {
 		return Scan{Failure: Unreachable}, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a slow node returns less, so that the sender does not time out
+	defer cancel()
 	s, _ := k.devices.scan(ctx, r.Query) // s.Failure reports the error
 	return s, nil
 }

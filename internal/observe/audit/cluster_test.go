@@ -168,6 +168,20 @@ func TestScanNeedsProof(t *testing.T) {
 	}
 }
 
+func TestInterruptedScanCanBeResumed(t *testing.T) {
+	c := newTestCluster(t, "a")
+	c.add(t, 0, 1, "", "")
+	devices, err := c.journals["0"].Devices(t.Context(), storage.Begin(c.store))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if s, err := devices.scan(ctx, Query{Limit: 1}); err != nil || !s.More || s.End.Offset != s.Start {
+		t.Errorf("%+v: %v", s, err)
+	}
+}
+
 func TestCursorVector(t *testing.T) {
 	if got := (cursor{"a": "1f-200", "b": string(Sealed)}).String(); got != "eyJhIjoiMWYtMjAwIiwiYiI6InNlYWxlZCJ9" {
 		t.Error(got)

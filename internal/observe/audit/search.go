@@ -137,7 +137,7 @@ func fingerprint(f io.ReaderAt, inode uint64) (uint64, error) {
 	return h.Sum64() ^ inode, nil
 }
 
-// read fills s with the matches before q's cursor.
+// read fills s with the matches before q's cursor. Once ctx is done, it stops early, and s can be resumed.
 func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -184,7 +184,7 @@ func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) err
 		s.End.Offset = b.offset
 	}
 	s.More = b.offset > 0
-	return ctx.Err()
+	return nil
 }
 
 // head is what a search looks at of a record.
