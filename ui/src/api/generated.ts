@@ -10,12 +10,19 @@ export interface components {
         AuditHeader: {
             hmac: boolean;
         };
+        AuditMissingNode: {
+            message: string;
+            node_id: string;
+            reason: string;
+        };
         AuditPage: {
             device: string;
+            missing_nodes: components["schemas"]["AuditMissingNode"][];
             next: string;
             node_id: string;
             records: unknown[];
             scanned_bytes: number;
+            searched_nodes: string[];
             skipped_lines: number;
         };
         Auth: {
@@ -7945,6 +7952,7 @@ export interface components {
     pathItems: never;
 }
 export type AuditHeader = components['schemas']['AuditHeader'];
+export type AuditMissingNode = components['schemas']['AuditMissingNode'];
 export type AuditPage = components['schemas']['AuditPage'];
 export type Auth = components['schemas']['Auth'];
 export type AuthApprolePropertyInfo = components['schemas']['AuthApprolePropertyInfo'];
