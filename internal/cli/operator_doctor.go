@@ -22,7 +22,7 @@ Checks whether the cluster would survive a lost node, a power cut and the loss o
 holders, audit devices, revocations, rotations, disks, certificates and clocks, and says how to fix each problem.
 The token needs the read capability on sys/doctor. A node that is sealed or has no quorum reports only its own state.
 
-Exit codes: 0 no problem, 1 a critical problem, 2 only warnings, 3 something could not be checked.`,
+Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 3 something could not be checked.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			client.SetMaxRetries(0) // an outage is a result
 			report, err := fetchReport(ctx, client.WithNamespace(""))
@@ -77,7 +77,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		return
 	}
 	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
-	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal}
+	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal, SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal}
 	for _, s := range status.Seals {
 		if s.UnhealthySince != "" {
 			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})
@@ -95,6 +95,9 @@ func formatReport(r doctor.Report) string {
 			lines = append(lines, indent+printable(c.Summary))
 		}
 		for _, f := range c.Findings {
+			if f.Message == doctor.NeedsReport {
+				continue
+			}
 			if f.Severity != c.Status {
 				f.Message = fmt.Sprintf("(%s) %s", f.Severity, f.Message)
 			}

@@ -34,7 +34,7 @@ func (f Facts) checkAudit(c *Check) {
 		}
 	}
 	if without != nil {
-		c.add(Warning, "audit_missing", enable, "No audit device keeps the records of %s", strings.Join(without, ", "))
+		c.add(Warning, "audit_missing", enable, "Requests are not recorded, because there is no audit device on %s", strings.Join(without, ", "))
 	}
 	c.Summary = "Every node has a working audit device."
 }

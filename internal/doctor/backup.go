@@ -11,24 +11,32 @@ import (
 // maxBehind is how long a change may wait for its off-site backup, whatever the schedule's interval. It allows a daily schedule.
 const maxBehind = 25 * time.Hour
 
-// offsite is false for a directory and for a Kubernetes Service. Where any other endpoint keeps its data cannot be known.
-func (s Schedule) offsite() bool {
+func (s Schedule) host() string {
 	_, host, ok := strings.Cut(s.Endpoint, "://")
 	if !ok {
 		host = s.Endpoint
 	}
 	u, err := url.Parse("//" + strings.ToLower(host))
-	return s.Bucket != "" && err == nil && !strings.HasSuffix(u.Hostname(), ".svc") && !strings.Contains(u.Hostname(), ".svc.cluster.")
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}
+
+// offsite is false for a directory and for a Kubernetes Service. Any other endpoint may be a tunnel, even on loopback,
+// so the summary names it for the reader to judge.
+func (f Facts) offsite(s Schedule) bool {
+	host := s.host()
+	service := strings.HasSuffix(host, ".svc") || strings.Contains(host, ".svc.cluster.") || f.Namespace != "" && host != "" && !strings.ContainsAny(host, ".:")
+	return s.Bucket != "" && !service
 }
 
 func (s Schedule) path(route string) string {
 	return quote("sys/storage/raft/snapshot-auto/" + route + "/" + s.Name)
 }
 
-func (s Schedule) restorable() bool { return s.offsite() && !s.Stale && s.Rehearsal == nil }
-
 func (f Facts) checkBackup(c *Check) {
-	good := slices.DeleteFunc(slices.Clone(f.Schedules), func(s Schedule) bool { return !s.restorable() })
+	good := slices.DeleteFunc(slices.Clone(f.Schedules), func(s Schedule) bool { return !f.offsite(s) || s.Stale || s.Rehearsal != nil })
 	severity := Warning
 	if len(good) == 0 {
 		severity = Critical
@@ -36,7 +44,7 @@ func (f Facts) checkBackup(c *Check) {
 	for _, s := range f.Schedules {
 		s.check(c, severity, f.Now)
 	}
-	if !slices.ContainsFunc(f.Schedules, Schedule.offsite) {
+	if !slices.ContainsFunc(f.Schedules, f.offsite) {
 		c.add(Critical, "backup_missing", addSchedule, "There is no off-site backup: no schedule writes to a bucket outside the cluster")
 	}
 	if len(good) == 0 {
@@ -54,17 +62,27 @@ func (f Facts) checkBackup(c *Check) {
 	if !f.Keys.SharesUnseal {
 		seal, ok := f.findSeal(func(s Seal) bool { return s.unseals() && !s.PerNode })
 		if keys = fmt.Sprintf("the key of the seal %q", seal.Name); !ok {
-			c.add(Critical, "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
+			c.add(f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
 		}
 	}
-	c.Summary = fmt.Sprintf("The backup in the bucket %q is %s old, and a restore was rehearsed %s ago. You need %s.",
-		best.Bucket, duration(f.Now.Sub(best.Taken)), duration(f.Now.Sub(best.Rehearsed)), keys)
+	c.Summary = best.describe(f.Now) + " A restore needs " + keys + "."
+}
+
+func (s Schedule) describe(now time.Time) string {
+	place, content := fmt.Sprintf("The bucket %q", s.Bucket), "is up to date"
+	if s.host() != "" {
+		place += " at " + s.host()
+	}
+	if s.Behind > 0 {
+		content = "lacks the changes of the last " + duration(s.Behind)
+	}
+	return fmt.Sprintf("%s %s. The last rehearsal passed %s ago.", place, content, duration(now.Sub(s.Rehearsed)))
 }
 
 // check adds the schedule's findings. severity applies to those that leave it without a usable backup.
 func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	backup := "vault operator raft snapshot backup " + quote(s.Name)
-	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or repair the storage\n" + backup
+	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or repair the storage or its permissions\n" + backup
 	switch {
 	case s.Rival:
 		c.add(severity, "backup_failing", "vault write -f "+s.path("resume")+"  # after you have stopped the other cluster", "%s", s.Problem)
@@ -73,14 +91,21 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 		c.add(Warning, "backup_failing", repair, "%s", s.Problem)
 	}
 	switch {
+	case s.Taken.IsZero() && !s.Failing:
+		c.add(Unknown, "backup_not_rehearsed", rerun, "The schedule %q is taking its first snapshot", s.Name)
 	case s.Taken.IsZero():
 		c.add(severity, "backup_stale", backup, "The schedule %q has not stored a snapshot yet", s.Name)
 	case s.Stale:
 		c.add(severity, "backup_stale", backup, "The last snapshot of the schedule %q is %s old, and the next is overdue", s.Name, duration(now.Sub(s.Taken)))
+	case s.Rehearsing:
+		c.add(Unknown, "backup_not_rehearsed", rerun, "The backup of the schedule %q is being rehearsed", s.Name)
+	case s.Shared:
+		c.add(severity, "backup_unrestorable", "vault write "+s.path("config")+" path_prefix=<NEW_PREFIX>",
+			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself", s.Name)
 	case s.Unrestorable:
 		c.add(severity, "backup_unrestorable", backup, "The backup of the schedule %q failed its rehearsal: %v", s.Name, s.Rehearsal)
 	case s.Rehearsal != nil:
-		c.add(Unknown, "backup_not_rehearsed", backup, "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
+		c.add(Unknown, "backup_not_rehearsed", repair, "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
 	}
 }
 

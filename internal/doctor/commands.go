@@ -33,7 +33,7 @@ func (c commands) choose(m Member, pod, machine string) string {
 }
 
 func (c commands) start(m Member) string {
-	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl start strongroom")
+	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom")
 }
 
 func (c commands) logs(m Member) string {

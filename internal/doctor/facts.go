@@ -38,7 +38,9 @@ type Local struct {
 	Seals          []Seal        `json:"seals"`    // the auto seals that it depends on
 	SealChange     bool          `json:"seal_change"`
 	SealMigration  bool          `json:"seal_migration"`
-	TLSError       string        `json:"tls_error"` // why a listener would not start
+	TLSError       string        `json:"tls_error"`    // why a listener would not start
+	ConfigError    string        `json:"config_error"` // why its configuration would not load
+	DataMissing    bool          `json:"data_missing"` // its open files are no longer in the data directory
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
 	Disks          []Reading     `json:"disks"`
@@ -90,6 +92,8 @@ type Schedule struct {
 	Rehearsed    time.Time
 	Rehearsal    error // nil: a restore would work
 	Unrestorable bool  // Rehearsal proves that it would not
+	Rehearsing   bool  // Rehearsal only says that there is no result yet
+	Shared       bool  // Rehearsal is about another cluster's snapshots
 	RestoreBlock error // why the configuration's restore block would not choose this schedule's snapshot
 }
 

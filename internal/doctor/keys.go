@@ -26,6 +26,14 @@ func (f Facts) findSeal(matches func(Seal) bool) (Seal, bool) {
 	return Seal{}, false
 }
 
+// withoutSeal is the severity of having found no working seal.
+func (f Facts) withoutSeal() Status {
+	if _, checking := f.findSeal(func(s Seal) bool { return s.Status == Unknown }); checking {
+		return Unknown
+	}
+	return Critical
+}
+
 func (f Facts) checkPower(c *Check) {
 	cmd, pending := f.commands(), false
 	for _, m := range f.inspected(c) {
@@ -34,6 +42,13 @@ func (f Facts) checkPower(c *Check) {
 		if m.Local.Volatile {
 			c.add(Critical, "storage_volatile", "vault operator raft snapshot save backup.snap  # then move the storage to a disk",
 				"Node %s keeps its data in memory", m.ID)
+		}
+		if m.Local.DataMissing {
+			c.add(Critical, "storage_missing", "vault operator raft snapshot save backup.snap  # then replace the node: docs/operations/nodes.md",
+				"Node %s would start empty, because its data directory was deleted or unmounted", m.ID)
+		}
+		if m.Local.ConfigError != "" {
+			c.add(Critical, "config_invalid", cmd.run(m, "vault operator diagnose -config=<CONFIG_FILE>  # then correct the files, or reload or restart the node"), "Node %s may not come back: %s", m.ID, m.Local.ConfigError)
 		}
 		if m.Local.TLSError != "" {
 			c.add(Critical, "tls_files_invalid", cmd.replaceCertificate(m), "Node %s would not start: %s", m.ID, m.Local.TLSError)
@@ -78,7 +93,7 @@ func (f Facts) checkAccess(c *Check) {
 	case f.Keys.Discarded && sealWorks:
 		c.Summary = "Nobody has recovery keys, but emergency_token_file can issue a root token."
 	case f.Keys.Discarded:
-		c.add(Critical, "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
+		c.add(f.withoutSeal(), "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
 			"Nobody has recovery keys, and no node has a working seal for emergency_token_file")
 	case f.Keys.MaybeDiscarded:
 		c.add(Unknown, "key_holders_unknown", "vault operator rekey -init -target=recovery -key-shares=5 -key-threshold=3  # without the key: vault operator export",

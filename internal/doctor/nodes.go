@@ -12,18 +12,22 @@ func (f Facts) checkNodes(c *Check) {
 			wanted++
 		}
 		if m.Voter {
-			if voters++; m.Responds && !m.Sealed && m.Autopilot != Warning {
+			if voters++; m.Responds && !m.Sealed && m.Autopilot != Warning && m.defect() == "" {
 				ready++
 			}
 		}
 	}
 	tolerance := ready - (voters/2 + 1)
+	quorum := fmt.Sprintf("%d of %d voters are ready", ready, voters)
+	if tolerance < 1 {
+		quorum += ", and another failure may stop the cluster"
+	}
 	for _, m := range f.Members {
 		severity := Warning
 		if m.Voter && tolerance < 1 {
 			severity = Critical
 		}
-		f.checkMember(c, m, severity, fmt.Sprintf("%d of %d voters are ready", ready, voters))
+		f.checkMember(c, m, severity, quorum)
 	}
 	if wanted < 3 {
 		fix := f.commands().configure(Member{}, "--set server.ha.replicas=3", "vault operator raft join -address=<NEW_NODE_ADDRESS> "+quote(f.active().APIAddr))
@@ -43,6 +47,8 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 		return
 	case m.Sealed:
 		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorum)
+	case m.defect() != "":
+		c.add(severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorum)
 	case m.Autopilot == Warning:
 		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorum)
 	case !m.Voter && m.WantsVote:
@@ -69,6 +75,18 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 			c.add(Critical, "node_partitioned", cmd.logs(m), "Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
 		}
 	}
+}
+
+// defect says why a running member could not take over, or is "".
+func (m Member) defect() string {
+	switch l := m.Local; {
+	case l == nil:
+	case l.DataMissing:
+		return "has lost its data directory"
+	case len(l.Audit) > 0 && !slices.ContainsFunc(l.Audit, func(d AuditDevice) bool { return d.Error == "" }):
+		return "cannot serve without a working audit device"
+	}
+	return ""
 }
 
 func (f Facts) active() Member {

@@ -12,6 +12,9 @@ type Outage struct {
 	FailingSeals                   []Reading // of this node
 }
 
+// NeedsReport is the message for each question that an Outage says nothing about.
+const NeedsReport = "This needs the active node's report."
+
 // Report returns the findings of the outage. Every other question is unknown.
 func (o Outage) Report(now time.Time) Report {
 	r, address := newReport(now), " -address="+quote(o.Address)
@@ -21,6 +24,8 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md", "This node was removed from the cluster")
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
+	case o.Sealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:
+		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal", "This node stays sealed until one of its seals works")
 	case o.Sealed:
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address, "This node is sealed, and only an unsealed node has the whole report")
 	case o.NoLeader:
@@ -35,17 +40,20 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
 	}
 	if o.Keys.Threshold > 0 && !o.Keys.Auto {
-		power.add(Warning, "manual_unseal", rerun+"  # has the steps once the cluster serves", "A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
+		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active", "A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
 	}
 	for _, s := range o.FailingSeals {
 		power.add(Critical, "seal_unhealthy", "vault status"+address, "The seal %q fails on this node (%s)", s.Name, s.Text)
 	}
 	for i := range r.Checks {
 		if c := &r.Checks[i]; c.Findings == nil {
-			c.add(Unknown, "not_checked", rerun, "This needs the active node's report")
+			c.add(Unknown, "not_checked", rerun, NeedsReport)
 		}
 	}
-	return r.summarize()
+	if r = r.summarize(); r.Status == Unknown {
+		r.Summary = "The cluster could not be checked."
+	}
+	return r
 }
 
 // ForDevelopment returns the report of a development server.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/x509"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/checkup"
@@ -11,7 +12,27 @@ import (
 )
 
 func (s *running) checkupOptions() checkup.Options {
-	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(), Certificates: s.checkCertificates}
+	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(), Certificates: s.checkCertificates, CheckConfig: s.checkConfig}
+}
+
+// checkConfig does not quote the parser's error, which may contain a secret. A pipe cannot be read twice, so it is not checked.
+func (s *running) checkConfig() string {
+	if slices.ContainsFunc(s.opts.ConfigPaths, func(path string) bool {
+		info, err := os.Stat(path)
+		return err == nil && !info.IsDir() && !info.Mode().IsRegular()
+	}) {
+		return ""
+	}
+	next, _, err := LoadConfig(s.opts.ConfigPaths...)
+	switch {
+	case err != nil:
+		return "its configuration files no longer load"
+	case next.Storage.Path != s.config.Storage.Path:
+		return "its configuration files name another data directory"
+	case !sameSeals(*s.seals.Load(), next.Seals):
+		return "its configuration files have seals that it has not loaded"
+	}
+	return ""
 }
 
 // checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.

@@ -61,6 +61,7 @@ func (s *running) reloadSeals(next []SealStanza) {
 		s.logger.Info(`reloaded the seals; "vault operator seals status" shows whether the change needs approval`)
 	}
 	s.config.Seals = seals
+	s.seals.Store(&seals)
 }
 
 // sameSeals reports whether a and b have the same stanzas, in any order.

@@ -120,6 +120,8 @@ type running struct {
 	registration *registration.Registration // of pod
 	told         bool                       // to end, rather than failed
 	listening    atomic.Bool                // certs is complete
+
+	seals atomic.Pointer[[]SealStanza] // config.Seals, for other goroutines
 }
 
 // open starts a node and everything that serves it.
@@ -141,6 +143,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.Sanitized()}
 	nc.History = history.NewRecorder(history.Interval)
 	s := &running{logger: logger, audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
+	s.seals.Store(new(config.Seals))
 	nc.Checkup = s.checkupOptions()
 	s.node = node.New(nc)
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler

@@ -2,6 +2,7 @@ package active
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // TestAudit tests this node's audit devices, unless they have written a record after since.
@@ -52,6 +55,7 @@ func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]d
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
 				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
+				d.Rehearsing, d.Shared = errors.Is(result.Err, schedule.ErrRehearsing), errors.Is(result.Err, offsite.ErrAmbiguous)
 			})
 		}
 	}

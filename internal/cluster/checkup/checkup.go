@@ -25,10 +25,11 @@ const (
 	reportTimeout = localTimeout + 3*time.Second
 
 	// scrapeMaxAge is how long scrapes reuse the checks that providers charge for, or that write a record.
-	scrapeMaxAge = 5 * time.Minute
-	// A scrape reuses a report for scrapeReuse. If a new one takes longer than scrapeWait, it accepts one up to scrapeMaxAge old.
-	scrapeReuse = 10 * time.Second
-	scrapeWait  = 3 * time.Second
+	scrapeMaxAge = 45 * time.Second
+	// A scrape reuses a report for scrapeReuse. If a new one takes longer than scrapeWait, it accepts one up to scrapeFallback old.
+	scrapeReuse    = 10 * time.Second
+	scrapeWait     = 3 * time.Second
+	scrapeFallback = 150 * time.Second
 )
 
 // Options describes the process that the node runs in.
@@ -38,6 +39,8 @@ type Options struct {
 	AuditFile string // see doctor.Facts
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
+	// CheckConfig says why the next start may fail with the configuration on disk. It may be nil.
+	CheckConfig func() string
 }
 
 // Node is the state of this node. Each method may return nil.
@@ -137,7 +140,7 @@ func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
 	case err == nil:
 	case errors.Is(err, storage.ErrNotLeader):
 		return
-	case last != nil && last.session == session && time.Since(last.began) < scrapeMaxAge:
+	case last != nil && last.session == session && time.Since(last.began) < scrapeFallback:
 		report = last.Report
 	default:
 		report = doctor.Outage{Err: err}.Report(time.Now())

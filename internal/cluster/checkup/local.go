@@ -48,6 +48,9 @@ func (c *Collector) local(ctx context.Context, m *member.Member, maxAge time.Dur
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
 	l.Unreachable, l.AddressWarning = unreachable(ctx, m), c.Membership.Addresses.Warning()
+	if c.CheckConfig != nil {
+		l.ConfigError = c.CheckConfig()
+	}
 	if c.Certificates != nil {
 		var err error
 		if l.Certificates, err = c.Certificates(); err != nil {
@@ -117,6 +120,9 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Local) {
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
+		_, err := os.Stat(c.Files.Identity())
+		entries, _ := os.ReadDir(c.Files.Raft())
+		l.DataMissing = err != nil || len(entries) == 0
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		usage, err := disk.UsageWithContext(ctx, dir)

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/shirou/gopsutil/v4/disk"
+
 	"github.com/strongroom/strongroom/internal/beat"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -17,7 +19,8 @@ import (
 )
 
 const (
-	rehearseEvery = 24 * time.Hour
+	rehearseEvery  = 24 * time.Hour
+	rehearsalRetry = 45 * time.Second
 	// rehearsalRate limits the extra downloads that reports and failures cause, in bytes per second.
 	rehearsalRate = 10_000
 	// rehearsalWait is how long a report waits for a download, before it uses the previous result.
@@ -41,7 +44,8 @@ func (r Rehearsal) Unrestorable() bool {
 type unrestorableError struct{ error }
 
 var (
-	errRehearsing = errors.New("the rehearsal has not finished yet")
+	// ErrRehearsing means that there is no result yet.
+	ErrRehearsing = errors.New("the rehearsal has not finished yet")
 	// ErrOldKeys means that a snapshot needs other keys than the cluster has now.
 	ErrOldKeys = errors.New("the newest snapshot predates the last change of keys or seals, so keep the old ones")
 )
@@ -58,6 +62,8 @@ type rehearser struct {
 type trial struct {
 	Rehearsal
 	status Status
+	read   int64 // bytes
+	again  bool  // the previous download failed too
 }
 
 // Rehearse checks that a restore would choose the plan's newest snapshot, and adds the result of the last download.
@@ -66,7 +72,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	w := (*s.workers.Load())[name]
 	version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
 	if err != nil || w == nil || w.version != version {
-		return Rehearsal{Err: cmp.Or(err, errRehearsing)}
+		return Rehearsal{Err: cmp.Or(err, ErrRehearsing)}
 	}
 	r := &w.rehearser
 	if maxAge == 0 {
@@ -90,7 +96,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	case selected.Err != nil:
 		return selected.Rehearsal
 	case last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour:
-		return Rehearsal{Err: errRehearsing}
+		return Rehearsal{Err: ErrRehearsing}
 	}
 	return Rehearsal{At: last.At, Err: last.Err, RestoreBlock: selected.RestoreBlock}
 }
@@ -122,11 +128,13 @@ func (r *rehearser) run(ctx context.Context) {
 		case done = <-r.requests:
 		case <-beat.Next(10 * time.Second):
 		}
-		if st, err := r.status(ctx); err == nil && r.downloaded.Load().due(st, done != nil) {
+		last := r.downloaded.Load()
+		if st, err := r.status(ctx); err == nil && last.due(st, done != nil) {
 			t := r.try(ctx, true)
 			if ctx.Err() != nil {
 				return
 			}
+			t.again = last != nil && last.Err != nil && last.read > 0
 			if r.downloaded.Store(t); t.Err != nil {
 				r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", t.Err)
 			}
@@ -142,11 +150,11 @@ func (t *trial) due(st Status, requested bool) bool {
 	switch {
 	case st.LastURL == "":
 		return false
-	case t == nil, t.status.SealVersion != st.SealVersion, t.Err != nil && t.status.LastURL != st.LastURL:
+	case t == nil, t.status.SealVersion != st.SealVersion, t.Err != nil && !t.again && t.status.LastURL != st.LastURL:
 		return true
 	}
-	age, pause := time.Since(t.At), time.Duration(st.LastSize/rehearsalRate)*time.Second
-	return age >= rehearseEvery || age >= pause && (requested || t.Err != nil && age >= longestRetry)
+	age, pause := time.Since(t.At), time.Duration(t.read/rehearsalRate)*time.Second
+	return age >= rehearseEvery || age >= pause && (requested || t.Err != nil && age >= rehearsalRetry)
 }
 
 // try selects the snapshot, and optionally downloads it. If a newer snapshot was stored meanwhile, retention may have caused
@@ -158,7 +166,7 @@ func (r *rehearser) try(ctx context.Context, download bool) *trial {
 		if attempt > 0 && (err != nil || t.Err == nil || st.LastURL == t.status.LastURL) {
 			break
 		}
-		if t = (&trial{Rehearsal{At: time.Now(), Err: err}, st}); err == nil {
+		if t = (&trial{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
 			t.Err = r.restore(ctx, t, download)
 		}
 	}
@@ -178,12 +186,16 @@ func (r *rehearser) restore(ctx context.Context, t *trial, download bool) error 
 	if err != nil || !download {
 		return err
 	}
+	// An upload may need as much again, and Raft must not run out.
+	if usage, err := disk.Usage(w.DataDir()); err == nil && usage.Free < uint64(3*chosen.Size) {
+		return errors.New("the data directory needs three times the snapshot's size in free space")
+	}
 	file, err := spoolFile(w.DataDir())
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := catalog.Download(ctx, chosen, file, nil); err != nil {
+	if err := catalog.Download(ctx, chosen, file, func(done, _ int64) { t.read = done }); err != nil {
 		return err
 	}
 	if err := w.Verify(ctx, file); err != nil && ctx.Err() == nil {
@@ -200,6 +212,8 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *tri
 		case err != nil:
 		case !strings.HasPrefix(s.URL, catalog.URL()) || !s.Covers(t.status.LastURL):
 			err = unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
+		case s.Receipt != nil && s.Size != s.Receipt.Size:
+			err = unrestorableError{fmt.Errorf("%s no longer has the size that it had at upload", s.URL)}
 		case s.Deleted():
 			err = unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
 		}

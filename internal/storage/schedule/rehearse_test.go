@@ -24,14 +24,14 @@ func TestRehearsalIsDailyAndRetried(t *testing.T) {
 			}
 			return nil
 		}
-		if r := cluster.scheduler.Rehearse(t.Context(), "local", time.Minute); r.Err != errRehearsing || r.Unrestorable() {
+		if r := cluster.scheduler.Rehearse(t.Context(), "local", time.Minute); r.Err != ErrRehearsing || r.Unrestorable() {
 			t.Errorf("before the first download: %+v", r)
 		}
 		go w.rehearser.run(t.Context())
 		for _, step := range []struct {
 			sleep     time.Duration
 			downloads int32
-		}{{time.Minute, 1}, {23 * time.Hour, 1}, {time.Hour, 2}, {time.Minute, 2}, {longestRetry, 3}} {
+		}{{time.Minute, 1}, {23 * time.Hour, 1}, {time.Hour - 30*time.Second, 2}, {10 * time.Second, 2}, {rehearsalRetry, 3}} {
 			time.Sleep(step.sleep)
 			r, fails := cluster.scheduler.Rehearse(t.Context(), "local", time.Minute), step.downloads == 2
 			if downloads.Load() != step.downloads || r.Unrestorable() != fails || (r.Err != nil) != fails {
@@ -41,9 +41,18 @@ func TestRehearsalIsDailyAndRetried(t *testing.T) {
 	})
 }
 
-func TestRequestsDownloadLargeSnapshotsRarely(t *testing.T) {
-	last := &trial{Rehearsal: Rehearsal{At: time.Now().Add(-time.Hour)}}
-	if !last.due(Status{LastURL: "u", LastSize: 1 << 20}, true) || last.due(Status{LastURL: "u", LastSize: 100 << 20}, true) {
-		t.Error("after an hour, a request must download 1 MiB again, but not 100 MiB")
+func TestExtraDownloadsAreRateLimited(t *testing.T) {
+	passed := Rehearsal{At: time.Now().Add(-time.Hour)}
+	failed := Rehearsal{At: passed.At, Err: ErrOldKeys}
+	for last, want := range map[*trial]bool{
+		{Rehearsal: passed, read: 1 << 20}:                true,
+		{Rehearsal: passed, read: 100 << 20}:              false,
+		{Rehearsal: failed, read: 100 << 20}:              true,
+		{Rehearsal: failed, read: 100 << 20, again: true}: false,
+		{Rehearsal: failed, again: true}:                  true,
+	} {
+		if last.due(Status{LastURL: "newer", LastSize: 100 << 20}, true) != want {
+			t.Errorf("an hour after %+v, due must be %t", last, want)
+		}
 	}
 }

@@ -24,8 +24,9 @@ func TestDamagedBackups(t *testing.T) {
 			content[len(content)/2] ^= 1
 			bucket.SetObject(key, content)
 		},
-		"is missing":   bucket.DeleteObject,
-		"would choose": func(key string) { bucket.DeleteObject(key + ".json") },
+		"size that it had": func(key string) { bucket.SetObject(key, []byte{}) },
+		"is missing":       bucket.DeleteObject,
+		"would choose":     func(key string) { bucket.DeleteObject(key + ".json") },
 	} {
 		s.sh("vault operator raft snapshot backup offsite")
 		s.passes(doctor.Backup)
@@ -41,7 +42,9 @@ func TestDamagedBackups(t *testing.T) {
 	s.passes(doctor.Backup)
 
 	start(t, cluster.Options{}).backUpTo(bucket.Access)
-	s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "several clusters")
+	fix := s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "several clusters").Fix
+	s.sh(strings.Replace(fix, "<NEW_PREFIX>", "own", 1))
+	s.passes(doctor.Backup)
 }
 
 func TestRekeyWithoutNewSnapshot(t *testing.T) {

@@ -6,6 +6,7 @@ package doctor_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -99,6 +100,19 @@ func (s site) finds(check string, severity doctor.Status, code, text string) (fo
 		return nil
 	})
 	return found
+}
+
+// exports waits until the metrics have a line.
+func (s site) exports(line string) {
+	s.t.Helper()
+	client := s.client()
+	poll.Until(s.t, line, func() bool {
+		resp, err := client.Logical().ReadRawWithData("sys/metrics", map[string][]string{"format": {"prometheus"}})
+		must(s.t, err)
+		defer resp.Body.Close()
+		metrics, _ := io.ReadAll(resp.Body)
+		return strings.Contains(string(metrics), line)
+	})
 }
 
 // passes waits until the checks have no findings, except about the test machine's temporary directory.

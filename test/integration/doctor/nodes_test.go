@@ -5,7 +5,6 @@ package doctor_test
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"syscall"
@@ -29,15 +28,7 @@ func TestLostNodes(t *testing.T) {
 	for _, check := range []string{doctor.Power, doctor.Audit, doctor.Resources} {
 		s.finds(check, doctor.Unknown, "node_not_checked", "vault-2")
 	}
-	resp, err := s.client().Logical().ReadRawWithData("sys/metrics", map[string][]string{"format": {"prometheus"}})
-	must(t, err)
-	defer resp.Body.Close()
-	metrics, _ := io.ReadAll(resp.Body)
-	for _, want := range []string{`vault_doctor_status{check="nodes"} 3`, `vault_doctor_findings{check="nodes",code="node_unreachable",severity="critical"} 1`} {
-		if !strings.Contains(string(metrics), want) {
-			t.Errorf("the metrics lack %s", want)
-		}
-	}
+	s.exports(`vault_doctor_status{check="nodes"} 3`)
 
 	must(t, s.Nodes[2].Restart(t.Context()))
 	s.on(2).finds(doctor.Nodes, doctor.Critical, "node_sealed", "This node")
@@ -158,6 +149,7 @@ initialize "base" {
 	s.passes(doctor.Access, doctor.Backup)
 
 	must(t, os.Remove(key))
+	s.exports(`vault_doctor_findings{check="access",code="no_way_in",severity="critical"} 1`) // before any command refreshes the report
 	s.finds(doctor.Access, doctor.Critical, "no_way_in", "Nobody has recovery keys")
 	s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "No working seal")
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -33,6 +34,7 @@ func TestAuditDevicesAndFullDisk(t *testing.T) {
 
 	must(t, os.RemoveAll(dirs[1])) // on a standby that serves no request
 	s.finds(doctor.Audit, doctor.Critical, "audit_failing", "main/ fails on node vault-1")
+	s.finds(doctor.Nodes, doctor.Critical, "node_not_ready", "vault-1")
 	must(t, os.Mkdir(dirs[1], 0o700))
 	s.passes(doctor.Audit)
 
@@ -89,4 +91,17 @@ func TestListenerCertificate(t *testing.T) {
 
 	must(t, os.Remove(dir+"/tls.key"))
 	s.finds(doctor.Power, doctor.Critical, "tls_files_invalid", "tls.key")
+}
+
+func TestFilesThatTheNextStartNeeds(t *testing.T) {
+	t.Parallel()
+	s := start(t, cluster.Options{})
+	s.sh(`printf 'seal "static" {\ncurrent_key_id = "1"\ncurrent_key = "` + strings.Repeat("ab", 32) + `"\n' >>` + s.node.Config)
+	s.finds(doctor.Power, doctor.Critical, "config_invalid", "no longer load")
+	s.sh("echo } >>" + s.node.Config)
+	s.finds(doctor.Power, doctor.Critical, "config_invalid", "has not loaded")
+
+	must(t, os.RemoveAll(s.node.Data))
+	s.finds(doctor.Power, doctor.Critical, "storage_missing", "vault-0")
+	s.node.Kill()
 }
