@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -13,8 +16,9 @@ import (
 )
 
 const (
-	historyPath    = "/cluster/v1/history"
-	historyTimeout = 2 * time.Second
+	historyPath     = "/cluster/v1/history"
+	historyCopyPath = "/cluster/v1/history-copy"
+	historyTimeout  = 2 * time.Second
 )
 
 // historyResponse is what a node sends at historyPath.
@@ -27,7 +31,12 @@ type historyResponse struct {
 // clusterHistory samples this node, and collects the histories of all members.
 type clusterHistory struct{ node *Node }
 
-func (h clusterHistory) run(ctx context.Context) { h.node.config.History.Run(ctx, h.gauges) }
+func (h clusterHistory) run(ctx context.Context) {
+	var done sync.WaitGroup
+	done.Go(func() { h.node.config.History.Poll(ctx, func() { h.collect(ctx) }) })
+	h.node.config.History.Run(ctx, h.gauges)
+	done.Wait()
+}
 
 func (h clusterHistory) state() string {
 	switch m := h.node.Member(); {
@@ -45,58 +54,121 @@ func (h clusterHistory) gauges(ctx context.Context) history.Gauges {
 		var done sync.WaitGroup
 		done.Go(func() { g.Leases = s.CountLeases(ctx) })
 		m := h.node.Member()
-		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.Others(), m.AskState)
+		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.Others(), &h.node.config.History.Peers, m.AskState)
 		done.Wait()
 	}
 	return g
 }
 
-// replicationLag returns how many committed entries each reachable standby lacks.
+// replicationLag returns how many committed entries each standby lacks. For an unreachable one, it uses the last known index.
 // The commit index is read before the standbys are asked, so writes during the round trip do not count as lag.
-func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Server, ask func(context.Context, string) (member.PeerState, error)) map[string]uint64 {
+func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Server, known *history.Peers, ask func(context.Context, string) (member.PeerState, error)) map[string]uint64 {
 	lag := map[string]uint64{}
 	var mu sync.Mutex
 	var done sync.WaitGroup
 	for _, peer := range peers {
 		done.Go(func() {
+			index := known.Series(peer.ID).LastIndex
 			if st, err := ask(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
-				mu.Lock()
-				defer mu.Unlock()
-				lag[peer.ID] = committed - min(committed, st.LastIndex)
+				index = st.LastIndex
+				known.SetLastIndex(peer.ID, index)
+			} else if index == 0 {
+				return
 			}
+			mu.Lock()
+			defer mu.Unlock()
+			lag[peer.ID] = committed - min(committed, index)
 		})
 	}
 	done.Wait()
 	return lag
 }
 
-// ServeHTTP sends this node's history to another member, even while sealed.
-func (h clusterHistory) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	member.WriteAnswer(w, historyResponse{h.node.config.NodeID, h.state(), h.node.config.History.Series()})
+// serve sends histories to other members, even while sealed.
+func (h clusterHistory) serve(mux *http.ServeMux) {
+	recorder := h.node.config.History
+	mux.HandleFunc("GET "+historyPath, func(w http.ResponseWriter, r *http.Request) {
+		series := recorder.Series()
+		if after, err := strconv.ParseInt(r.FormValue("after"), 10, 64); err == nil {
+			series.Samples = slices.DeleteFunc(series.Samples, func(s history.Sample) bool { return s.Time <= after })
+		}
+		if m := h.node.Member(); m != nil {
+			series.LastIndex = m.Store.Stats().LastIndex
+		}
+		member.WriteAnswer(w, historyResponse{h.node.config.NodeID, h.state(), series})
+	})
+	mux.HandleFunc("GET "+historyCopyPath, func(w http.ResponseWriter, r *http.Request) {
+		member.WriteAnswer(w, recorder.Peers.Series(r.FormValue("node")))
+	})
 }
 
-// report merges the histories of all members that respond in time.
+// report merges the histories of all members.
 func (h clusterHistory) report(ctx context.Context) history.Report {
-	m, recorder := h.node.Member(), h.node.config.History
-	peers := m.Others()
-	nodes := make([]history.Node, len(peers)+1)
-	nodes[0] = history.Node{ID: h.node.config.NodeID, State: h.state(), Series: recorder.Series(), Received: time.Now()}
-	var done sync.WaitGroup
-	for i, peer := range peers {
-		done.Go(func() { nodes[i+1] = fetchHistory(ctx, m, peer) })
+	recorder := h.node.config.History
+	ids, states := h.collect(ctx)
+	nodes := []history.Node{{ID: h.node.config.NodeID, State: h.state(), Series: recorder.Series(), Received: time.Now()}}
+	for i, id := range ids {
+		nodes = append(nodes, history.Node{ID: id, State: states[i], Series: recorder.Peers.Series(id), Received: time.Now()})
 	}
-	done.Wait()
 	return recorder.Merge(nodes)
 }
 
-func fetchHistory(ctx context.Context, m *member.Member, peer raftstore.Server) history.Node {
+// collect updates the copies of the other members' histories, and returns those members.
+func (h clusterHistory) collect(ctx context.Context) (ids, states []string) {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	m := h.node.Member()
+	peers := m.Others()
+	ids, states = make([]string, len(peers)), make([]string, len(peers))
+	var done sync.WaitGroup
+	for i, peer := range peers {
+		done.Go(func() { ids[i], states[i] = peer.ID, h.fetch(ctx, m, peer) })
+	}
+	done.Wait()
+	h.node.config.History.Peers.Retain(ids)
+	return ids, states
+}
+
+// fetch copies the new samples of peer, and returns its state.
+func (h clusterHistory) fetch(ctx context.Context, m *member.Member, peer raftstore.Server) string {
+	copies, path := &h.node.config.History.Peers, historyPath
+	if have := copies.Series(peer.ID).Samples; len(have) > 0 {
+		path += "?after=" + strconv.FormatInt(have[len(have)-1].Time, 10)
+	}
 	var resp historyResponse
-	err := m.Ask(ctx, historyTimeout, http.MethodGet, peer.Address, historyPath, nil, &resp)
-	if status, ok := errors.AsType[*member.StatusError](err); ok && status.Code == http.StatusNotFound {
-		return history.Node{ID: peer.ID, State: history.Unsupported}
+	err := m.Ask(ctx, historyTimeout, http.MethodGet, peer.Address, path, nil, &resp)
+	if lacksHistoryRoute(err) {
+		return history.Unsupported
 	}
 	if err != nil || resp.NodeID != peer.ID { // another node may have taken over the address
-		return history.Node{ID: peer.ID, State: history.Unreachable}
+		return history.Unreachable
 	}
-	return history.Node{ID: peer.ID, State: resp.State, Series: resp.Series, Received: time.Now()}
+	copies.Add(peer.ID, resp.Series)
+	copies.RestoreOnce(peer.ID, func() bool { return h.restore(ctx, m, peer) })
+	return resp.State
+}
+
+// restore fetches the copies that peer made before this node started, and reports whether it got them all.
+// It asks for one at a time, because together they can exceed the size limit of a response.
+func (h clusterHistory) restore(ctx context.Context, m *member.Member, peer raftstore.Server) bool {
+	for _, s := range m.Store.Servers() {
+		if s.ID == peer.ID {
+			continue
+		}
+		var series history.Series
+		if err := m.Ask(ctx, historyTimeout, http.MethodGet, peer.Address, historyCopyPath+"?node="+url.QueryEscape(s.ID), nil, &series); err != nil {
+			return lacksHistoryRoute(err)
+		}
+		if s.ID == h.node.config.NodeID {
+			h.node.config.History.Restore(series)
+		} else {
+			h.node.config.History.Peers.Restore(s.ID, series)
+		}
+	}
+	return true
+}
+
+func lacksHistoryRoute(err error) bool {
+	status, ok := errors.AsType[*member.StatusError](err)
+	return ok && status.Code == http.StatusNotFound
 }

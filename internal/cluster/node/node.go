@@ -284,7 +284,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		mux.Handle("POST "+emergencyPath, emergencyToken{n})
 		mux.Handle("POST "+finalBackupPath, finalBackup{n})
 		if n.config.History != nil {
-			mux.Handle("GET "+historyPath, clusterHistory{n})
+			clusterHistory{n}.serve(mux)
 		}
 		mux.Handle("/v1/", n.forward)
 		c.Handler = mux

@@ -157,6 +157,39 @@ func TestClockThatIsSetBackCountsNoIntervalTwice(t *testing.T) {
 	}
 }
 
+func TestCopiesAreBoundedAndCountEachIntervalOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := start(t, noGauges)
+		var copies Peers
+		time.Sleep(settled)
+		for range 2 * points {
+			source.Observe(200, time.Millisecond)
+			time.Sleep(Interval)
+			copies.Add("a", source.Series()) // like an earlier release, it always sends everything
+		}
+		if toJSON(t, copies.Series("a")) != toJSON(t, source.Series()) {
+			t.Errorf("the copy differs, and has %d samples", len(copies.Series("a").Samples))
+		}
+		if copies.Retain([]string{"b"}); len(copies.byID) != 0 {
+			t.Error("the copy of a removed member was kept")
+		}
+	})
+}
+
+func TestCopiesFollowTheClockOfTheirMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var first, second Peers
+		first.Add("a", Series{Now: 30_000, Samples: []Sample{{Time: 10}, {Time: 20}, {Time: 30}}, LastIndex: 7})
+		first.Add("a", Series{Now: 21_000}) // its clock was set back
+		time.Sleep(time.Minute)
+		second.Restore("a", first.Series("a"))
+		second.Restore("a", new(Peers).Series("a")) // from a node that never saw it
+		if got := toJSON(t, second.Series("a")); got != `{"now":81000,"samples":[{"time":10},{"time":20}],"last_index":7}` {
+			t.Error(got)
+		}
+	})
+}
+
 func TestObserveDoesNotAllocate(t *testing.T) {
 	r := NewRecorder(Interval)
 	if n := testing.AllocsPerRun(100, func() { r.Observe(500, time.Millisecond) }); n != 0 {

@@ -1,4 +1,4 @@
-// Package history records the last hour of a node's requests, leases and replication lag. Each node keeps its own samples in memory, and
+// Package history records the last hour of a node's requests, leases and replication lag. Each node keeps all members' samples in memory, and
 // Merge combines them into a cluster report. The samples do not depend on the telemetry settings, which only control what is exported.
 package history
 
@@ -47,12 +47,14 @@ type Leases struct {
 
 // Series is one node's history, as sent to other nodes.
 type Series struct {
-	Now     int64    `json:"now"`     // the node's clock, in Unix milliseconds
-	Samples []Sample `json:"samples"` // oldest first
+	Now       int64    `json:"now"`                  // the node's clock, in Unix milliseconds
+	Samples   []Sample `json:"samples"`              // oldest first
+	LastIndex uint64   `json:"last_index,omitempty"` // of its Raft log; earlier releases omit it
 }
 
 // Recorder counts the requests of one node and keeps its samples. Safe for concurrent use.
 type Recorder struct {
+	Peers    Peers
 	interval time.Duration
 
 	latency                            metrics.Summary

@@ -38,7 +38,7 @@ type NodeReport struct {
 	ID       string    `json:"node_id"`
 	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The node's current state. \"unsupported\" means that the node runs a release that keeps no metrics history."`
 	Requests []*uint64 `json:"requests" help:"Requests that clients sent to this node."`
-	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries by which this node lagged behind. Null while the node was active or unreachable."`
+	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries by which this node lagged behind. While it was unreachable, this counts from the last index that it reported. Null while it was active, or if no index is known."`
 }
 
 // Node is a member and the history that it sent, if any.

@@ -127,12 +127,60 @@ func TestHistoryNamesMissingNodes(t *testing.T) {
 	awaitNodes(peers[1], root, "n0 active 0 gap, n1 standby 0 0, n2 sealed gap 0")
 
 	peers[2].stop()
-	awaitNodes(peers[1], root, "n0 active 0 gap, n1 standby 0 0, n2 unreachable gap gap")
+	poll.Until(t, "n2 is unreachable", func() bool {
+		return strings.HasPrefix(nodeSummary(readHistory(peers[1], root)), "n0 active 0 gap, n1 standby 0 0, n2 unreachable gap ")
+	})
 
 	peers[2].config.History = nil // like an older release, it lacks the route on the cluster port
 	peers[2].start()
 	peers[2].unseal(shares)
 	awaitNodes(peers[1], root, "n0 active 0 gap, n1 standby 0 0, n2 unsupported gap 0")
+}
+
+// Nobody reads the history before the node dies.
+func TestHistoryOutlivesANode(t *testing.T) {
+	t.Parallel()
+	for name, dead := range map[string]int{"active": 0, "standby": 2} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			peers, shares, root := three(t, withHistory)
+			peers[dead].want(403, "", "GET", "secret/data/a", "hvs.wrong", "")
+			for _, p := range []*peer{peers[1], peers[2-dead]} {
+				poll.Until(t, "the sample is copied", func() bool {
+					return slices.ContainsFunc(p.config.History.Peers.Series(peers[dead].config.NodeID).Samples, func(s observed.Sample) bool { return s.Denied > 0 })
+				})
+			}
+			peers[dead].stop()
+			var lag uint64
+			for _, p := range []*peer{peers[1], peers[2-dead], peers[dead]} {
+				if p != peers[dead] {
+					lag = awaitMoreLag(p, root, dead, lag)
+					p.stop()
+				}
+				withHistory(&p.config) // a restart loses the memory
+				p.start()
+				p.unseal(shares)
+				poll.Until(t, "an active node", func() bool {
+					return slices.ContainsFunc([]*peer{peers[1], peers[2-dead], p}, func(p *peer) bool { return p.node.Session() != nil })
+				})
+				if n := total(awaitHistory(p, root).Denied); n != 1 {
+					t.Errorf("%s shows %d denied requests after its restart, want 1", p.config.NodeID, n)
+				}
+			}
+		})
+	}
+}
+
+// awaitMoreLag writes once, and returns the lag of a node when it exceeds before.
+func awaitMoreLag(p *peer, token string, node int, before uint64) (lag uint64) {
+	p.t.Helper()
+	p.want(200, "", "POST", "auth/token/create", token, "{}")
+	poll.Until(p.t, "the lag grows", func() bool {
+		values := readHistory(p, token).Nodes[node].Lag
+		lag = total(values[len(values)-1:])
+		return lag > before
+	})
+	return lag
 }
 
 func TestHistoryNeedsItsOwnGrantInTheRootNamespace(t *testing.T) {

@@ -8,7 +8,7 @@ const states: Record<State, { label: string; kind?: 'good' | 'warn' | 'bad'; pro
   active: { label: 'active', kind: 'good' },
   standby: { label: 'standby' },
   sealed: { label: 'sealed', kind: 'warn', problem: 'is sealed and serves no requests. Unseal it.' },
-  unreachable: { label: 'unreachable', kind: 'bad', problem: 'is unreachable. Its data is missing from the charts.' },
+  unreachable: { label: 'unreachable', kind: 'bad', problem: 'is unreachable. Its lag is counted from the last Raft index that it reported.' },
   unsupported: {
     label: 'older release',
     kind: 'warn',
