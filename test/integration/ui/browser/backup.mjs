@@ -1,7 +1,6 @@
 // Backups in a bucket: the form, the warning on the start page, and a node that is restored.
-import { spawn } from 'node:child_process'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, until } from './lib.mjs'
 import { field } from './records.mjs'
 
 export const auto = 'sys/storage/raft/snapshot-auto'
@@ -26,26 +25,15 @@ export async function wideAndNarrow(page, name) {
   await page.setViewportSize({ width: 1280, height: 820 })
 }
 
-const warning = (page) => page.getByRole('region', { name: 'Off-site backup' })
+const warning = (page) => page.getByRole('region', { name: 'Can I lose every disk?' })
 const save = (page) => page.getByRole('button', { name: 'Test and save' }).click()
-
-const hasSummary = (page) => page.evaluate(() => performance.getEntriesByType('resource').some((e) => e.name.endsWith('/summary')))
-
-/** Loads the start page, and returns whether it asked for the summary before the network went idle. */
-async function asksForSummary(page) {
-  const forbidden = watchStatus(page, 403)
-  await page.goto(new URL('/ui/', page.url()).href)
-  await page.getByRole('heading', { name: 'Recent secrets' }).waitFor()
-  await page.waitForLoadState('networkidle')
-  equal(forbidden, [], 'refused requests of the start page')
-  return hasSummary(page)
-}
 
 /** The start page warns, a wrong key is diagnosed at the form, the right one works, and the warning goes. */
 export async function setUp() {
   const page = await enter(keys.root, '/')
-  await warning(page).getByText('There is no off-site backup.').waitFor()
+  await warning(page).getByText(/no off-site backup/).waitFor()
   await both(page, 'backup-warning')
+  await page.getByRole('link', { name: 'Manage backups' }).click()
   await page.getByRole('link', { name: 'Set up a bucket' }).click()
   await eventually(() => page.getByLabel('Provider').locator('option:checked').innerText(), 'Cloudflare R2', 'the first provider')
   await field(page, 'Bucket name').fill(good.Bucket)
@@ -87,9 +75,9 @@ export async function setUp() {
   await page.getByText('The server tested its access to the bucket').waitFor()
   check((await api('GET', `${auto}/config/offsite`)).data.credentials_source !== stored.credentials_source, 'the schedule still has its own keys')
 
-  await until('the backup is healthy', async () => (await api('GET', `${auto}/summary`)).data.healthy)
-  await asksForSummary(page)
-  await until('the start page has the summary', () => hasSummary(page)) // a busy browser can pause for longer than "networkidle" waits
+  await until('the backup is healthy', async () => (await api('GET', 'sys/doctor')).data.checks.find((c) => c.id === 'backup').status === 'ok', 60_000)
+  await page.goto(`${nodes[0]}/ui/`)
+  await page.getByRole('list', { name: 'Passed checks' }).getByText('Can I lose every disk?').waitFor()
   equal(await warning(page).count(), 0, 'warnings with a healthy backup')
 
   await api('POST', `${auto}/config/second`, planFor(refusing, '<img src=x onerror=alert(1)>'))
@@ -97,7 +85,7 @@ export async function setUp() {
   await page.reload()
   await warning(page).getByText(/"second" failed/).waitFor()
   await both(page, 'backup-failing')
-  await page.getByRole('link', { name: 'Check the schedules' }).click()
+  await page.getByRole('link', { name: 'Manage backups' }).click()
   const second = page.getByRole('region', { name: 'Schedule second' })
   await second.getByText('failed', { exact: true }).waitFor()
   await second.getByText(`s3://${refusing.Bucket}/<img src=x onerror=alert(1)>`, { exact: true }).waitFor()
@@ -106,28 +94,6 @@ export async function setUp() {
     await page.getByRole('button', { name: `Delete ${name}` }).click()
     await confirm(page, 'Delete')
     await page.getByRole('region', { name: `Schedule ${name}` }).waitFor({ state: 'detached' })
-  }
-}
-
-/** Only those who may read the summary are warned, and nobody on a dev server. */
-export async function whoIsWarned() {
-  const plain = await enter(await tokenWith({ 'secret/*': ['read'] }, 'plain'))
-  check(!await asksForSummary(plain), 'a token that may not read the summary asked for it')
-  await plain.close()
-
-  const watcher = await enter(await tokenWith({ [`${auto}/summary`]: ['read'] }, 'watcher'), '/')
-  await warning(watcher).getByText('Tell an administrator.').waitFor()
-  await watcher.close()
-
-  const address = process.env.DEV_ADDRESS
-  const dev = spawn(process.env.VAULT_BIN, ['server', '-dev', '-dev-root-token-id=dev', '-dev-no-store-token', `-dev-listen-address=${address}`], { env: { HOME: process.env.HOME }, stdio: 'ignore' })
-  try {
-    await until('the dev server is ready', () => api('GET', 'auth/token/lookup-self', undefined, 'dev', `http://${address}`).catch(() => false))
-    const page = await enter('dev', '/secrets', { node: `http://${address}` })
-    check(!await asksForSummary(page), 'a dev server was asked for the summary')
-    await page.close()
-  } finally {
-    dev.kill()
   }
 }
 

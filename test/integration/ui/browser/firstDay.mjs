@@ -3,10 +3,11 @@ import { noRawError, trackRequests } from './faults.mjs'
 import { click } from './forms.mjs'
 import { api, both, check, enter, equal, eventually, keys, retype, setting } from './lib.mjs'
 
-/** Every link of the start page and the menu opens without an error, and the first next step takes no typing. */
+/** Every link of the start page and the menu opens without an error, and enabling an audit device takes no typing. */
 export async function links(note) {
   const page = trackRequests(await enter(keys.root, '/'))
   await page.getByRole('heading', { name: 'Next steps' }).waitFor()
+  await page.getByRole('link', { name: 'Manage audit devices' }).waitFor()
   await noRawError(page)
   await both(page, 'first-day')
   const hrefs = await page.locator('main a, nav[aria-label="Main"] a').evaluateAll((all) => [...new Set(all.map((a) => a.getAttribute('href')))])
@@ -18,7 +19,7 @@ export async function links(note) {
   }
   note(`${hrefs.length} links`)
 
-  await click(page, 'link', 'Record requests in an audit log')
+  await click(page, 'link', 'Manage audit devices')
   await click(page, 'button', 'Enable device')
   await page.locator('input[value$="/audit.log"]').waitFor()
   await both(page, 'first-audit-device')

@@ -36,6 +36,7 @@ import * as start from './start.mjs'
 import * as totp from './totp.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
+import * as verdict from './verdict.mjs'
 import * as walk from './walk.mjs'
 
 // The first steps of a part. They always run.
@@ -152,7 +153,6 @@ const parts = {
     ['seal', operate.seal],
     ['snapshots', operate.snapshots],
     ['backup: set up a bucket', backup.setUp],
-    ['backup: who is warned', backup.whoIsWarned],
     ['backup: a restored node', backup.restoredNode],
     ['recover a destroyed secret', recover.destroyed],
     ['recover from an uploaded file', recover.uploaded],
@@ -208,6 +208,10 @@ const parts = {
     ['pki: one right is enough, in a namespace', pkiRights.inNamespace],
     ['pki: operators with few rights', pkiRights.operators],
     ['pki: transit confirms what cannot be undone', pkiRights.transitSettings],
+    ['verdict: a failed refresh', verdict.refresh],
+    ['verdict: permissions', verdict.permissions],
+    ['verdict: a development server', verdict.development],
+    ['verdict: a dead node', verdict.deadNode], // must be last
   ],
   // Every page, by following links.
   walk: [

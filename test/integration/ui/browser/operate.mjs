@@ -58,7 +58,7 @@ export async function cluster() {
   const rows = page.getByRole('region', { name: 'Nodes' }).locator('tbody tr')
   await until('all members are there', async () => await rows.count() === 3)
   await until('one of them leads', async () => await rows.filter({ hasText: 'leader' }).count() === 1)
-  await page.getByText('All nodes are healthy').waitFor()
+  await until('the others are healthy standbys', async () => await rows.filter({ hasText: 'standby', hasNotText: 'unhealthy' }).count() === 2)
   await both(page, 'cluster')
   await api('PUT', 'sys/seal', {}, keys.root, standby)
   await rows.filter({ hasText: 'sealed' }).waitFor({ timeout: 30_000 })

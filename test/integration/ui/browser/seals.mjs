@@ -32,7 +32,7 @@ async function moveKeys(node, from, to) {
 
 async function openSealTab(page, root) {
   await signIn(page, root)
-  await page.getByRole('heading', { name: 'Seals of this node' }).waitFor()
+  await page.getByRole('heading', { name: 'Health' }).waitFor()
   await page.getByRole('link', { name: 'Cluster', exact: true }).click()
   await page.getByRole('tab', { name: 'Seal' }).click()
 }
@@ -89,6 +89,6 @@ export async function withoutShares() {
   await row(page, 'nas', 'healthy').waitFor()
   await row(page, 'usb', 'bad settings').waitFor()
   await page.getByRole('link', { name: 'Strongroom', exact: true }).click()
-  await page.getByText('The seal "usb" is unhealthy').waitFor()
+  await page.getByRole('region', { name: 'Will it come back after a power cut?' }).getByText('"usb"').first().waitFor()
   await both(page, 'seals-start')
 }

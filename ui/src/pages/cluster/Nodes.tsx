@@ -24,36 +24,12 @@ export function Nodes() {
   const mayTune = useMay('sys/storage/raft/autopilot/configuration', 'update')
   const all = found.data ?? []
   const rows = nodes(all, pilot, ha)
-  const sealed = rows.filter((n) => n.state === 'sealed').length
   const changed = () => client.invalidateQueries({ queryKey: ['cluster'] })
   const close = () => setAsk(undefined)
   return (
     <Loaded of={found}>
       {() => (
         <div className="stack">
-          {pilot &&
-            (sealed > 0 && pilot.healthy ? (
-              <Note kind="warn">
-                Raft replication is healthy on all nodes, but {sealed} of {rows.length} are sealed and cannot serve requests or take over.
-              </Note>
-            ) : pilot.healthy ? (
-              <Note kind="good">
-                All nodes are healthy.{' '}
-                {pilot.failure_tolerance === 0
-                  ? 'The cluster cannot survive the loss of a node.'
-                  : `The cluster can survive the loss of ${pilot.failure_tolerance} of them.`}
-              </Note>
-            ) : (
-              <Note kind="warn">
-                Some nodes are unhealthy.{' '}
-                {pilot.failure_tolerance === 0
-                  ? 'The cluster cannot survive the loss of another node.'
-                  : `The cluster can survive the loss of ${pilot.failure_tolerance} more.`}
-              </Note>
-            ))}
-          {all.length === 1 && (
-            <Note>This cluster has one node. If that node stops, clients cannot read secrets. A cluster of three nodes survives the loss of one.</Note>
-          )}
           <div className="card">
             <div className="card-head">
               <h2>Nodes</h2>
@@ -108,13 +84,7 @@ export function Nodes() {
                 {
                   head: 'Behind',
                   cell: (n) =>
-                    n.lag === undefined ? (
-                      '—'
-                    ) : n.lag === 0 ? (
-                      <span className="muted">nothing</span>
-                    ) : (
-                      <span className={n.lag > 1000 ? 'problem' : ''}>{n.lag.toLocaleString('en')} entries</span>
-                    ),
+                    n.lag === undefined ? '—' : n.lag === 0 ? <span className="muted">nothing</span> : <span>{n.lag.toLocaleString('en')} entries</span>,
                 },
                 { head: 'Last contact', cell: (n) => (n.leader ? <span className="muted">leads</span> : n.health ? contact(n.health.last_contact) : '—') },
                 { head: 'Version', cell: (n) => n.health?.version ?? n.api?.version ?? '—' },

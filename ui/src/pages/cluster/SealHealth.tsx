@@ -1,8 +1,6 @@
-import { useQuery } from '@tanstack/react-query'
 import type { SysSealBackend } from '../../api/generated'
-import { type SealStatus, sealStatus } from '../../api/queries'
+import type { SealStatus } from '../../api/queries'
 import { Badge, Note, Table } from '../../kit'
-import { Card } from '../../kit/parts'
 import { When } from '../../kit/When'
 
 const changes: Record<string, string> = { add: 'to be added', remove: 'to be removed', 'change-key': 'key to be changed' }
@@ -55,19 +53,5 @@ export function SealTable({ seals }: { seals: SysSealBackend[] }) {
         { head: 'Enrollment', cell: (seal) => (seal.pending ? <Pending seal={seal} /> : seal.enrolled ? 'enrolled' : 'not enrolled') },
       ]}
     />
-  )
-}
-
-/** For the start page. It shows nothing if the cluster has only key shares. */
-export function SealSummary() {
-  const { data: status } = useQuery(sealStatus)
-  if (!status?.seals) return null
-  return (
-    <Card title="Seals of this node">
-      <div className="stack-s">
-        <SealWarnings status={status} />
-        <SealList seals={status.seals} />
-      </div>
-    </Card>
   )
 }

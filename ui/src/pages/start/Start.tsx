@@ -1,35 +1,32 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, type LinkProps } from '@tanstack/react-router'
-import { read } from '../../api/client'
-import { haStatus, mounts, useMay, useNamespace, useSession } from '../../api/queries'
-import { Badge, Icon, PageHead } from '../../kit'
+import { mounts, useMay, useNamespace, useSession } from '../../api/queries'
+import { Badge, PageHead } from '../../kit'
 import { Card } from '../../kit/parts'
 import { Review, useMayReview } from '../access/Review'
-import { SealSummary } from '../cluster/SealHealth'
 import { recent } from '../secrets/recent'
-import { BackupWarning } from '../snapshots/BackupWarning'
 import { StaleSecrets } from '../stale/StaleSecrets'
 import { useMayListStale } from '../stale/stale'
 import { YourAccess } from '../usable/YourAccess'
 import { ExpiringSoon } from './ExpiringSoon'
+import { Verdict } from './Verdict'
 
-/** The home page: next steps for a new cluster, what the token can use, recent secrets, and what needs attention. */
+/** The home page: the cluster’s health, next steps for a new cluster, what the token can use, recent secrets, and what needs attention. */
 export default function Start() {
   const inRoot = useNamespace() === ''
+  const mayCheck = useMay(inRoot ? 'sys/doctor' : '', 'read')
   const mayReview = useMayReview()
   const mayListStale = useMayListStale()
   return (
     <div>
       <PageHead title="Start" about="An overview of what your token can access, and of any problems that need attention." />
       <div className="stack">
-        <BackupWarning />
-        {inRoot && <SealSummary />}
+        {mayCheck && <Verdict />}
         {inRoot && <Steps />}
         <YourAccess />
         <Recently />
         {mayReview && <Review top={3} />}
         {mayListStale && <StaleSecrets title="Stale secrets" top={3} />}
-        {inRoot && <Health />}
         <ExpiringSoon />
       </div>
     </div>
@@ -45,16 +42,10 @@ interface Step {
 function Steps() {
   const state = useSession()
   const { data } = useQuery(mounts)
-  const maySee = useMay('sys/audit', 'read', 'sudo')
-  const { data: devices } = useQuery({
-    queryKey: ['audit', 'any'],
-    enabled: maySee,
-    queryFn: async ({ signal }) => Object.keys((await read('sys/audit', { signal })).data).length,
-  })
-  if (!data || !maySee || devices === undefined || state.kind !== 'in') return null
+  const isAdmin = useMay('sys/audit', 'read', 'sudo')
+  if (!data || !isAdmin || state.kind !== 'in') return null
   const types = (of: typeof data.secret) => Object.values(of).map((m) => m.type)
   const steps: Step[] = [
-    { done: devices > 0, label: 'Record requests in an audit log', link: { to: '/audit', search: { tab: 'devices' } } },
     {
       done: types(data.secret).some((t) => !['system', 'identity', 'cubbyhole'].includes(t)),
       label: 'Enable a secrets engine',
@@ -96,19 +87,6 @@ function Recently() {
           </li>
         ))}
       </ul>
-    </Card>
-  )
-}
-
-function Health() {
-  const may = useMay('sys/ha-status', 'read')
-  const { data: nodes } = useQuery({ ...haStatus, enabled: may })
-  if (!nodes) return null
-  return (
-    <Card title="Health">
-      <p>
-        <Icon name="server" /> {nodes.length} {nodes.length === 1 ? 'node serves' : 'nodes serve'} requests. <Link to="/cluster">Open the cluster</Link>
-      </p>
     </Card>
   )
 }

@@ -66,8 +66,8 @@ function Dashboard({ history }: { history: HistoryReport }) {
         ))}
       </div>
       <p className="small muted">
-        Data up to {formatTime(drawn.times.at(-1) ?? report.start)} (local time). The history is lost if all nodes stop at once. Health checks and
-        streams are not counted.
+        Data up to {formatTime(drawn.times.at(-1) ?? report.start)} (local time). The history is lost if all nodes stop at once. Health checks and streams are
+        not counted.
       </p>
     </>
   )

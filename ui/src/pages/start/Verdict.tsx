@@ -1,0 +1,106 @@
+import './verdict.css'
+import { queryOptions, useQuery } from '@tanstack/react-query'
+import { Link, type LinkProps } from '@tanstack/react-router'
+import { read } from '../../api/client'
+import { explain, isMissing } from '../../api/errors'
+import type { DoctorCheck, DoctorReport } from '../../api/generated'
+import { useMay } from '../../api/queries'
+import { Badge, Loading } from '../../kit'
+import { Card, Snippet } from '../../kit/parts'
+import { Moment } from '../../kit/When'
+
+/** Each read makes the server test its bucket, seals and audit devices. */
+const interval = 30_000
+
+const doctor = queryOptions({
+  queryKey: ['doctor'],
+  staleTime: interval,
+  refetchInterval: interval,
+  networkMode: 'always', // an offline browser must fail, not pause with the last report
+  // A failure is a report too. So it replaces the last one, and is not retried early.
+  queryFn: async (): Promise<DoctorReport> => {
+    const signal = AbortSignal.timeout(interval)
+    try {
+      return (await read('sys/doctor', { signal })).data
+    } catch (e) {
+      const cause = signal.aborted ? 'The server did not respond in time.' : isMissing(e) ? 'The node runs an older release.' : explain(e).what
+      return { status: 'unknown', summary: `The cluster could not be checked. ${cause}`, checked_at: '', checks: [] }
+    }
+  },
+})
+
+/** The server's report on the cluster. The web UI adds no judgement of its own. */
+export function Verdict() {
+  const { data, dataUpdatedAt, isFetching } = useQuery(doctor)
+  // Polling stops while the page is hidden, so the cached report can be hours old.
+  const report = isFetching && Date.now() - dataUpdatedAt > 2 * interval ? undefined : data
+  return (
+    <Card
+      title="Health"
+      actions={
+        report?.checks?.length ? (
+          <span className="small muted">
+            Checked <Moment at={report.checked_at} />
+          </span>
+        ) : undefined
+      }
+    >
+      {!report ? <Loading what="Checking" /> : report.status === 'development' ? <p className="muted">{report.summary}</p> : <Report report={report} />}
+    </Card>
+  )
+}
+
+function Report({ report }: { report: DoctorReport }) {
+  const passed = report.checks.filter((check) => check.status === 'ok')
+  return (
+    <div className="verdict">
+      <p className="verdict-line" role="status">
+        <Status of={report.status} /> <strong>{report.summary}</strong>
+      </p>
+      {report.checks.map((check) => check.status !== 'ok' && <Findings key={check.id} check={check} />)}
+      {passed.length > 0 && (
+        <ul className="verdict-passed" aria-label="Passed checks">
+          {passed.map((check) => (
+            <li key={check.id} className="verdict-line">
+              <Status of={check.status} />
+              <div>
+                {check.question}
+                <p className="small muted">{check.summary}</p>
+              </div>
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
+  )
+}
+
+/** The page that deals with a check, and the permission that it needs. */
+const pages: Record<string, { label: string; link: LinkProps; needs: Parameters<typeof useMay> }> = {
+  nodes: { label: 'Show the nodes', link: { to: '/cluster', search: { tab: 'nodes' } }, needs: ['sys/storage/raft/configuration', 'read'] },
+  backup: { label: 'Manage backups', link: { to: '/cluster/snapshots' }, needs: ['sys/storage/raft/snapshot-auto/config', 'list', 'sudo'] },
+  audit: { label: 'Manage audit devices', link: { to: '/audit', search: { tab: 'devices' } }, needs: ['sys/audit', 'read', 'sudo'] },
+}
+
+function Findings({ check }: { check: DoctorCheck }) {
+  const page = pages[check.id]
+  const mayOpen = useMay(...(page?.needs ?? ['']))
+  return (
+    <section className="stack-s" aria-label={check.question}>
+      <div className="row verdict-head">
+        <h3>{check.question}</h3>
+        {page && mayOpen && <Link {...page.link}>{page.label}</Link>}
+      </div>
+      {check.findings.map(({ severity, message, fix }) => (
+        <div key={message} className="stack-s">
+          <p className="verdict-line">
+            <Status of={severity} /> {message}
+          </p>
+          {fix && <Snippet plain title="Fix" text={fix} />}
+        </div>
+      ))}
+    </section>
+  )
+}
+
+const Status = ({ of }: { of: string }) => <Badge kind={of === 'ok' ? 'good' : of === 'critical' ? 'bad' : 'warn'}>{of}</Badge>
