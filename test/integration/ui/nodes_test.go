@@ -55,6 +55,13 @@ func multiseal(t *testing.T, more string) map[string]string {
 	return map[string]string{"url": n.Addr, "config": n.Config, "keys": dir, "restart": restart.URL}
 }
 
+// killURL returns a URL that kills n.
+func killURL(t *testing.T, n *cluster.Node) string {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { n.Kill() }))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
 // moving is a node whose cluster has shares of an unseal key, and whose configuration names another seal since.
 func moving(t *testing.T) map[string]any {
 	c := cluster.NewWith(t, cluster.Options{Config: "ui = true\n"})

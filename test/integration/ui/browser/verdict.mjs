@@ -17,7 +17,7 @@ export async function deadNode() {
   const history = async () => (await api('GET', 'sys/metrics/history')).data.nodes
   await until('all nodes vote', async () => (await api('GET', 'sys/storage/raft/configuration')).data.config.servers.every((s) => s.voter))
   await until('all nodes have a sample', async () => (await history()).every((n) => n.requests.at(-1) !== null))
-  process.kill(Number(process.env[`NODE_PID_${nodes.findLastIndex((n) => n !== leader_address)}`]), 'SIGKILL')
+  await fetch(process.env[`KILL_NODE_${nodes.findLastIndex((n) => n !== leader_address)}`], { method: 'POST' })
   await viewer() // writes that the node misses
   let dead
   await until('it lags', async () => dead = (await history()).find((n) => n.state === 'unreachable' && n.lag.at(-1) > 0))
