@@ -136,6 +136,9 @@ func camel(pkg, name string) string {
 	if inner, ok := strings.CutPrefix(path, "internal/"); ok {
 		_, path, _ = strings.Cut(inner, "/") // the room says nothing to clients, and packages may move between rooms
 	}
+	if strings.HasSuffix(pkg, "/internal/doctor") {
+		path = "doctor/" // or its Finding would take the name of the access review's
+	}
 	if path == "identityapi/" || path == "tokenapi/" {
 		path = "sys/" // where clients know their types from
 	}
