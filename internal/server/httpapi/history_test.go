@@ -91,6 +91,7 @@ func TestHistoryCountsEachRequestOnceOnAnyNode(t *testing.T) {
 	peers[1].want(400, "", "POST", "sys/policy/x", root, `{"policy":"?"}`)
 	peers[2].want(404, "", "GET", "secret/data/a", root, "")
 	peers[2].want(429, "", "GET", "sys/health", "", "")
+	peers[0].want(403, "", "GET", "sys/doctor", "", "")
 	peers[0].want(200, "", "GET", "sys/storage/raft/snapshot", root, "")
 
 	awaitHistory(peers[0], root)
