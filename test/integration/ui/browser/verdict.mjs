@@ -26,10 +26,10 @@ export async function deadNode() {
   const page = await enter(keys.root, '/')
   const findings = card(page).getByRole('region', { name: 'Can I lose a node?' })
   await findings.getByText(new RegExp(`${dead.node_id}.*unreachable`)).waitFor()
+  await wideAndNarrow(page, 'verdict-dead-node')
   await findings.getByRole('button', { name: /^Copy/ }).first().click()
   const { fix } = (await api('GET', 'sys/doctor')).data.checks.find((c) => c.id === 'nodes').findings[0]
   await eventually(() => page.evaluate(() => navigator.clipboard.readText()), fix, 'the copied fix')
-  await wideAndNarrow(page, 'verdict-dead-node')
   await findings.getByRole('link', { name: 'Show the nodes' }).click()
   await page.getByRole('tab', { name: 'Health' }).click()
   await page.getByRole('button', { name: '5 min', exact: true }).click()
@@ -81,6 +81,9 @@ export async function permissions() {
 
   const page = await enter(await viewer(), '/')
   await card(page).getByRole('region', { name: 'Can I lose every disk?' }).waitFor()
+  const power = card(page).getByRole('region', { name: 'Will it come back after a power cut?' })
+  await power.getByText('Show the fix').click()
+  await power.getByRole('group', { name: 'Fix', exact: true }).waitFor()
   equal(await card(page).getByRole('link').count(), 0, 'links to pages that the token cannot use')
 }
 

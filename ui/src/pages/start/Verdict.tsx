@@ -92,12 +92,15 @@ function Findings({ check }: { check: DoctorCheck }) {
         {page && mayOpen && <Link {...page.link}>{page.label}</Link>}
       </div>
       {check.findings.map(({ severity, message, fix }) => (
-        <div key={message} className="stack-s">
-          <p className="verdict-line">
-            <Status of={severity} /> {message}
-          </p>
-          {fix && <Snippet plain title="Fix" text={fix} />}
-        </div>
+        <details key={message} open={severity === 'critical'}>
+          <summary className="verdict-line">
+            <Status of={severity} />
+            <span>
+              {message} <span className="link">Show the fix</span>
+            </span>
+          </summary>
+          <Snippet plain title="Fix" text={fix} />
+        </details>
       ))}
     </section>
   )
