@@ -143,6 +143,11 @@ func (h clusterHistory) fetch(ctx context.Context, m *member.Member, peer raftst
 	if err != nil || resp.NodeID != peer.ID { // another node may have taken over the address
 		return history.Unreachable
 	}
+	if resp.LastIndex == 0 { // an earlier release
+		if st, err := m.AskState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
+			resp.LastIndex = st.LastIndex
+		}
+	}
 	copies.Add(peer.ID, resp.Series)
 	copies.RestoreOnce(peer.ID, func() bool { return h.restore(ctx, m, peer) })
 	return resp.State
