@@ -588,6 +588,33 @@ export interface components {
             /** @description Whether the list was truncated because there are more than 5000 items. */
             truncated: boolean;
         };
+        DoctorCheck: {
+            findings: components["schemas"]["DoctorFinding"][];
+            /** @description nodes, power, backup, access, audit or resources. */
+            id: string;
+            question: string;
+            /** @description From best to worst: ok, warning, unknown or critical. */
+            status: string;
+            /** @description What was confirmed. Set only if the status is ok. */
+            summary?: string;
+        };
+        DoctorFinding: {
+            /** @description Stable name of the kind of finding, such as node_sealed. */
+            code: string;
+            /** @description Shell commands, one per line. Replace each <PLACEHOLDER>. */
+            fix: string;
+            message: string;
+            /** @description warning, unknown or critical. */
+            severity: string;
+        };
+        DoctorReport: {
+            /** Format: date-time */
+            checked_at: string;
+            checks: components["schemas"]["DoctorCheck"][];
+            /** @description The worst status of all checks, or development on a development server. */
+            status: string;
+            summary: string;
+        };
         DryRun: {
             effects: components["schemas"]["Effect"][];
             /** @description Whether the policy already exists. If so, writing the policy would replace it. */
@@ -700,7 +727,7 @@ export interface components {
             rules?: components["schemas"]["Rule"][];
         };
         HistoryNodeReport: {
-            /** @description Number of committed Raft entries by which this node lagged behind. Null while the node was active or unreachable. */
+            /** @description Number of committed Raft entries by which this node lagged behind. While it was unreachable, this counts from the last index that it reported. Null while it was active, or if no index is known. */
             lag: (number | null)[];
             node_id: string;
             /** @description Requests that clients sent to this node. */
@@ -2190,6 +2217,9 @@ export interface components {
             "sys/config/ui/headers/{header}": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysUiHeader"];
             } & components["schemas"]["SysUiHeader"];
+            "sys/doctor": components["schemas"]["Envelope"] & {
+                data: components["schemas"]["DoctorReport"];
+            };
             "sys/experiments": components["schemas"]["Envelope"] & {
                 data: components["schemas"]["SysExperiments"];
             };
@@ -7987,6 +8017,9 @@ export type DiscoveryItem = components['schemas']['DiscoveryItem'];
 export type DiscoverySearchResults = components['schemas']['DiscoverySearchResults'];
 export type DiscoveryUsableItem = components['schemas']['DiscoveryUsableItem'];
 export type DiscoveryUsableItems = components['schemas']['DiscoveryUsableItems'];
+export type DoctorCheck = components['schemas']['DoctorCheck'];
+export type DoctorFinding = components['schemas']['DoctorFinding'];
+export type DoctorReport = components['schemas']['DoctorReport'];
 export type DryRun = components['schemas']['DryRun'];
 export type Effect = components['schemas']['Effect'];
 export type Envelope = components['schemas']['Envelope'];
