@@ -74,7 +74,7 @@ func (s Schedule) describe(now time.Time) string {
 		place += " at " + s.host()
 	}
 	if s.Behind > 0 {
-		content = "lacks the changes of the last " + duration(s.Behind)
+		content = "is " + duration(s.Behind) + " behind"
 	}
 	return fmt.Sprintf("%s %s. The last rehearsal passed %s ago.", place, content, duration(now.Sub(s.Rehearsed)))
 }
@@ -82,7 +82,7 @@ func (s Schedule) describe(now time.Time) string {
 // check adds the schedule's findings. severity applies to those that leave it without a usable backup.
 func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	backup := "vault operator raft snapshot backup " + quote(s.Name)
-	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or repair the storage or its permissions\n" + backup
+	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or remove the cause that the error names\n" + backup
 	switch {
 	case s.Rival:
 		c.add(severity, "backup_failing", "vault write -f "+s.path("resume")+"  # after you have stopped the other cluster", "%s", s.Problem)
@@ -113,7 +113,7 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 func duration(d time.Duration) string {
 	switch {
 	case d < 2*time.Minute:
-		return plural(int(max(d, 0).Seconds()), "second")
+		return plural(int(max(d, time.Second).Seconds()), "second")
 	case d < 2*time.Hour:
 		return plural(int(d.Minutes()), "minute")
 	case d < 48*time.Hour:

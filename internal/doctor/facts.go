@@ -38,9 +38,10 @@ type Local struct {
 	Seals          []Seal        `json:"seals"`    // the auto seals that it depends on
 	SealChange     bool          `json:"seal_change"`
 	SealMigration  bool          `json:"seal_migration"`
-	TLSError       string        `json:"tls_error"`    // why a listener would not start
-	ConfigError    string        `json:"config_error"` // why its configuration would not load
-	DataMissing    bool          `json:"data_missing"` // its open files are no longer in the data directory
+	TLSError       string        `json:"tls_error"` // why a listener would not start
+	ConfigInvalid  bool          `json:"config_invalid"`
+	ConfigChanges  []string      `json:"config_changes"` // settings on disk that it has not applied
+	DataMissing    bool          `json:"data_missing"`   // its open files are no longer in the data directory
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
 	Disks          []Reading     `json:"disks"`

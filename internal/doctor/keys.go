@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 func (s Seal) unseals() bool { return s.Enrolled && s.Status == OK }
@@ -45,10 +46,15 @@ func (f Facts) checkPower(c *Check) {
 		}
 		if m.Local.DataMissing {
 			c.add(Critical, "storage_missing", "vault operator raft snapshot save backup.snap  # then replace the node: docs/operations/nodes.md",
-				"Node %s would start empty, because its data directory was deleted or unmounted", m.ID)
+				"Node %s would not come back, because its data was deleted or unmounted", m.ID)
 		}
-		if m.Local.ConfigError != "" {
-			c.add(Critical, "config_invalid", cmd.run(m, "vault operator diagnose -config=<CONFIG_FILE>  # then correct the files, or reload or restart the node"), "Node %s may not come back: %s", m.ID, m.Local.ConfigError)
+		diagnose := cmd.run(m, "vault operator diagnose -config=<CONFIG_FILE>")
+		if m.Local.ConfigInvalid {
+			c.add(Critical, "config_invalid", diagnose+"  # shows what to correct", "Node %s would not start, because its configuration no longer loads", m.ID)
+		}
+		if changes := m.Local.ConfigChanges; len(changes) > 0 {
+			c.add(Warning, "config_changed", cmd.choose(m, "kubectl delete pod -n {ns} {node}", diagnose+"\nssh {node} sudo systemctl restart strongroom")+"  # one node at a time",
+				"Node %s has configuration changes that no start has tested (%s)", m.ID, strings.Join(changes, ", "))
 		}
 		if m.Local.TLSError != "" {
 			c.add(Critical, "tls_files_invalid", cmd.replaceCertificate(m), "Node %s would not start: %s", m.ID, m.Local.TLSError)

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"crypto/x509"
+	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -11,28 +12,52 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
+// chartConfig is the mounted ConfigMap. A pod runs on a copy of it, which the next start replaces.
+const chartConfig = "/vault/config/extraconfig-from-values.hcl"
+
 func (s *running) checkupOptions() checkup.Options {
-	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(), Certificates: s.checkCertificates, CheckConfig: s.checkConfig}
+	changed := watchFile(chartConfig)
+	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(), Certificates: s.checkCertificates,
+		ConfigChanges: func() ([]string, error) {
+			if changed() {
+				return []string{"ConfigMap"}, nil
+			}
+			return s.configChanges()
+		}}
 }
 
-// checkConfig does not quote the parser's error, which may contain a secret. A pipe cannot be read twice, so it is not checked.
-func (s *running) checkConfig() string {
+// watchFile returns a function that reports whether the file's content has changed. A missing file is empty.
+func watchFile(path string) func() bool {
+	before, _ := os.ReadFile(path)
+	return func() bool {
+		now, _ := os.ReadFile(path)
+		return string(now) != string(before)
+	}
+}
+
+// configChanges names the settings that differ on disk, because only a start shows whether they work.
+// A pipe cannot be read twice, so it is not checked.
+func (s *running) configChanges() ([]string, error) {
 	if slices.ContainsFunc(s.opts.ConfigPaths, func(path string) bool {
 		info, err := os.Stat(path)
 		return err == nil && !info.IsDir() && !info.Mode().IsRegular()
 	}) {
-		return ""
+		return nil, nil
 	}
-	next, _, err := LoadConfig(s.opts.ConfigPaths...)
-	switch {
-	case err != nil:
-		return "its configuration files no longer load"
-	case next.Storage.Path != s.config.Storage.Path:
-		return "its configuration files name another data directory"
-	case !sameSeals(*s.seals.Load(), next.Seals):
-		return "its configuration files have seals that it has not loaded"
+	next, _, err := s.opts.Config()
+	if err != nil {
+		return nil, err
 	}
-	return ""
+	applied := s.applied.Load()
+	changes := applied.differs(next)
+	if fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices) {
+		changes = append(changes, "audit")
+	}
+	if !slices.EqualFunc(applied.Listeners, next.Listeners, func(a, b Listener) bool { return fmt.Sprint(a.TLS) == fmt.Sprint(b.TLS) }) {
+		changes = append(changes, "listeners")
+	}
+	slices.Sort(changes)
+	return slices.Compact(changes), nil
 }
 
 // checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.

@@ -37,6 +37,7 @@ func (s *running) reconfigure() {
 		s.logger.Warn("the configuration has changes that take effect when this server is restarted", "settings", other)
 	}
 	s.config.Audit.Devices, s.config.Log.Level = next.Audit.Devices, next.Log.Level
+	s.applied.Store(new(*s.config))
 }
 
 // reloadSeals opens the seals again, so that new credentials and keys apply too. A new set of seals then waits for
@@ -61,7 +62,6 @@ func (s *running) reloadSeals(next []SealStanza) {
 		s.logger.Info(`reloaded the seals; "vault operator seals status" shows whether the change needs approval`)
 	}
 	s.config.Seals = seals
-	s.seals.Store(&seals)
 }
 
 // sameSeals reports whether a and b have the same stanzas, in any order.

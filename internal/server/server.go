@@ -121,7 +121,7 @@ type running struct {
 	told         bool                       // to end, rather than failed
 	listening    atomic.Bool                // certs is complete
 
-	seals atomic.Pointer[[]SealStanza] // config.Seals, for other goroutines
+	applied atomic.Pointer[Config] // a copy of config, for other goroutines
 }
 
 // open starts a node and everything that serves it.
@@ -143,7 +143,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	nc.Session.Metrics, nc.Session.Inspect = registry, sys.Inspect{Flights: flights, Logs: logs, Config: config.Sanitized()}
 	nc.History = history.NewRecorder(history.Interval)
 	s := &running{logger: logger, audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
-	s.seals.Store(new(config.Seals))
+	s.applied.Store(new(*config))
 	nc.Checkup = s.checkupOptions()
 	s.node = node.New(nc)
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler

@@ -39,8 +39,8 @@ type Options struct {
 	AuditFile string // see doctor.Facts
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
-	// CheckConfig says why the next start may fail with the configuration on disk. It may be nil.
-	CheckConfig func() string
+	// ConfigChanges names the settings on disk that the process has not applied. It may be nil.
+	ConfigChanges func() ([]string, error)
 }
 
 // Node is the state of this node. Each method may return nil.

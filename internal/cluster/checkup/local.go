@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
@@ -48,8 +49,9 @@ func (c *Collector) local(ctx context.Context, m *member.Member, maxAge time.Dur
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
 	l.Unreachable, l.AddressWarning = unreachable(ctx, m), c.Membership.Addresses.Warning()
-	if c.CheckConfig != nil {
-		l.ConfigError = c.CheckConfig()
+	if c.ConfigChanges != nil {
+		changes, err := c.ConfigChanges()
+		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
 	}
 	if c.Certificates != nil {
 		var err error
@@ -121,8 +123,7 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.Identity())
-		entries, _ := os.ReadDir(c.Files.Raft())
-		l.DataMissing = err != nil || len(entries) == 0
+		l.DataMissing = err != nil || !raftstore.Present(c.Files.Raft())
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		usage, err := disk.UsageWithContext(ctx, dir)

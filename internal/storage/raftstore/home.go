@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -55,6 +56,16 @@ type home struct {
 	manifest manifest
 	staged   *staged // received, waiting for Restore
 	closed   bool
+}
+
+// Present reports whether dir still has the manifest, the log and the state. A running store does not notice their deletion.
+func Present(dir string) bool {
+	for _, pattern := range []string{manifestName, logName + "/*.wal", statePrefix + "*/*"} {
+		if found, _ := fs.Glob(os.DirFS(dir), pattern); found == nil {
+			return false
+		}
+	}
+	return true
 }
 
 func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error) {

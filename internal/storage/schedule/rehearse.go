@@ -63,7 +63,7 @@ type trial struct {
 	Rehearsal
 	status Status
 	read   int64 // bytes
-	again  bool  // the previous download failed too
+	again  bool  // an earlier snapshot failed too, so a new one is unlikely to help
 }
 
 // Rehearse checks that a restore would choose the plan's newest snapshot, and adds the result of the last download.
@@ -134,7 +134,7 @@ func (r *rehearser) run(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			t.again = last != nil && last.Err != nil && last.read > 0
+			t.again = last.failedBefore(t)
 			if r.downloaded.Store(t); t.Err != nil {
 				r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", t.Err)
 			}
@@ -143,6 +143,11 @@ func (r *rehearser) run(ctx context.Context) {
 			close(done)
 		}
 	}
+}
+
+// failedBefore reports whether a snapshot other than next's has failed, with no success since. t may be nil.
+func (t *trial) failedBefore(next *trial) bool {
+	return t != nil && t.Err != nil && t.read > 0 && (t.again || t.status.LastURL != next.status.LastURL)
 }
 
 // due reports whether a download should follow t, which is nil before the first.

@@ -56,3 +56,10 @@ func TestExtraDownloadsAreRateLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryOfOneSnapshotDoesNotDelayTheNext(t *testing.T) {
+	first := &trial{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, read: 1}
+	if first.failedBefore(first) || !first.failedBefore(&trial{status: Status{LastURL: "b"}}) {
+		t.Error("only the failure of a second snapshot may slow the rehearsals")
+	}
+}

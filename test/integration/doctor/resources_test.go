@@ -98,10 +98,10 @@ func TestFilesThatTheNextStartNeeds(t *testing.T) {
 	s := start(t, cluster.Options{})
 	s.sh(`printf 'seal "static" {\ncurrent_key_id = "1"\ncurrent_key = "` + strings.Repeat("ab", 32) + `"\n' >>` + s.node.Config)
 	s.finds(doctor.Power, doctor.Critical, "config_invalid", "no longer load")
-	s.sh("echo } >>" + s.node.Config)
-	s.finds(doctor.Power, doctor.Critical, "config_invalid", "has not loaded")
+	s.sh(`echo '} audit "file" "a" { file_path = "/missing/audit.log" }' >>` + s.node.Config + "; sed -i /node_id/s/vault-0/other/ " + s.node.Config)
+	s.finds(doctor.Power, doctor.Warning, "config_changed", "(audit, seals, storage)")
 
-	must(t, os.RemoveAll(s.node.Data))
+	s.sh("find " + s.node.Data + "/raft -type f -delete")
 	s.finds(doctor.Power, doctor.Critical, "storage_missing", "vault-0")
 	s.node.Kill()
 }

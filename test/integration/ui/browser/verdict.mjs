@@ -61,6 +61,8 @@ export async function refresh() {
     await page.clock.fastForward(30_000)
     await respond({ json }, 'ok')
   }
+  await page.clock.fastForward(30_000)
+  await respond({ status: 500, json: { errors: ['no audit device could record the request'] } }, 'critical')
   await page.clock.fastForward(15_000)
   await setVisibility(page, 'visible')
   await setVisibility(page, 'hidden')
@@ -78,6 +80,9 @@ export async function permissions() {
   await plain.goto(`${nodes[0]}/ui/`, { waitUntil: 'networkidle' })
   await plain.getByRole('heading', { name: 'Recent secrets' }).waitFor()
   equal([forbidden, await card(plain).count()], [[], 0], 'refused requests and verdicts without the grant')
+
+  const operator = await enter(await tokenWith({ 'sys/ha-status': ['read'] }, 'nodes'), '/')
+  await operator.getByText('needs read on sys/doctor').waitFor()
 
   const page = await enter(await viewer(), '/')
   await card(page).getByRole('region', { name: 'Can I lose every disk?' }).waitFor()

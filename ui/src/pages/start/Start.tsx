@@ -15,6 +15,8 @@ import { Verdict } from './Verdict'
 export default function Start() {
   const inRoot = useNamespace() === ''
   const mayCheck = useMay(inRoot ? 'sys/doctor' : '', 'read')
+  const maySeeNodes = useMay(inRoot ? 'sys/ha-status' : '', 'read')
+  const maySeeBackups = useMay(inRoot ? 'sys/storage/raft/snapshot-auto/summary' : '', 'read')
   const mayReview = useMayReview()
   const mayListStale = useMayListStale()
   return (
@@ -22,6 +24,7 @@ export default function Start() {
       <PageHead title="Start" about="An overview of what your token can access, and of any problems that need attention." />
       <div className="stack">
         {mayCheck && <Verdict />}
+        {!mayCheck && (maySeeNodes || maySeeBackups) && <p className="muted">To see the cluster’s health here, your token needs read on sys/doctor.</p>}
         {inRoot && <Steps />}
         <YourAccess />
         <Recently />

@@ -12,6 +12,13 @@ import { Moment } from '../../kit/When'
 /** Each read makes the server test its bucket, seals and audit devices. */
 const interval = 30_000
 
+/** The refusals that `vault operator doctor` reports as critical. */
+const outages = [
+  ['active cluster node not found', 'There is no active node, because this node cannot reach a quorum.'],
+  ['Vault is sealed', 'This node is sealed.'],
+  ['no audit device could record', 'No audit device works on the active node, so it rejects requests.'],
+] as const
+
 const doctor = queryOptions({
   queryKey: ['doctor'],
   staleTime: interval,
@@ -23,6 +30,8 @@ const doctor = queryOptions({
     try {
       return (await read('sys/doctor', { signal })).data
     } catch (e) {
+      const outage = outages.find(([phrase]) => e instanceof Error && e.message.includes(phrase))
+      if (outage) return { status: 'critical', summary: outage[1], checked_at: '', checks: [] }
       const cause = signal.aborted ? 'The server did not respond in time.' : isMissing(e) ? 'The node runs an older release.' : explain(e).what
       return { status: 'unknown', summary: `The cluster could not be checked. ${cause}`, checked_at: '', checks: [] }
     }
