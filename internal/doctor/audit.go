@@ -6,7 +6,7 @@ import (
 )
 
 func (f Facts) checkAudit(c *Check) {
-	enable := "vault audit enable file file_path=" + quote(f.AuditFile)
+	enable := f.commands().enableAudit(f.AuditFile)
 	if f.AuditFile == "" {
 		enable = `printf '\naudit "file" "main" { file_path = "stdout" }\n' >> <CONFIG_FILE>  # on every node, then send it SIGHUP`
 	}

@@ -74,10 +74,21 @@ func (c commands) addAutoSeal() string {
 		`kubectl create secret generic vault-unseal -n {ns} --from-literal=current_key="$(openssl rand -hex 32)"
 `+helmUpgrade+`--set-json 'server.seals=[{"type":"static","secretName":"vault-unseal","secretKeys":["current_key"],"config":{"current_key_id":"1"}},{"type":"shamir"}]'
 kubectl delete pod -n {ns} <POD>  # each pod in turn; unseal it before you delete the next
+kubectl exec -it -n {ns} <POD> -- vault operator unseal  # once per key holder, when the new pod runs
+vault login  # if you run vault in a pod, because a new pod has no token
 `, `(umask 077; openssl rand -out <KEY_FILE> 32)  # as the server's user; copy it to every node, but not to the data's disk
 printf '\nenable_multiseal = true\nseal "static" {\n  priority = 1\n  current_key_id = "1"\n  current_key = "file://<KEY_FILE>"\n}\nseal "shamir" {}\n' >> <CONFIG_FILE>  # on every node
 sudo systemctl reload strongroom  # on every node
 `) + applySeals
+}
+
+// enableAudit warns about /vault/logs, which is an emptyDir in the chart.
+func (c commands) enableAudit(file string) string {
+	enable := "vault audit enable file file_path=" + quote(file)
+	if c.namespace != "" && strings.HasPrefix(file, "/vault/logs/") {
+		return "# By default, this file is deleted with its pod, and is not rotated. For a volume, see the chart's server.auditStorage\n" + enable
+	}
+	return enable
 }
 
 // quote makes s one shell word. It leaves "" empty.
