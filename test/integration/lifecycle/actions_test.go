@@ -351,7 +351,8 @@ func loseAllDisks(o *owner, c *choice) {
 	restoreCluster(o, s)
 }
 
-func restoreCluster(o *owner, s *schedule) {
+// restoreCluster reports whether the owner had to name a snapshot.
+func restoreCluster(o *owner, s *schedule) (refused bool) {
 	index := s.named().index
 	byName := s.name == directory && o.keys.shares == nil // see restoreNewest
 	for _, other := range o.schedules {                   // the lost cluster may have stored later snapshots there
@@ -359,7 +360,7 @@ func restoreCluster(o *owner, s *schedule) {
 			other.forked = other.forked || (other != s || byName) && (s.forked || stored.index > index)
 		}
 	}
-	if restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket) {
+	if refused = restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket); refused {
 		recordFork(o) // the snapshot that the owner named need not be the newest
 	}
 	restored := readContents(o, o.nodes[0])
@@ -369,6 +370,7 @@ func restoreCluster(o *owner, s *schedule) {
 	o.startAll()
 	o.settle()
 	ensureSchedules(o)
+	return refused
 }
 
 // installAgain starts empty machines with the same configuration. Only a restore block brings the data back.

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// checkInvariants checks the four invariants of the package comment. The step's number selects the node that restarts,
+// checkInvariants checks invariants 1 to 4 of the package comment. The step's number selects the node that restarts,
 // and whether the owner heeds a status that advises to resume.
 func checkInvariants(o *owner, step int) {
 	o.settle()

@@ -23,7 +23,8 @@ type keys struct {
 
 type seal struct {
 	kind, name           string
-	keyID, previousKeyID int // of a static seal
+	keyID, previousKeyID int    // of a static seal
+	keyFile              string // has the current key; if empty, the configuration has it
 	disabled             bool
 }
 
@@ -39,25 +40,29 @@ func (k keys) manualShares() []string {
 	return k.shares
 }
 
+func staticKey(id int) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, id))) }
+
 func (k keys) blocks() (text string) {
 	if k.multiseal {
 		text = "enable_multiseal = true\n"
 	} else if !k.has("static") {
 		return ""
 	}
-	staticKey := func(which string, id int) string {
-		return fmt.Sprintf("  %s_key_id = \"%d\"\n  %[1]s_key = \"%[3]x\"\n", which, id, sha256.Sum256(fmt.Append(nil, id)))
+	keySettings := func(which string, id int, key string) string {
+		return fmt.Sprintf("  %s_key_id = \"%d\"\n  %[1]s_key = %[3]q\n", which, id, key)
 	}
 	for _, s := range k.seals {
 		text += fmt.Sprintf("seal %q {\n", s.kind)
 		if s.name != s.kind {
 			text += fmt.Sprintf("  name = %q\n", s.name)
 		}
-		if s.kind == "static" {
-			text += staticKey("current", s.keyID)
+		if s.keyFile != "" {
+			text += keySettings("current", s.keyID, "file://"+s.keyFile)
+		} else if s.kind == "static" {
+			text += keySettings("current", s.keyID, staticKey(s.keyID))
 		}
 		if s.previousKeyID != 0 {
-			text += staticKey("previous", s.previousKeyID)
+			text += keySettings("previous", s.previousKeyID, staticKey(s.previousKeyID))
 		}
 		if s.disabled {
 			text += "  disabled = \"true\"\n"
@@ -157,12 +162,16 @@ func approveSeals(o *owner) {
 
 // changeSeals follows "Add or remove a seal" in docs/operations/auto-unseal.md.
 func changeSeals(o *owner) {
+	reloadSeals(o)
+	approveSeals(o)
+}
+
+func reloadSeals(o *owner) {
 	o.keys.multiseal = true
 	o.configure()
 	for _, m := range o.nodes {
 		o.site.must(m.process.Signal(syscall.SIGHUP))
 	}
-	approveSeals(o)
 }
 
 func rekey(o *owner, c *choice) {

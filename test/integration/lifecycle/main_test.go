@@ -10,6 +10,11 @@
 //     is a second cluster or a fork.
 //  4. No schedule has deleted another cluster's snapshot, or one from before a restore.
 //
+// After the last action, and with the faults of faultPlans:
+//
+//  5. If sys/doctor says that the cluster survives the loss of a node, of power or of every disk, the owner causes
+//     that loss. Nothing that was reported as backed up is lost, and only a restore needs keys.
+//
 // An action may be refused, if the refusal changes nothing and its advice works.
 //
 //	LIFECYCLE_MINUTES   start new runs for this long, instead of running the fixed seeds
@@ -81,7 +86,10 @@ func TestLifecycle(t *testing.T) {
 		for _, seed := range fixedSeeds {
 			wg.Go(func() { runSeed(seed) })
 		}
-		if wg.Wait(); !t.Failed() && total.counts["runs"] == len(fixedSeeds) {
+		for name, p := range faultPlans() {
+			wg.Go(func() { t.Run(name, func(t *testing.T) { run(t, binary, p, total) }) })
+		}
+		if wg.Wait(); !t.Failed() && total.counts["runs"] == len(fixedSeeds)+len(faultPlans()) {
 			checkCoverage(t, total)
 		}
 	}
@@ -141,8 +149,9 @@ type step struct {
 }
 
 type plan struct {
-	Setup setup
-	Steps []step
+	Setup  setup
+	Steps  []step
+	Finish func(*owner) // checks invariant 5
 }
 
 // choice is a random number that is used up digit by digit.
@@ -180,7 +189,7 @@ func plans() *rapid.Generator[plan] {
 		s := []setup{{Seals: "shamir"}, {Seals: "static"}, {Seals: "static", SelfInit: true}, {Seals: "static+shamir"}}[c.of(4)]
 		s.Nodes, s.RestoreBlock, s.OnChange = 1+2*c.of(2), c.of(3) == 1, c.of(2) == 1
 		s.Schedules = [][]string{nil, {bucket}, {directory}, {bucket, directory}}[c.of(4)]
-		return plan{s, rapid.SliceOfN(steps, stepsPerRun, stepsPerRun).Draw(t, "steps")}
+		return plan{s, rapid.SliceOfN(steps, stepsPerRun, stepsPerRun).Draw(t, "steps"), trustReport}
 	})
 }
 
@@ -215,6 +224,7 @@ func run(t *testing.T, binary string, p plan, total *tally) {
 		all[at].do(o, &s.Choice)
 		checkInvariants(o, i)
 	}
+	p.Finish(o)
 }
 
 // tally counts runs, actions, refusals and scenarios.
