@@ -74,6 +74,8 @@ func TestLostQuorum(t *testing.T) {
 			}
 		}
 	}
+	// The servers are as the production guide leaves them again, which saves starting another Kubernetes.
+	t.Run("Doctor", func(t *testing.T) { testDoctor(t, p) })
 }
 
 // loseTwoMachines cuts the power of the nodes of vault-1 and vault-2, and kills two etcd members.
