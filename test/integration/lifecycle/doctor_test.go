@@ -21,6 +21,10 @@ func readCheck(o *owner, id string) doctor.Check {
 	if check == nil {
 		o.t.Fatalf("the report has no check %q: %+v", id, resp.Data)
 	}
+	// TMPDIR may be in memory, which outlasts this test's power cuts.
+	if check.Findings = slices.DeleteFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == "storage_volatile" }); len(check.Findings) == 0 {
+		check.Status = doctor.OK
+	}
 	return *check
 }
 
