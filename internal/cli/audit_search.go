@@ -7,7 +7,10 @@ import (
 	"flag"
 	"fmt"
 	"net/url"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -16,14 +19,17 @@ import (
 // exitIncomplete means that some nodes were not searched.
 const exitIncomplete = 3
 
+// maxAuditBytes is the size of the records after which no further page is read.
+const maxAuditBytes = 16 << 20
+
 func auditSearchCommand() *command {
 	return &command{
 		name: "search", synopsis: "Search the audit logs of all nodes",
 		usage: "[options] [PATH_PREFIX]", max: 1, output: formatted,
 		help: `
-Searches the current audit file of every node, and prints the newest records first. Run it in the root namespace.
-PATH_PREFIX is the start of an API path, and matches in every namespace. If a node cannot be searched, the command
-names it above the results, and exits with 3.
+Searches the current audit file of every node, and prints the newest records first.
+It covers the current namespace and its descendants. PATH_PREFIX is the start of an API path, with or without its
+namespace. If a node cannot be searched, the command names it above the results, and exits with 3.
 
     $ {cmd} -from=2h -operation=read secret/data/payroll`,
 		setup: func(f *flag.FlagSet) action {
@@ -44,36 +50,57 @@ names it above the results, and exits with 3.
 				if *limit < 1 || *limit > 1000 {
 					return usagef("-limit must be between 1 and 1000.")
 				}
-				if kind := *filters["type"]; kind != "" && kind != "request" && kind != "response" {
-					return usagef("-type must be request, response or empty.")
-				}
-				query := url.Values{"path_prefix": c.args, "errors_only": {strconv.FormatBool(*errorsOnly)}}
-				for name, value := range filters {
-					switch {
-					case *value == "":
-					case name == "from" || name == "to":
-						at, _, err := parseAt(*value, time.Now())
-						if err != nil {
-							return usagef("Invalid -%s: %w", name, err)
-						}
-						query.Set(name, at.Format(time.RFC3339Nano))
-					default:
-						query.Set(name, *value)
-					}
-				}
-				found, err := searchAudit(ctx, client, query, *limit)
+				query, err := auditQuery(filters)
 				if err != nil {
 					return err
 				}
-				return found.print(c)
+				query.Set("path_prefix", strings.TrimLeft(strings.Join(c.args, ""), "/"))
+				query.Set("errors_only", strconv.FormatBool(*errorsOnly))
+				found := &auditResults{Records: []json.RawMessage{}}
+				err = found.search(ctx, client, query, *limit)
+				if found.Searched == nil { // no page was read
+					return err
+				}
+				return cmp.Or(err, found.print(c, query.Get("path_prefix")))
 			}).action()
 		},
 	}
 }
 
+// auditQuery converts the filters, and rejects those that no record can match.
+func auditQuery(filters map[string]*string) (url.Values, error) {
+	if kind := *filters["type"]; kind != "" && kind != "request" && kind != "response" {
+		return nil, usagef("-type must be request, response or empty.")
+	}
+	operations := []string{"create", "read", "update", "patch", "delete", "list", "scan", "recover", "subscribe"}
+	if op := *filters["operation"]; op != "" && !slices.Contains(operations, op) {
+		return nil, usagef("-operation must be one of %s. A write is recorded as create or update.", strings.Join(operations, ", "))
+	}
+	query, times, now := url.Values{}, map[string]time.Time{}, time.Now()
+	for name, value := range filters {
+		switch {
+		case *value == "":
+		case name == "from" || name == "to":
+			at, _, err := parseAt(*value, now)
+			if err != nil {
+				return nil, usagef("Invalid -%s: %w", name, err)
+			}
+			times[name] = at
+			query.Set(name, at.Format(time.RFC3339Nano))
+		default:
+			query.Set(name, *value)
+		}
+	}
+	if len(times) == 2 && times["from"].After(times["to"]) {
+		return nil, usagef("-from must be earlier than -to.")
+	}
+	return query, nil
+}
+
 // auditResults is one or more pages of sys/internal/audit/search.
 type auditResults struct {
-	Missing  []missingNode     `json:"missing_nodes"`
+	Missing  []nodeNote        `json:"missing_nodes"`
+	Starts   []nodeNote        `json:"log_starts,omitempty"`
 	Searched []string          `json:"searched_nodes"`
 	Node     string            `json:"node_id"`
 	Records  []json.RawMessage `json:"records"`
@@ -81,44 +108,70 @@ type auditResults struct {
 	Skipped  int               `json:"skipped_lines"`
 }
 
-type missingNode struct {
+type nodeNote struct {
 	ID      string `json:"node_id"`
-	Reason  string `json:"reason"`
+	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message"`
 }
 
-// searchAudit reads pages until it has limit records, or the logs are exhausted.
-func searchAudit(ctx context.Context, client *api.Client, query url.Values, limit int) (*auditResults, error) {
-	all := auditResults{Records: []json.RawMessage{}}
-	for {
-		query.Set("limit", strconv.Itoa(limit-len(all.Records)))
-		secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/audit/search", query)
+// search reads pages until r has limit records or maxAuditBytes, or the logs are exhausted. After an error, r has the earlier pages.
+func (r *auditResults) search(ctx context.Context, client *api.Client, query url.Values, limit int) error {
+	for size := 0; ; query.Set("cursor", r.Next) {
+		query.Set("limit", strconv.Itoa(limit-len(r.Records)))
+		page, err := readAuditPage(ctx, client, query)
 		if err != nil {
-			return nil, apiError("Error searching the audit log", err)
+			return err
 		}
-		if secret == nil || secret.Data == nil {
-			return nil, answerf("No value found at sys/internal/audit/search: search in the root namespace, without -wrap-ttl")
+		for _, record := range page.Records {
+			size += len(record)
 		}
-		var page auditResults
-		text, err := json.Marshal(secret.Data)
-		if err = cmp.Or(err, json.Unmarshal(text, &page)); err != nil {
-			return nil, apiError("Error decoding the audit records", err)
+		page.Records, page.Starts, page.Skipped = append(r.Records, page.Records...), append(r.Starts, page.Starts...), r.Skipped+page.Skipped
+		if *r = *page; r.Next == "" || len(r.Records) >= limit || size >= maxAuditBytes {
+			return nil
 		}
-		if page.Searched == nil {
-			page.Searched = []string{page.Node}
-			page.Missing = []missingNode{{Reason: "unsupported", Message: fmt.Sprintf("Only node %s was searched: it runs an older release, which does not ask the other nodes.", page.Node)}}
-		}
-		page.Records, page.Skipped = append(all.Records, page.Records...), all.Skipped+page.Skipped
-		if all = page; all.Next == "" || len(all.Records) >= limit {
-			return &all, nil
-		}
-		query.Set("cursor", all.Next)
 	}
 }
 
-func (r *auditResults) print(c *call) error {
+func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*auditResults, error) {
+	secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/audit/search", query)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, answerf("Interrupted: the search is incomplete")
+	case err != nil && strings.Contains(err.Error(), "cursor must be"):
+		return nil, answerf("The node rejected the cursor: it is incomplete, belongs to another namespace, or the node runs an older release. During an upgrade, set -address to an upgraded node.")
+	case err != nil:
+		return nil, apiError("Error searching the audit log", err)
+	case secret != nil && secret.WrapInfo != nil:
+		return nil, usagef("The response is wrapped: search without -wrap-ttl or VAULT_WRAP_TTL.")
+	case secret == nil || secret.Data == nil:
+		return nil, answerf("No value found at sys/internal/audit/search: check the namespace. An older release searches only from the root namespace.")
+	}
+	var page auditResults
+	text, err := json.Marshal(secret.Data)
+	if err = cmp.Or(err, json.Unmarshal(text, &page)); err != nil {
+		return nil, apiError("Error decoding the audit records", err)
+	}
+	if page.Searched == nil {
+		page.Searched = []string{page.Node}
+		if id := query.Get("node_id"); id == "" {
+			page.Missing = []nodeNote{{Reason: "unsupported", Message: fmt.Sprintf("Only node %s was searched: it runs an older release, which does not ask the other nodes.", page.Node)}}
+		} else if id != page.Node {
+			return nil, answerf("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", printable(page.Node), id)
+		}
+	}
+	return &page, nil
+}
+
+func (r *auditResults) print(c *call, path string) error {
 	for _, n := range r.Missing {
 		c.complain(ansiYellow, "WARNING! "+printable(n.Message))
+	}
+	for _, n := range r.Starts {
+		c.complain(ansiYellow, printable(n.Message))
+	}
+	// An auditor's token may be unable to look up the mount, so this relies on the path alone.
+	if len(r.Records) == 0 && len(r.Searched) > 0 && strings.Contains(strings.TrimSuffix(path, "/"), "/") && !regexp.MustCompile(`(^|/)(sys|auth|identity|data|metadata)(/|$)`).MatchString(path) {
+		c.complain(ansiYellow, "For a KV version 2 secret, add data/ after the mount, as in secret/data/payroll.")
 	}
 	if r.Skipped > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("WARNING! Lines skipped because they are damaged or over 1 MiB: %d.", r.Skipped))
@@ -130,18 +183,26 @@ func (r *auditResults) print(c *call) error {
 }
 
 func (r *auditResults) table() string {
-	if len(r.Records) == 0 {
+	switch {
+	case len(r.Records) > 0:
+	case len(r.Searched) == 0:
+		return "No node could be searched."
+	case r.Next != "":
+		return "No records found so far. To search older records, add -cursor=" + r.Next
+	default:
 		return "No records match."
+	}
+	type caller struct {
+		Name string `json:"display_name"`
 	}
 	rows := []string{row("Time", "Caller", "Operation", "Path", "Outcome")}
 	for _, text := range r.Records {
 		var record struct {
 			Time        time.Time
 			Type, Error string
-			Auth        struct {
-				Name string `json:"display_name"`
-			}
-			Request struct {
+			Auth        caller
+			Response    struct{ Auth caller } // of a login
+			Request     struct {
 				Operation, Path string
 				Namespace       struct{ Path string }
 			}
@@ -153,7 +214,7 @@ func (r *auditResults) table() string {
 		} else if record.Type == "request" {
 			outcome = "request"
 		}
-		rows = append(rows, row(formatTime(record.Time), printable(record.Auth.Name), printable(req.Operation), printable(req.Namespace.Path+req.Path), outcome))
+		rows = append(rows, row(formatTime(record.Time), printable(cmp.Or(record.Auth.Name, record.Response.Auth.Name)), printable(req.Operation), printable(req.Namespace.Path+req.Path), outcome))
 	}
 	if r.Next != "" {
 		return table(rows) + "\n\nTo search older records, add -cursor=" + r.Next

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -11,11 +12,27 @@ import (
 func TestAuditSearch(t *testing.T) {
 	const record = `{"type":"response","auth":{"display_name":"eve\u001b[2J"},"request":{"path":"kv/a","namespace":{"path":"team/"}}}`
 	pages := map[string]string{
-		"":  `"next":"1"`,
-		"1": `"next":"2","skipped_lines":4,"records":[` + record + `]`,
-		"2": `"missing_nodes":[{"message":"n2 is sealed"}]`,
+		"":      `"next":"1"`,
+		"1":     `"next":"2","skipped_lines":4,"records":[` + record + `]`,
+		"2":     `"missing_nodes":[{"message":"n2 is sealed"}]`,
+		"fails": `"next":"rejected","records":[` + record + `]`,
+		"slow":  `"next":"interrupt"`,
+		"large": `"next":"rejected","records":[{"padding":"` + strings.Repeat("x", maxAuditBytes) + `"}]`,
+		"login": `"next":"2","log_starts":[{"message":"begins at noon"}],"records":[{"response":{"auth":{"display_name":"carol"}}}]`,
+		"none":  `"searched_nodes":[],"missing_nodes":[{}]`,
+		"old":   `"searched_nodes":null,"node_id":"n1"`,
 	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch cursor := r.FormValue("cursor"); {
+		case cursor == "interrupt":
+			interrupt()
+			<-r.Context().Done()
+		case cursor == "rejected", strings.HasPrefix(r.FormValue("path_prefix"), "/"):
+			http.Error(w, `{"errors":["cursor must be"]}`, http.StatusBadRequest)
+			return
+		}
 		fmt.Fprintf(w, `{"data":{"searched_nodes":["n1"],%s}}`, pages[r.FormValue("cursor")])
 	}))
 	defer server.Close()
@@ -29,13 +46,29 @@ func TestAuditSearch(t *testing.T) {
 		{"-limit=2", 3, "team/kv/a", "n2 is sealed"},
 		{"-format=json", 3, "n2 is sealed", "n2 is sealed"},
 		{"-cursor=2", 3, "No records", "n2 is sealed"},
+		{"/kv/", 3, "team/kv/a", ""},
+		{"-cursor=2 secret/pay", 3, "No records", "data/"},
+		{"-cursor=fails", 2, "team/kv/a", "older release"},
+		{"-cursor=large", 0, "-cursor=rejected", ""},
+		{"-cursor=login", 3, "carol", "begins at noon"},
+		{"-cursor=none", 3, "No node", ""},
+		{"-cursor=old -node-id=n2", 2, "", "-node-id"},
+		{"-cursor=old -node-id=n1", 0, "No records", ""},
+		{"-operation=write", 1, "", "update"},
+		{"-from=1h -to=2h", 1, "", "earlier"},
 		{"-limit=0", 1, "", "-limit"},
 		{"-from=soon", 1, "", "-from"},
 		{"-type=read", 1, "", "-type"},
 	} {
-		got := term.run("audit", "search", "-address="+server.URL, tc.flag)
+		got := term.run(strings.Fields("audit search -address=" + server.URL + " " + tc.flag)...)
 		if got.code != tc.code || !strings.Contains(got.stdout, tc.stdout) || !strings.Contains(got.stderr, tc.stderr) || strings.Contains(got.stdout, "\x1b") {
 			t.Errorf("%s: %+v", tc.flag, got)
 		}
+	}
+	var out strings.Builder
+	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return term.env[name], term.env[name] != "" }}
+	args := []string{"vault", "audit", "search", "-address=" + server.URL, "-cursor=slow"}
+	if code := Run(ctx, args, sys, Build{}, term.programs); code == 0 || !strings.Contains(out.String(), "-cursor=interrupt") {
+		t.Errorf("interrupted: exit code %d, output %q", code, &out)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/hmac"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -53,6 +55,7 @@ var explanations = map[Reason]string{
 // Page is one page of a search.
 type Page struct {
 	Missing  []MissingNode     `json:"missing_nodes"` // on this page or an earlier one
+	Starts   []LogStart        `json:"log_starts"`    // reached on this page
 	Searched []string          `json:"searched_nodes"`
 	Device   string            `json:"device"`
 	Node     string            `json:"node_id"` // that merged the records
@@ -67,6 +70,12 @@ type Page struct {
 type MissingNode struct {
 	ID      string `json:"node_id"`
 	Reason  Reason `json:"reason"`
+	Message string `json:"message"`
+}
+
+// LogStart says that a node's current file begins after the start of the time range.
+type LogStart struct {
+	ID      string `json:"node_id"`
 	Message string `json:"message"`
 }
 
@@ -102,10 +111,16 @@ func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan
 	if len(k.state.Key) == 0 || !hmac.Equal(r.Proof, k.state.searchProof(j.log.options.Node)) {
 		return Scan{Failure: Unreachable}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a slow node returns less, so that the sender does not time out
-	defer cancel()
-	s, _ := k.devices.scan(ctx, r.Query) // s.Failure reports the error
+	s, err := k.devices.scan(ctx, r.Query)
+	j.logScanError(err)
 	return s, nil
+}
+
+// logScanError logs the details that Scan.Failure omits.
+func (j *Journal) logScanError(err error) {
+	if _, invalid := errors.AsType[*Invalid](err); err != nil && !invalid {
+		j.log.options.Logger.Error("cannot search the audit file", "error", err)
+	}
 }
 
 // Search merges the records of all nodes, newest first. It holds at most one Scan of each node in memory.
@@ -118,6 +133,33 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if q.Limit = cmp.Or(q.Limit, 100); q.Limit < 1 || q.Limit > maxFound {
 		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
+	if q.Scope == nil {
+		return j.searchNodes(ctx, k.devices, k.state.searchProof, q)
+	}
+	aead, err := k.state.cursorCipher()
+	if err != nil {
+		return nil, err
+	}
+	if q.Cursor != "" {
+		raw, decodeErr := base64.RawURLEncoding.DecodeString(q.Cursor)
+		if raw, err = aead.Open(nil, nil, raw, nil); decodeErr != nil || err != nil {
+			return nil, errCursor
+		}
+		q.Cursor = string(raw)
+	}
+	p, err := j.searchNodes(ctx, k.devices, k.state.searchProof, q)
+	if err != nil {
+		return nil, err
+	}
+	p.Device, p.Scanned, p.Skipped = "", 0, 0 // they describe the file that all namespaces share
+	if p.Next != "" {
+		p.Next = base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, []byte(p.Next), nil))
+	}
+	return p, nil
+}
+
+// searchNodes scans the nodes that q covers, and merges one page.
+func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id string) []byte, q Query) (*Page, error) {
 	from, err := j.startCursor(q)
 	if err != nil {
 		return nil, err
@@ -128,26 +170,40 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	var done sync.WaitGroup
 	for i, id := range ids {
 		part := q
-		switch part.Cursor = from[id]; {
+		part.Cursor, _, _ = strings.Cut(from[id], "@")
+		scan := func() {
+			switch {
+			case id == self:
+				scans[i], localErr = local.scan(ctx, part)
+			case j.Peers == nil:
+				scans[i] = Scan{Failure: Unreachable}
+			default:
+				scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{part, proof(id)})
+			}
+			if q.Scope != nil && !scans[i].Scoped {
+				scans[i] = Scan{Failure: cmp.Or(scans[i].Failure, Unsupported)}
+			}
+		}
+		switch at, nanos, deferred := parseDeferred(from[id]); {
 		case part.Cursor == finished:
 		case explanations[Reason(part.Cursor)] != "":
 			scans[i].Failure = Reason(part.Cursor)
-		case id == self:
-			done.Go(func() { scans[i], localErr = k.devices.scan(ctx, part) })
-		case j.Peers == nil:
-			scans[i].Failure = Unreachable
+		case deferred:
+			scans[i] = Scan{File: at.file, Start: at.offset, End: progress{Offset: at.offset, Time: nanos}, More: true, deferred: scan}
 		default:
-			done.Go(func() { scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{part, k.state.searchProof(id)}) })
+			done.Go(scan)
 		}
 	}
 	done.Wait()
-	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Searched: []string{}}
-	p.summarize(ids, scans)
-	if len(p.Searched) > 0 || localErr == nil {
+	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Starts: []LogStart{}, Searched: []string{}}
+	p.summarize(ids, scans, q.Scope != nil)
+	// The local error must not hide another node's different failure, or show a tenant the server's files.
+	if localErr == nil || q.Scope != nil || slices.ContainsFunc(scans, func(s Scan) bool { return s.Failure != scans[0].Failure }) {
+		j.logScanError(localErr)
 		return p, ctx.Err()
 	}
-	if _, invalid := errors.AsType[*Invalid](localErr); invalid && len(ids) > 1 {
-		return nil, invalidf("%v. %s", localErr, strings.Join(p.Warnings(), " "))
+	if len(ids) > 1 && scans[0].Failure == noDevice {
+		return nil, invalidf("%s", strings.Replace(localErr.Error(), "this node", "the cluster", 1))
 	}
 	return nil, localErr
 }
@@ -202,6 +258,10 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 				newest, latest = &scans[i], at.Time
 			}
 		}
+		if newest != nil && newest.deferred != nil {
+			newest.deferred()
+			continue
+		}
 		if newest == nil || len(newest.Matches) == 0 { // the next record may be in the part that this node has not read yet
 			break
 		}
@@ -217,19 +277,24 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 }
 
 // summarize sets p's nodes, counts and cursor from what mergeScans left in scans.
-func (p *Page) summarize(ids []string, scans []Scan) {
+func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 	next, more := cursor{}, false
 	for i, id := range ids {
 		s := &scans[i]
 		if s.Failure != "" {
 			next[id] = string(s.Failure)
-			p.Missing = append(p.Missing, MissingNode{id, s.Failure, fmt.Sprintf("Records of node %s are missing: %s.", id, explanations[s.Failure])})
+			p.Missing = append(p.Missing, MissingNode{id, s.Failure, fmt.Sprintf("Node %s was not searched: %s.", id, explanations[s.Failure])})
 			continue
 		}
 		next[id] = finished
 		at, ok := s.resumePoint()
 		if ok {
 			next[id], more = position{s.File, at.Offset}.String(), true
+		} else if s.Short {
+			p.Starts = append(p.Starts, LogStart{id, fmt.Sprintf("The log of node %s %s. Rotated files are not searched.", id, s.describeStart(scoped))})
+		}
+		if s.deferred != nil || len(s.Matches) > 0 && at.Offset == s.Start { // the next page would repeat this scan
+			next[id] += fmt.Sprintf("@%x", at.Time)
 		}
 		if p.Device == "" || id == p.Node {
 			p.Device = cmp.Or(s.Device, p.Device)
@@ -241,4 +306,18 @@ func (p *Page) summarize(ids []string, scans []Scan) {
 	if more {
 		p.Next = next.String()
 	}
+}
+
+// describeStart says when the file begins. A tenant gets the next full minute, because the first record may be another tenant's.
+func (s *Scan) describeStart(scoped bool) string {
+	at := time.Unix(0, s.End.Time).UTC()
+	switch {
+	case s.Start == 0:
+		return "is empty"
+	case s.End.Time == math.MaxInt64:
+		return "has no earlier records"
+	case scoped:
+		return "begins shortly before " + at.Truncate(time.Minute).Add(time.Minute).Format(time.RFC3339)
+	}
+	return "begins at " + at.Format(time.RFC3339)
 }

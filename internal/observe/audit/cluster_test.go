@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -21,6 +23,7 @@ type testCluster struct {
 	store    storage.Store
 	journals map[string]*Journal
 	files    []string
+	onScan   func(*ScanRequest)
 }
 
 func newTestCluster(t *testing.T, files ...string) *testCluster {
@@ -42,6 +45,9 @@ func (c *testCluster) PeerIDs() (ids []string) {
 }
 
 func (c *testCluster) ScanAudit(ctx context.Context, id string, r ScanRequest) Scan {
+	if c.onScan != nil {
+		c.onScan(&r)
+	}
 	s, err := c.journals[id].Scan(ctx, storage.Begin(c.store), r)
 	if err != nil {
 		return Scan{Failure: NotReady}
@@ -183,6 +189,9 @@ func TestInterruptedScanCanBeResumed(t *testing.T) {
 }
 
 func TestCursorVector(t *testing.T) {
+	if at, nanos, ok := parseDeferred("1f-200@ff"); !ok || at != (position{31, 512}) || nanos != 255 {
+		t.Error(at, nanos, ok)
+	}
 	if got := (cursor{"a": "1f-200", "b": string(Sealed)}).String(); got != "eyJhIjoiMWYtMjAwIiwiYiI6InNlYWxlZCJ9" {
 		t.Error(got)
 	}
@@ -203,5 +212,55 @@ func TestClusterSearchMemoryIsBounded(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 200<<20 || p.Scanned > 3*(maxScan+maxRecord) || p.Next == "" {
 		t.Errorf("allocated %d bytes in total, and read %d; next is %q", allocated, p.Scanned, p.Next)
+	}
+}
+
+func TestQuietNodeIsNotRescanned(t *testing.T) {
+	c, scans := newTestCluster(t, "busy", "quiet"), 0
+	c.onScan = func(*ScanRequest) { scans++ }
+	c.add(t, 1, 1, "oldest", "")
+	for i := range 20 {
+		c.add(t, 0, 2+i, "", "")
+	}
+	if got, _ := c.all(t, Query{Limit: 2}); slices.Index(got, "oldest") != 20 || scans != 2 {
+		t.Errorf("%q after %d scans", got, scans)
+	}
+}
+
+func TestSearchSaysWhereLogsBegin(t *testing.T) {
+	c := newTestCluster(t, "complete", "rotated", "empty", "absent")
+	c.add(t, 0, 100, "", "")
+	c.add(t, 1, 180, "", "")
+	if err := os.Remove(c.files[3]); err != nil {
+		t.Fatal(err)
+	}
+	p := c.page(t, Query{From: time.Unix(120, 0)})
+	if len(p.Missing) != 0 || len(p.Starts) != 3 || !strings.Contains(p.Starts[0].Message, "00:03:00Z") || !strings.Contains(p.Starts[2].Message, "empty") {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestScopedSearchFailsClosed(t *testing.T) {
+	c := newTestCluster(t, "a", "ignores the scope")
+	c.onScan = func(r *ScanRequest) { r.Query.Scope = nil }
+	c.add(t, 0, 1, "without a namespace", "")
+	c.add(t, 1, 1, "", "")
+	if p := c.page(t, Query{Scope: &Scope{}}); len(p.Records) != 0 || len(p.Missing) != 1 || p.Scanned != 0 {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestReadErrorsAreLoggedAndHiddenFromTenants(t *testing.T) {
+	c := newTestCluster(t, "a", "b")
+	for i, path := range c.files {
+		var log strings.Builder
+		id := fmt.Sprint(i)
+		c.journals[id].log.options.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+		if os.Remove(path) != nil || os.Symlink(path, path) != nil {
+			t.Fatal("cannot replace", path)
+		}
+		if p := c.page(t, Query{Node: id, Scope: &Scope{}}); len(p.Missing) != 1 || strings.Contains(fmt.Sprint(p), path) || !strings.Contains(log.String(), path) {
+			t.Errorf("%+v, log %q", p, &log)
+		}
 	}
 }

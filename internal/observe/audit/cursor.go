@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"crypto/aes"
+	"crypto/cipher"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -35,6 +37,9 @@ func parseCursor(text, self string) (cursor, error) {
 		return nil, errCursor
 	}
 	for _, state := range c {
+		if _, _, ok := parseDeferred(state); ok {
+			continue
+		}
 		if _, err := parsePosition(state); err != nil && state != finished && explanations[Reason(state)] == "" {
 			return nil, errCursor
 		}
@@ -59,4 +64,21 @@ func parsePosition(text string) (position, error) {
 		return position{}, errCursor
 	}
 	return p, nil
+}
+
+// parseDeferred parses a position that is followed by the time of the node's next match.
+func parseDeferred(state string) (p position, nanos int64, ok bool) {
+	text, at, _ := strings.Cut(state, "@")
+	p, err := parsePosition(text)
+	nanos, timeErr := strconv.ParseInt(at, 16, 64)
+	return p, nanos, err == nil && timeErr == nil
+}
+
+// cursorCipher encrypts a tenant's cursor, whose offsets would reveal the sizes of other tenants' records.
+func (s *State) cursorCipher() (cipher.AEAD, error) {
+	block, err := aes.NewCipher(salt(s.Key, "cursor"))
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCMWithRandomNonce(block)
 }

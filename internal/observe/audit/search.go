@@ -22,6 +22,8 @@ const (
 	maxRecord = 1 << 20 // bytes; a longer record is passed over
 	maxFound  = 1000    // records returned
 	searchGap = 64 << 10
+
+	maxScanTime = 2 * time.Second // a slow node returns less, so that the search does not time out
 )
 
 // Query selects records. An empty field matches every record. Nodes send it to each other as JSON.
@@ -33,11 +35,19 @@ type Query struct {
 	Type       string    `json:"type"` // request or response
 	Operation  string    `json:"operation"`
 	PathPrefix string    `json:"path_prefix"`
-	Name       string    `json:"name"` // the entity ID, or part of the display name or metadata, in any case
+	ExactPath  bool      `json:"exact_path"` // PathPrefix is the whole path, from the caller's namespace
+	Scope      *Scope    `json:"scope"`      // nil in the root namespace, which also sees deleted namespaces
+	Name       string    `json:"name"`       // the entity ID, or part of the display name or metadata, in any case
 	Request    string    `json:"request_id"`
 	ErrorsOnly bool      `json:"errors_only"`
 	Limit      int       `json:"limit"`  // 0: 100
 	Cursor     string    `json:"cursor"` // Page.Next, or a position in a ScanRequest; "": the newest record
+}
+
+// Scope limits a search to the caller's namespace and its descendants.
+type Scope struct {
+	Path string          `json:"path"` // of the caller's namespace
+	IDs  map[string]bool `json:"ids"`  // not paths, which a later tenant can reuse
 }
 
 // Scan is the result of reading part of one node's file backwards.
@@ -47,8 +57,12 @@ type Scan struct {
 	File    uint64   `json:"file"`  // see fingerprint
 	Start   int64    `json:"start"` // offset at which reading began
 	Matches []hit    `json:"matches"`
-	End     progress `json:"end"`  // its Time is that of the last record read
-	More    bool     `json:"more"` // there may be matches before End
+	End     progress `json:"end"`    // its Time is that of the last record read
+	More    bool     `json:"more"`   // there may be matches before End
+	Scoped  bool     `json:"scoped"` // the node applied Query.Scope
+	Short   bool     `json:"short"`  // the file begins at End, which is after Query.From
+
+	deferred func() // if set, the node has not been asked yet, and this replaces the Scan with its response
 }
 
 // progress is a point from which a Scan can be resumed.
@@ -72,7 +86,9 @@ func (d *Devices) scan(ctx context.Context, q Query) (Scan, error) {
 	if err != nil {
 		return Scan{Failure: noDevice}, err
 	}
-	s := Scan{Device: dev.spec.Path}
+	ctx, cancel := context.WithTimeout(ctx, maxScanTime)
+	defer cancel()
+	s := Scan{Device: dev.spec.Path, Scoped: q.Scope != nil, End: progress{Time: math.MaxInt64}}
 	f, err := os.OpenFile(dev.sink.(*file).path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a named pipe would block
 	if err == nil {
 		defer f.Close()
@@ -80,6 +96,7 @@ func (d *Devices) scan(ctx context.Context, q Query) (Scan, error) {
 	}
 	switch missing := errors.Is(err, fs.ErrNotExist); {
 	case err == nil, missing && q.Cursor == "": // nothing has been recorded since the last rotation
+		s.Short = s.End.Offset == 0 && time.Unix(0, s.End.Time).After(q.From)
 		return s, nil
 	case missing, errors.Is(err, errRotated):
 		return Scan{Failure: rotated}, errRotated
@@ -194,9 +211,10 @@ type head struct {
 	Error   string    `json:"error"`
 	Auth    person    `json:"auth"`
 	Request struct {
-		ID        string `json:"id"`
-		Operation string `json:"operation"`
-		Path      string `json:"path"`
+		ID        string                    `json:"id"`
+		Operation string                    `json:"operation"`
+		Path      string                    `json:"path"`
+		Namespace struct{ ID, Path string } `json:"namespace"`
 	} `json:"request"`
 	Response struct {
 		Auth person `json:"auth"`
@@ -223,9 +241,25 @@ func (q *Query) matches(line []byte) (at time.Time, wanted, ok bool) {
 		return h.Time, false, true
 	}
 	wanted = (q.To.IsZero() || !h.Time.After(q.To)) && (q.Type == "" || h.Type == q.Type) && (q.Operation == "" || h.Request.Operation == q.Operation) &&
-		strings.HasPrefix(h.Request.Path, q.PathPrefix) && (q.Request == "" || h.Request.ID == q.Request) && (!q.ErrorsOnly || h.Error != "") &&
+		q.matchesPath(&h) && (q.Request == "" || h.Request.ID == q.Request) && (!q.ErrorsOnly || h.Error != "") &&
 		(q.Name == "" || h.Auth.is(q.Name) || h.Response.Auth.is(q.Name))
 	return h.Time, wanted, true
+}
+
+// matchesPath checks the scope, and accepts a path from the caller's namespace, the record's or the root.
+func (q *Query) matchesPath(h *head) bool {
+	full := h.Request.Namespace.Path + h.Request.Path
+	relative := full
+	if q.Scope != nil {
+		if !q.Scope.IDs[h.Request.Namespace.ID] {
+			return false
+		}
+		relative = strings.TrimPrefix(full, q.Scope.Path)
+	}
+	if q.ExactPath {
+		return relative == q.PathPrefix
+	}
+	return strings.HasPrefix(relative, q.PathPrefix) || strings.HasPrefix(h.Request.Path, q.PathPrefix) || strings.HasPrefix(full, q.PathPrefix)
 }
 
 func (p person) is(name string) bool {

@@ -33,6 +33,12 @@ func (r auditRoutes) routes() []engine.Route {
 		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header.", Fields: header, Sudo: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]audit.Header{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.readHeader), Write: call.Handle(r.writeHeader), Delete: call.Handle(r.deleteHeader)},
+	}
+}
+
+// searchRoutes are served in every namespace.
+func (r auditRoutes) searchRoutes() []engine.Route {
+	return []engine.Route{
 		{Path: "internal/audit/search", Help: "Search the logs of a file audit device on all nodes. The newest records come first.", Sudo: true, AnyNode: true,
 			Fields: param.Fields[searchInput](), Answers: engine.Answers{engine.Read: audit.Page{}}, Read: call.Handle(r.searchAudit)},
 	}
@@ -70,7 +76,8 @@ type searchInput struct {
 	To         string `param:"to" help:"End of the time range, in RFC 3339 format or as Unix time in seconds."`
 	Type       string `param:"type" help:"Return only records of this type: request or response."`
 	Operation  string `param:"operation" help:"Return only records of this operation, such as update."`
-	PathPrefix string `param:"path_prefix" help:"Return only records whose path starts with this prefix."`
+	PathPrefix string `param:"path_prefix" help:"Return only records whose path starts with this prefix, with or without its namespace."`
+	ExactPath  bool   `param:"exact_path" help:"Treat path_prefix as a whole path, relative to the request's namespace."`
 	Name       string `param:"name" help:"Filter the records by caller. The value must equal the caller's entity ID, or occur in the caller's display name or metadata."`
 	Request    string `param:"request_id" help:"Return only records with this request ID."`
 	ErrorsOnly bool   `param:"errors_only" help:"Return only records of failed requests."`
@@ -83,13 +90,19 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	if err != nil {
 		return nil, err
 	}
-	q := audit.Query{Node: in.Node, Device: in.Device, Type: in.Type, Operation: in.Operation, PathPrefix: in.PathPrefix, Name: in.Name,
+	q := audit.Query{Node: in.Node, Device: in.Device, Type: in.Type, Operation: in.Operation, PathPrefix: in.PathPrefix, ExactPath: in.ExactPath, Name: in.Name,
 		Request: in.Request, ErrorsOnly: in.ErrorsOnly, Limit: int(min(max(in.Limit, -1), 1<<20)), Cursor: in.Cursor}
 	if q.From, err = moment("from", in.From); err != nil {
 		return nil, err
 	}
 	if q.To, err = moment("to", in.To); err != nil {
 		return nil, err
+	}
+	if !c.Here.Root() {
+		q.Scope = &audit.Scope{Path: c.Here.Path, IDs: map[string]bool{c.Namespace: true}}
+		for _, n := range c.Tree.Below(c.Here, false) {
+			q.Scope.IDs[n.ID] = true
+		}
 	}
 	page, err := r.journal.Search(ctx, c.Tx, q)
 	if err != nil {

@@ -114,6 +114,7 @@ func (c *Config) system() []engine.Route {
 		mfaapi.New(c.Factors).LoginRoutes(),
 		consumerRoutes{c.Consumers}.routes(),
 		c.Stale.Routes(),
+		auditRoutes{c.Audit}.searchRoutes(),
 		rootOnly(slices.Concat(
 			raftRoutes{c.Node}.routes(),
 			snapshotRoutes(),

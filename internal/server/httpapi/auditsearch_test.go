@@ -31,6 +31,11 @@ func withAuditFile(t *testing.T, dir string) func(*node.Config) {
 // wantAuditSearch asks the peers in turn for the pages. want has the secrets' names, and then the missing nodes.
 func wantAuditSearch(t *testing.T, peers []*peer, token, query, want string) {
 	t.Helper()
+	wantAuditPages(t, peers, token, auditSearchPath+query, want)
+}
+
+func wantAuditPages(t *testing.T, peers []*peer, token, query, want string) {
+	t.Helper()
 	got, cursor := "", ""
 	for i := range 20 {
 		var resp struct {
@@ -40,7 +45,7 @@ func wantAuditSearch(t *testing.T, peers []*peer, token, query, want string) {
 				Records []struct{ Request struct{ Path string } } `json:"records"`
 			}
 		}
-		if err := json.Unmarshal([]byte(peers[i%len(peers)].want(200, "", "GET", auditSearchPath+query+"&cursor="+cursor, token, "")), &resp); err != nil {
+		if err := json.Unmarshal([]byte(peers[i%len(peers)].want(200, "", "GET", query+"&cursor="+cursor, token, "")), &resp); err != nil {
 			t.Fatal(err)
 		}
 		for _, r := range resp.Data.Records {
@@ -85,9 +90,8 @@ func TestAuditSearchCoversTheCluster(t *testing.T) {
 	wantAuditSearch(t, peers, root, "&limit=2&to=9999999999999", "6543210")
 	wantAuditSearch(t, peers, root, "&limit=1&node_id=n2", "52")
 	wantAuditSearch(t, peers, root, "&limit=1&device=n1", "641 n0:no_device n2:no_device")
-	peers[0].want(400, "n2", "GET", auditSearchPath+"&device=none", root, "")
+	peers[0].want(400, "the cluster has no", "GET", auditSearchPath+"&device=none", root, "")
 	peers[0].want(400, "node_id", "GET", auditSearchPath+"&node_id=none", root, "")
-	peers[1].want(404, "unsupported path", "GET", "team/"+auditSearchPath, root, "")
 	peers[1].want(403, "", "GET", auditSearchPath, "", "")
 
 	large := `{"time":"2001-01-01T00:00:00Z","type":"response","request":{"path":"secret/data/x","id":"` + strings.Repeat("x", 1<<20-200) + "\"}}\n"
@@ -100,4 +104,48 @@ func TestAuditSearchCoversTheCluster(t *testing.T) {
 	wantAuditSearch(t, peers[:2], root, "&limit=2", "64310 n2:sealed")
 	peers[2].stop()
 	wantAuditSearch(t, peers[:2], root, "&limit=2", "64310 n2:unreachable")
+	wantAuditSearch(t, peers[:2], root, "&device=n2", " n0:no_device n1:no_device n2:unreachable")
+}
+
+func TestAuditSearchStaysInItsNamespace(t *testing.T) {
+	t.Parallel()
+	peers, _, root := three(t, withAuditFile(t, t.TempDir()))
+	for _, path := range []string{"sys/namespaces/team", "team/sys/namespaces/sub", "sys/namespaces/team2"} {
+		peers[0].want(200, "", "POST", path, root, "{}")
+	}
+	for i, path := range []string{"secret/data/a", "team/secret/data/a", "team/sub/secret/data/b", "team2/secret/data/c"} {
+		readLocally(t, peers[i%3].config.APIAddr+"/v1/"+path, root)
+	}
+	const search = "sys/internal/audit/search?type=response&limit=1&path_prefix="
+	var created struct {
+		Auth struct {
+			Token string `json:"client_token"`
+		}
+	}
+	if err := json.Unmarshal([]byte(peers[0].want(200, "", "POST", "team/auth/token/create", root, `{"policies":["admin"]}`)), &created); err != nil {
+		t.Fatal(err)
+	}
+	tenant := created.Auth.Token
+	peers[0].want(204, "", "PUT", "team/sys/policies/acl/admin", root, `{"policy":"path \"*\" {capabilities=[\"read\"]}"}`)
+	peers[0].want(403, "", "GET", "team/"+search, tenant, "")
+	peers[0].want(204, "", "PUT", "team/sys/policies/acl/admin", root, `{"policy":"path \"*\" {capabilities=[\"read\",\"sudo\"]}"}`)
+	peers[0].want(403, "", "GET", search, tenant, "")
+	peers[0].want(400, "cursor", "GET", "team/"+search+"&cursor=1f-200", tenant, "")
+	for path, want := range map[string]string{"secret/": "ba", "sub/": "b", "team/sub/": "b", "team2/": "", "secret/data/a&exact_path=true": "a"} {
+		wantAuditPages(t, peers, tenant, "team/"+search+path, want)
+	}
+	for path, want := range map[string]string{"secret/data/": "cbaa", "team/secret/": "a", "secret/data/a&exact_path=true": "a"} {
+		wantAuditPages(t, peers, root, search+path, want)
+	}
+
+	send := func(method string) bool {
+		req, _ := http.NewRequestWithContext(t.Context(), method, peers[0].config.APIAddr+"/v1/sys/namespaces/team2", nil)
+		req.Header.Set("X-Vault-Token", root)
+		resp, err := http.DefaultTransport.RoundTrip(req)
+		return err == nil && resp.Body.Close() == nil && resp.StatusCode < 300
+	}
+	wantAuditPages(t, peers, root, "team2/"+search+"secret/", "c")
+	poll.Until(t, "team2 is deleted", func() bool { return send("DELETE") })
+	poll.Until(t, "team2 is recreated", func() bool { return send("POST") })
+	wantAuditPages(t, peers, root, "team2/"+search+"secret/", "")
 }

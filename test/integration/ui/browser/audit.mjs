@@ -19,7 +19,7 @@ export async function allNodes() {
   await api('PUT', 'sys/seal', {}, keys.root, nodes[sealed])
   try {
     await page.reload()
-    await warning.getByText(`vault-${sealed} are missing: it is sealed`).waitFor()
+    await warning.getByText(`vault-${sealed} was not searched: it is sealed`).waitFor()
     await eventually(shown, paths.filter((_, i) => i % 3 !== sealed).reverse(), 'the records of the other nodes')
     check((await warning.boundingBox()).y < (await table.boundingBox()).y, 'the warning is below the records')
     await both(page, 'audit-incomplete')
@@ -27,4 +27,28 @@ export async function allNodes() {
     for (const key of keys.shares) if (!(await api('PUT', 'sys/unseal', { key }, '', nodes[sealed])).sealed) break
     await until('it is searched again', async () => (await api('GET', 'sys/internal/audit/search')).data.missing_nodes.length === 0)
   }
+}
+
+/** "Who read this?" lists one namespace's secret, and live mode admits a gap. */
+export async function namespaces() {
+  await api('POST', 'sys/namespaces/audited', {})
+  await api('POST', 'audited/sys/mounts/secret', { type: 'kv', options: { version: '2' } })
+  for (const ns of ['audited/', '']) await api('POST', `${ns}secret/data/pay`, { data: { a: 'b' } })
+  let page
+  for (const ns of ['audited/', '']) {
+    page = await enter(keys.root, `/vault/secrets/secret/kv/pay/details${ns && '?namespace=audited'}`)
+    await page.getByRole('button', { name: 'More about this secret' }).click()
+    await page.getByRole('menuitem', { name: 'Who read this?' }).click()
+    const paths = page.getByRole('region', { name: 'Audit records' }).locator('tbody tr').getByRole('button')
+    await eventually(async () => [...new Set(await paths.allInnerTexts())], [`${ns}secret/data/pay`], 'the paths')
+    await page.getByText('Rotated files are not searched').first().waitFor()
+    equal(await page.getByRole('tab', { name: 'Devices' }).count(), ns ? 0 : 1, 'tabs for devices')
+  }
+  await page.getByLabel('Live').check()
+  for (let i = 0; i < 150; i++) await api('GET', 'secret/data/pay')
+  await page.getByRole('button', { name: 'Reload the list' }).click()
+  await page.getByRole('button', { name: 'Older records' }).waitFor()
+  await api('DELETE', 'secret/metadata/pay')
+  await api('DELETE', 'audited/sys/mounts/secret')
+  await api('DELETE', 'sys/namespaces/audited')
 }

@@ -39,7 +39,6 @@ export const shared = inWorld(async () => {
   equal(await shownValue(other), 'of-team-a', 'the value behind a shared link')
 
   await other.getByRole('button', { name: 'More about this secret' }).click()
-  equal(await other.getByRole('menuitem', { name: 'Who read this?' }).count(), 0, 'links to the audit log of the root')
   await other.getByRole('menuitem', { name: 'Share once…' }).click()
   await other.getByRole('button', { name: 'Create link' }).click()
   const recipient = await open(await other.getByRole('group', { name: 'Link' }).innerText())

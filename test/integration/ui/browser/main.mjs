@@ -147,6 +147,7 @@ const parts = {
     ['names that look like HTML', access.accessMarkup],
     ['audit log', operate.audit],
     ['audit log: all nodes', audit.allNodes],
+    ['audit log: namespaces and live mode', audit.namespaces],
     ['recorded headers', operate.headers],
     ['quotas', operate.quotas],
     ['browsers', operate.browsers],

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { useMay } from '../../api/queries'
+import { useMay, useNamespace } from '../../api/queries'
 import { Empty, Loading, PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { useLinkedTab } from '../../kit/useLinkedTab'
@@ -14,9 +14,10 @@ import './audit.css'
 
 /** Who asked for what, and where that is written down. */
 export default function Audit() {
-  const mayList = useMay('sys/audit', 'read', 'sudo')
+  const inRoot = useNamespace() === '' // the devices belong to the root namespace
+  const mayList = useMay('sys/audit', 'read', 'sudo') && inRoot
   const maySearch = useMay('sys/internal/audit/search', 'read', 'sudo')
-  const mayHeaders = useMay('sys/config/auditing/request-headers', 'read', 'sudo')
+  const mayHeaders = useMay('sys/config/auditing/request-headers', 'read', 'sudo') && inRoot
   const { data: enabled, isLoading } = useQuery({ ...devices, enabled: mayList })
   const hasNoFile = enabled?.every((d) => d.type !== 'file')
   const [holds, setHolds] = useState('')
@@ -35,7 +36,7 @@ export default function Audit() {
           },
           mayList && { id: 'devices', label: 'Devices', show: () => <Devices /> },
           mayHeaders && { id: 'headers', label: 'Headers', show: () => <Headers /> },
-          {
+          inRoot && {
             id: 'hash',
             label: 'Hash of a value',
             show: () => (

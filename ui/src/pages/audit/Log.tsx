@@ -1,7 +1,7 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 import { now } from '../../api/clock'
-import { mounts } from '../../api/queries'
+import { mounts, useNamespace } from '../../api/queries'
 import { Badge, Button, Check, Empty, Loading, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
 import { type AuditRecord, devices, type Filter, logged, noFilter, type Page, search } from './audit'
@@ -26,15 +26,20 @@ const idOf = (r: AuditRecord) => r.request.id + r.type
 // What consoles, this one too, ask all the time to know what to offer.
 const isChecking = (path: string) => /^(sys\/(internal\/|capabilities-self$|ha-status$|leader$)|auth\/token\/lookup-self$)/.test(path)
 
-/** The audit logs of all nodes. `fallback` replaces the page if no node can be searched. */
+/** The audit logs of all nodes. `fallback` replaces the page if no node has a file device. */
 export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (text: string) => void; fallback?: ReactNode }) {
-  const [filter, setFilter] = useState<Filter>(() => ({ ...noFilter, from: since(3600), path: asked() }))
+  const [filter, setFilter] = useState<Filter>(() => ({
+    ...noFilter,
+    from: since(3600),
+    path: asked(),
+    exact: new URLSearchParams(location.search).has('exact'),
+  }))
   const [span, setSpan] = useState('3600')
   const [typed, setTyped] = useState(() => ({ path: asked(), name: '' }))
   const [live, setLive] = useState<{ from: string }>()
   const [open, setOpen] = useState<AuditRecord>()
   const [quiet, setQuiet] = useState(true)
-  const { data: all = [] } = useQuery(devices)
+  const { data: all = [] } = useQuery({ ...devices, enabled: useNamespace() === '' })
   const { data: mounted } = useQuery(mounts)
   const found = useInfiniteQuery({
     queryKey: ['audit', 'search', filter],
@@ -62,7 +67,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     if (value !== 'own') set({ from: value && since(Number(value)), to: '' })
   }
   const files = all.filter((d) => d.type === 'file')
-  if (fallback && found.error) return fallback
+  const follow = () => {
+    setLive({ from: since(0) })
+    void found.refetch() // for the records since the last search
+  }
+  const allPages = live && tail.data ? [...pages, tail.data] : pages
+  if (fallback && found.error?.message.includes('no file audit device')) return fallback
   return (
     <div className="stack">
       <form
@@ -70,7 +80,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
         aria-label="Search the audit log"
         onSubmit={(e) => {
           e.preventDefault()
-          set({ ...typed, path: logged(typed.path.trim(), mounted?.secret), from: span === 'own' || !span ? filter.from : since(Number(span)) })
+          set({
+            ...typed,
+            exact: filter.exact && typed.path === filter.path,
+            path: logged(typed.path.trim(), mounted?.secret),
+            from: span === 'own' || !span ? filter.from : since(Number(span)),
+          })
           void found.refetch()
         }}
       >
@@ -122,7 +137,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             <Check checked={filter.errors} onChange={(errors) => set({ errors })}>
               Errors only
             </Check>
-            <Check checked={!!live} onChange={(on) => setLive(on ? { from: new Date().toISOString() } : undefined)}>
+            <Check checked={!!live} onChange={(on) => (on ? follow() : setLive(undefined))}>
               Live
             </Check>
             <Check checked={quiet} onChange={setQuiet}>
@@ -130,6 +145,11 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             </Check>
           </div>
           <div className="row">
+            {filter.exact && (
+              <Button small icon="close" onPress={() => set({ exact: false })}>
+                This path only
+              </Button>
+            )}
             {filter.request && (
               <Button small icon="close" onPress={() => set({ request: '', type: 'response' })}>
                 One request only
@@ -141,7 +161,16 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
           </div>
         </div>
       </form>
-      <Incomplete pages={live && tail.data ? [...pages, tail.data] : pages} />
+      <Incomplete pages={allPages} />
+      <LogStarts pages={allPages} />
+      {live && tail.data?.next && (
+        <Note kind="warn">
+          <span role="status">Live mode shows only the newest {tail.data.records.length} records, so there may be a gap below them.</span>{' '}
+          <Button small onPress={follow}>
+            Reload the list
+          </Button>
+        </Note>
+      )}
       {found.error ? (
         <Problem error={found.error} retry={() => void found.refetch()} />
       ) : !found.data ? (
@@ -186,7 +215,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
                   </button>
                 ),
               },
-              { head: 'Who', cell: (r) => <span className="break">{r.auth?.display_name || <span className="muted">Unauthenticated</span>}</span> },
+              {
+                head: 'Who',
+                cell: (r) => (
+                  <span className="break">{r.auth?.display_name || r.response?.auth?.display_name || <span className="muted">Unauthenticated</span>}</span>
+                ),
+              },
               {
                 head: 'Outcome',
                 cell: (r) =>
@@ -194,8 +228,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
               },
             ]}
             empty={
-              <Empty icon="list" title="No records match">
-                {found.hasNextPage ? <p>Not all records have been searched yet.</p> : <p>Choose a longer period or remove a filter.</p>}
+              <Empty icon="list" title={pages[0]?.searched_nodes.length ? 'No records match' : 'No node could be searched'}>
+                {found.hasNextPage ? (
+                  <p>Not all records have been searched yet.</p>
+                ) : (
+                  !!pages[0]?.searched_nodes.length && <p>Choose a longer period or remove a filter.</p>
+                )}
               </Empty>
             }
           />
@@ -224,10 +262,11 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
 }
 
 function Sources({ pages }: { pages: Page[] }) {
+  const scanned = pages.reduce((n, p) => n + p.scanned_bytes, 0) // 0 outside the root namespace
   const skipped = pages.reduce((n, p) => n + p.skipped_lines, 0)
   return (
     <span>
-      Read {bytes(pages.reduce((n, p) => n + p.scanned_bytes, 0))} from {pages[0]?.searched_nodes.join(', ') || 'no node'}
+      {scanned ? `Read ${bytes(scanned)} from` : 'Searched'} {pages[0]?.searched_nodes.join(', ') || 'no node'}
       {skipped > 0 && `; skipped ${skipped} damaged or oversized ${skipped === 1 ? 'line' : 'lines'}`}
     </span>
   )
@@ -244,6 +283,18 @@ function Incomplete({ pages }: { pages: Page[] }) {
           <div key={message}>{message}</div>
         ))}
       </div>
+    </Note>
+  )
+}
+
+function LogStarts({ pages }: { pages: Page[] }) {
+  const latest = new Map(pages.flatMap((p) => p.log_starts.map((n) => [n.node_id, n.message] as const)))
+  if (latest.size === 0) return null
+  return (
+    <Note>
+      {[...latest].map(([id, message]) => (
+        <div key={id}>{message}</div>
+      ))}
     </Note>
   )
 }

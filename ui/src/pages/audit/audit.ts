@@ -24,7 +24,7 @@ export interface AuditRecord {
     client_token_accessor?: string
     wrap_ttl?: number
   }
-  response?: { data?: unknown; auth?: unknown; secret?: { lease_id: string }; warnings?: string[]; wrap_info?: unknown }
+  response?: { data?: unknown; auth?: { display_name?: string }; secret?: { lease_id: string }; warnings?: string[]; wrap_info?: unknown }
 }
 
 export type Page = Omit<AuditPage, 'records'> & { records: AuditRecord[] }
@@ -36,6 +36,7 @@ export interface Filter {
   type: string
   operation: string
   path: string
+  exact?: boolean
   name: string
   request: string
   errors: boolean
@@ -61,6 +62,7 @@ const query = (f: Filter) => ({
   type: f.type || undefined,
   operation: f.operation || undefined,
   path_prefix: f.path || undefined,
+  exact_path: f.exact || undefined,
   name: f.name || undefined,
   request_id: f.request || undefined,
   errors_only: f.errors || undefined,
@@ -75,7 +77,17 @@ const olderRelease = (node_id: string): Page['missing_nodes'][number] => ({
 
 /** The records that match, the newest first, from `cursor` on: as many calls as it takes to have some. */
 export async function search(f: Filter, cursor: string, signal?: AbortSignal): Promise<Page> {
-  const all: Page = { device: '', node_id: '', records: [], next: cursor, scanned_bytes: 0, skipped_lines: 0, searched_nodes: [], missing_nodes: [] }
+  const all: Page = {
+    device: '',
+    node_id: '',
+    records: [],
+    next: cursor,
+    scanned_bytes: 0,
+    skipped_lines: 0,
+    searched_nodes: [],
+    missing_nodes: [],
+    log_starts: [],
+  }
   for (let i = 0; i < rounds; i++) {
     const { data } = await read('sys/internal/audit/search', { query: { ...query(f), limit: wanted, cursor: all.next || undefined }, signal })
     all.device = data.device
@@ -83,6 +95,7 @@ export async function search(f: Filter, cursor: string, signal?: AbortSignal): P
     all.records.push(...(data.records as AuditRecord[])) // the document says nothing of them: they are lines of a file
     all.searched_nodes = data.searched_nodes ?? [data.node_id]
     all.missing_nodes = data.missing_nodes ?? [olderRelease(data.node_id)]
+    all.log_starts.push(...(data.log_starts ?? []))
     all.next = data.next
     all.scanned_bytes += data.scanned_bytes
     all.skipped_lines += data.skipped_lines

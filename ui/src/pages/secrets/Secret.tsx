@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { allows, capabilities, useMay, useNamespace } from '../../api/queries'
+import { allows, capabilities, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Note, PageHead, Problem, toast } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
@@ -52,7 +52,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const leave = () => navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: folder } })
   const tell = (e: unknown) => toast(e instanceof Error ? e.message : String(e), 'bad')
 
-  const mayAudit = useMay(useNamespace() === '' ? 'sys/internal/audit/search' : '', 'read', 'sudo') // only the root namespace has the log
+  const mayAudit = useMay('sys/internal/audit/search', 'read', 'sudo')
   useEffect(() => {
     if (data?.data) seen(kv, path)
   }, [data?.data, kv, path])
@@ -61,7 +61,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
     ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setAsk('share') }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
-      ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?path=${encodeURIComponent(paths.data)}` }) }]
+      ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?exact=true&path=${encodeURIComponent(paths.data)}` }) }]
       : []),
     ...((data ? data.data : meta) && kv.v2 && version === undefined && may(paths.data, 'delete')
       ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setAsk('delete') }]
