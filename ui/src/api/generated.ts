@@ -10,6 +10,10 @@ export interface components {
         AuditHeader: {
             hmac: boolean;
         };
+        AuditLogStart: {
+            message: string;
+            node_id: string;
+        };
         AuditMissingNode: {
             message: string;
             node_id: string;
@@ -17,6 +21,7 @@ export interface components {
         };
         AuditPage: {
             device: string;
+            log_starts: components["schemas"]["AuditLogStart"][];
             missing_nodes: components["schemas"]["AuditMissingNode"][];
             next: string;
             node_id: string;
@@ -7982,6 +7987,7 @@ export interface components {
     pathItems: never;
 }
 export type AuditHeader = components['schemas']['AuditHeader'];
+export type AuditLogStart = components['schemas']['AuditLogStart'];
 export type AuditMissingNode = components['schemas']['AuditMissingNode'];
 export type AuditPage = components['schemas']['AuditPage'];
 export type Auth = components['schemas']['Auth'];
