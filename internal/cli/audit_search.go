@@ -154,7 +154,7 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 	if page.Searched == nil {
 		page.Searched = []string{page.Node}
 		if id := query.Get("node_id"); id == "" {
-			page.Missing = []nodeNote{{Reason: "unsupported", Message: fmt.Sprintf("Only node %s was searched: it runs an older release, which does not ask the other nodes.", page.Node)}}
+			page.Missing = []nodeNote{{Reason: "unsupported", Message: fmt.Sprintf("Only node %s was searched: it runs an older release, which does not ask the other nodes, and needs paths without their namespace.", page.Node)}}
 		} else if id != page.Node {
 			return nil, answerf("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", printable(page.Node), id)
 		}

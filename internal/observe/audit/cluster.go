@@ -44,7 +44,7 @@ var explanations = map[Reason]string{
 	Unreachable: "it is unreachable",
 	TimedOut:    "it did not respond in time",
 	Sealed:      "it is sealed",
-	Unsupported: "it runs an older release; upgrade it, or send the search to its own address",
+	Unsupported: "it runs an older release; upgrade it, or search at its own address from the root namespace",
 	NotReady:    "it is not ready to serve requests; search again",
 	noDevice:    "it has no matching audit device that writes to a file without log_raw",
 	unreadable:  "it cannot read its audit file",
@@ -142,7 +142,7 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	}
 	if q.Cursor != "" {
 		raw, decodeErr := base64.RawURLEncoding.DecodeString(q.Cursor)
-		if raw, err = aead.Open(nil, nil, raw, nil); decodeErr != nil || err != nil {
+		if raw, err = aead.Open(nil, nil, raw, []byte(q.Scope.Path)); decodeErr != nil || err != nil {
 			return nil, errCursor
 		}
 		q.Cursor = string(raw)
@@ -151,9 +151,9 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if err != nil {
 		return nil, err
 	}
-	p.Device, p.Scanned, p.Skipped = "", 0, 0 // they describe the file that all namespaces share
+	p.Device, p.Scanned = "", 0 // they describe the shared file. So does Skipped, but those lines may be this tenant's
 	if p.Next != "" {
-		p.Next = base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, []byte(p.Next), nil))
+		p.Next = base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, []byte(p.Next), []byte(q.Scope.Path)))
 	}
 	return p, nil
 }
@@ -308,7 +308,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 	}
 }
 
-// describeStart says when the file begins. A tenant gets the next full minute, because the first record may be another tenant's.
+// describeStart says when the file begins. A tenant gets only the minute, because the first record may be another tenant's.
 func (s *Scan) describeStart(scoped bool) string {
 	at := time.Unix(0, s.End.Time).UTC()
 	switch {
@@ -317,7 +317,7 @@ func (s *Scan) describeStart(scoped bool) string {
 	case s.End.Time == math.MaxInt64:
 		return "has no earlier records"
 	case scoped:
-		return "begins shortly before " + at.Truncate(time.Minute).Add(time.Minute).Format(time.RFC3339)
+		return "begins within a minute after " + at.Truncate(time.Minute).Format(time.RFC3339)
 	}
 	return "begins at " + at.Format(time.RFC3339)
 }

@@ -264,3 +264,13 @@ func TestReadErrorsAreLoggedAndHiddenFromTenants(t *testing.T) {
 		}
 	}
 }
+
+func TestTenantLearnsOfSkippedLines(t *testing.T) {
+	c := newTestCluster(t, "a")
+	if err := os.WriteFile(c.files[0], []byte(strings.Repeat("x", maxRecord+1)+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if p := c.page(t, Query{Scope: &Scope{}}); p.Skipped == 0 {
+		t.Errorf("%+v", p)
+	}
+}

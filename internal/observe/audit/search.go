@@ -259,7 +259,11 @@ func (q *Query) matchesPath(h *head) bool {
 	if q.ExactPath {
 		return relative == q.PathPrefix
 	}
-	return strings.HasPrefix(relative, q.PathPrefix) || strings.HasPrefix(h.Request.Path, q.PathPrefix) || strings.HasPrefix(full, q.PathPrefix)
+	if strings.HasPrefix(h.Request.Path, q.PathPrefix) {
+		return true
+	}
+	// Part of a namespace's name, or the caller's own namespace, would select all of its records.
+	return strings.Contains(q.PathPrefix, "/") && (strings.HasPrefix(relative, q.PathPrefix) || len(q.PathPrefix) > len(full)-len(relative) && strings.HasPrefix(full, q.PathPrefix))
 }
 
 func (p person) is(name string) bool {

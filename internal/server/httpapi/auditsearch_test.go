@@ -131,10 +131,10 @@ func TestAuditSearchStaysInItsNamespace(t *testing.T) {
 	peers[0].want(204, "", "PUT", "team/sys/policies/acl/admin", root, `{"policy":"path \"*\" {capabilities=[\"read\",\"sudo\"]}"}`)
 	peers[0].want(403, "", "GET", search, tenant, "")
 	peers[0].want(400, "cursor", "GET", "team/"+search+"&cursor=1f-200", tenant, "")
-	for path, want := range map[string]string{"secret/": "ba", "sub/": "b", "team/sub/": "b", "team2/": "", "secret/data/a&exact_path=true": "a"} {
+	for path, want := range map[string]string{"secret/": "ba", "sub/": "b", "team/sub/": "b", "team2/": "", "team/": "", "secret/data/a&exact_path=true": "a"} {
 		wantAuditPages(t, peers, tenant, "team/"+search+path, want)
 	}
-	for path, want := range map[string]string{"secret/data/": "cbaa", "team/secret/": "a", "secret/data/a&exact_path=true": "a"} {
+	for path, want := range map[string]string{"secret/data/": "cbaa", "team/secret/": "a", "tea": "", "secret/data/a&exact_path=true": "a"} {
 		wantAuditPages(t, peers, root, search+path, want)
 	}
 
