@@ -20,7 +20,7 @@ func doctorCommand() *command {
 		help: `
 Checks whether the cluster would survive a lost node, a power cut and the loss of every disk. It also checks the key
 holders, audit devices, revocations, rotations, disks, certificates and clocks, and says how to fix each problem.
-The token needs the read capability on sys/doctor. A node that is sealed or has no quorum reports only its own state.
+The token needs read on sys/doctor. A node that is sealed or has no quorum reports only its own state.
 
 Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 3 something could not be checked.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

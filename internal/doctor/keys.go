@@ -50,7 +50,7 @@ func (f Facts) checkPower(c *Check) {
 		}
 		diagnose := cmd.run(m, "vault operator diagnose -config=<CONFIG_FILE>")
 		if m.Local.ConfigInvalid {
-			c.add(Critical, "config_invalid", diagnose+"  # shows what to correct", "Node %s would not start, because its configuration no longer loads", m.ID)
+			c.add(Critical, "config_invalid", diagnose+"  # shows what to correct", "Node %s would not start, because its configuration, or a file that it names, no longer loads", m.ID)
 		}
 		if changes := m.Local.ConfigChanges; len(changes) > 0 {
 			c.add(Warning, "config_changed", cmd.choose(m, "kubectl delete pod -n {ns} {node}", diagnose+"\nssh {node} sudo systemctl restart strongroom")+"  # one node at a time",

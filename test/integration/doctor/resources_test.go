@@ -99,7 +99,10 @@ func TestFilesThatTheNextStartNeeds(t *testing.T) {
 	s.sh(`printf 'seal "static" {\ncurrent_key_id = "1"\ncurrent_key = "` + strings.Repeat("ab", 32) + `"\n' >>` + s.node.Config)
 	s.finds(doctor.Power, doctor.Critical, "config_invalid", "no longer load")
 	s.sh(`echo '} audit "file" "a" { file_path = "/missing/audit.log" }' >>` + s.node.Config + "; sed -i /node_id/s/vault-0/other/ " + s.node.Config)
-	s.finds(doctor.Power, doctor.Warning, "config_changed", "(audit, seals, storage)")
+	s.finds(doctor.Power, doctor.Warning, "config_changed", "(audit, seal, storage)")
+	s.sh(`echo 'pid_file = "/missing/pid"' >>` + s.node.Config)
+	s.finds(doctor.Power, doctor.Warning, "config_changed", "pid_file")
+	s.finds(doctor.Power, doctor.Critical, "config_invalid", "no longer load")
 
 	s.sh("find " + s.node.Data + "/raft -type f -delete")
 	s.finds(doctor.Power, doctor.Critical, "storage_missing", "vault-0")
