@@ -62,7 +62,7 @@ export async function refresh() {
     await respond({ json }, 'ok')
   }
   await page.clock.fastForward(30_000)
-  await respond({ status: 500, json: { errors: ['no audit device could record the request'] } }, 'critical')
+  await respond({ status: 503, json: { errors: ['local node not active but active cluster node not found'] } }, 'critical')
   await page.clock.fastForward(15_000)
   await setVisibility(page, 'visible')
   await setVisibility(page, 'hidden')
