@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -86,7 +87,10 @@ func TestSearchFilters(t *testing.T) {
 
 // Pages put together are the file, backwards, whatever their size, and one call
 // reads no more than it may.
-func TestSearchPages(t *testing.T) {
+// The fake clock keeps maxScanTime from cutting a page short on a slow machine.
+func TestSearchPages(t *testing.T) { synctest.Test(t, testSearchPages) }
+
+func testSearchPages(t *testing.T) {
 	j, store, path := searched(t, nil)
 	var all []string
 	var file bytes.Buffer
