@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
-// collect gathers the facts of the whole cluster. Whatever needs the network runs concurrently.
+// collect gathers the facts of the whole cluster. The network checks run concurrently.
 func (c *Collector) collect(ctx context.Context, s *active.Session, maxAge time.Duration) doctor.Facts {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// What one call of Search may cost on each node.
+// Limits of one Search on each node.
 const (
 	maxScan   = 4 << 20 // bytes of the file that are looked at
 	maxRecord = 1 << 20 // bytes; a longer record is passed over
