@@ -25,7 +25,7 @@ const (
 // config is the method's configuration as it is stored.
 type config struct {
 	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
-	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the ca.crt of this server's pod or, if there is none, the system's CAs."`
+	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the ca.crt of this server's pod or, if there is none, the system's CAs. For the pod's own API server, the pod's ca.crt is also trusted, unless disable_local_ca_jwt is set."`
 	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that this server uses to create TokenReviews. The default is the token of this server's pod. Without a pod token, the default is the JWT that the caller logs in with. If the token that you set has an expiry and belongs to the pod's service account, this server uses the pod's token instead."`
 	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks the signature."`
 	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`

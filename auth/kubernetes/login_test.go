@@ -307,6 +307,24 @@ func TestReviewer(t *testing.T) {
 	wantError(t, "own token without rights", err, engine.Denied, "bind the cluster role system:auth-delegator")
 }
 
+// After a restore, the configured CA is that of the old Kubernetes cluster.
+func TestOwnAPIServerHasNewCA(t *testing.T) {
+	srv := newAPIServer(t)
+	_, oldCA := expiredServer(t)
+	for _, c := range []struct{ own, disableLocal bool }{{true, false}, {true, true}, {false, false}} {
+		f, s := ready(t, srv, object{"kubernetes_ca_cert": oldCA, "disable_local_ca_jwt": c.disableLocal}, nil)
+		if err := os.WriteFile(filepath.Join(f.dir, "ca.crt"), []byte(srv.ca()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if c.own {
+			f.env["KUBERNETES_SERVICE_HOST"], f.env["KUBERNETES_SERVICE_PORT"], _ = strings.Cut(strings.TrimPrefix(srv.URL, "https://"), ":")
+		}
+		if _, err := f.login(roleName, s.token(t, "longhorn-system", "default", nil)); (err == nil) != (c.own && !c.disableLocal) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 // transport stands for the network where a test needs to know who waits.
 type transport func(*http.Request) (*http.Response, error)
 

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -168,19 +169,26 @@ func (m *Method) clientFor(conf *config, version uint64) *client {
 	return m.client
 }
 
-// authority is the CA of the configuration, else the pod's, else the system's.
+// authority returns the configured CA, or else the pod's, or else nothing for the system's. For the pod's own API server,
+// it always includes the pod's CA: the configured copy is outdated after a restore to a new Kubernetes cluster.
 func (m *Method) authority(conf *config) func() ([]byte, error) {
+	own := conf.Host == m.pod.Host() || ownAPIServer.MatchString(conf.Host)
 	return func() ([]byte, error) {
-		if conf.CACert != "" || conf.DisableLocal {
+		if conf.DisableLocal || conf.CACert != "" && !own {
 			return usertext.PEM(conf.CACert), nil
 		}
 		b, err := os.ReadFile(m.pod.CAFile)
+		if conf.CACert != "" {
+			return slices.Concat(usertext.PEM(conf.CACert), []byte("\n"), b), nil
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
 		return b, err
 	}
 }
+
+var ownAPIServer = regexp.MustCompile(`^https://kubernetes(\.default(\.svc(\.cluster\.local)?)?)?(:443)?/?$`)
 
 // explain turns an error of package kube into one that says what to mend in the
 // method's configuration.
