@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -25,7 +26,8 @@ type file struct {
 	denied  []string    // folders
 	within  string      // a folder that it may not leave, and in which missing ones are made; "": anywhere
 
-	mayCreateDir bool // the file's directory, once
+	mayCreateDir bool  // the file's directory, once
+	rotateBytes  int64 // the size at which the file replaces PATH.1; 0: never
 
 	f      *os.File
 	plain  bool // f is a regular file
@@ -61,6 +63,11 @@ func (l *Log) fileSink(o *options, trusted bool) sink {
 		o.fail("file_path: %w", err)
 	}
 	f := &file{path: absolute, mode: mode, trusted: trusted, mayCreateDir: !trusted, denied: programFolders(l.options.Forbidden)}
+	if f.rotateBytes, err = strconv.ParseInt(o.text("rotate_bytes", "0"), 10, 64); err != nil || f.rotateBytes < 0 {
+		o.fail("rotate_bytes must be a number of bytes, such as 268435456")
+	} else if f.rotateBytes > 0 && !trusted {
+		o.fail("rotate_bytes deletes records, so only a device in the server's configuration may set it")
+	}
 	if !trusted {
 		if f.within = l.options.folderOf(absolute); f.within == "" && !l.options.AllowAPI {
 			o.fail("file_path is not in any of this server's audit_directories")
@@ -254,7 +261,7 @@ func (f *file) write(records []byte, _ []int, _ time.Time) error {
 	return cause(err)
 }
 
-// look gives the file up if another or none is at its path.
+// look closes the file if it was moved, or rotates it if it is full. If the rotation fails, the file keeps growing.
 func (f *file) look() {
 	if f.f == nil || !f.plain || time.Since(f.looked) < lookEvery {
 		return
@@ -263,6 +270,8 @@ func (f *file) look() {
 	there, err := os.Stat(f.path)
 	mine, merr := f.f.Stat()
 	if err != nil || merr != nil || !os.SameFile(there, mine) {
+		f.drop()
+	} else if f.rotateBytes > 0 && mine.Size() >= f.rotateBytes && os.Rename(f.path, f.path+".1") == nil {
 		f.drop()
 	}
 }

@@ -114,6 +114,23 @@ func TestFileIsRotated(t *testing.T) {
 	}
 }
 
+func TestFileRotatesItself(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit.log")
+	spec := Spec{Type: "file", Options: map[string]string{"file_path": path, "rotate_bytes": "4"}}
+	if _, err := opened(t, Options{AllowAPI: true}, spec, false); err == nil {
+		t.Error("the API may set rotate_bytes")
+	}
+	to, err := opened(t, Options{}, spec, true)
+	must(t, err)
+	for _, record := range []string{"1", "2", "3", "4", "5"} {
+		to.(*file).looked = time.Time{}
+		must(t, put(to, record))
+	}
+	if old, now := fileText(t, path+".1"), fileText(t, path); old != "3\n4\n" || now != "5\n" {
+		t.Errorf("the files hold %q and %q", old, now)
+	}
+}
+
 // A full disk is an error; what was torn by it does not spoil the next record.
 func TestFileOnAFullDisk(t *testing.T) {
 	to, err := opened(t, Options{}, Spec{Type: "file", Options: map[string]string{"file_path": "/dev/full"}}, true)
