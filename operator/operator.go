@@ -81,6 +81,8 @@ type Options struct {
 	ExcludeRaw          bool // no Secret gets the key _raw, whatever its resource says
 	AllowDefaultGlobals bool // VaultAuths may inherit from a VaultAuthGlobal that they do not name
 	ConfigResources     bool // serve VaultPolicy, VaultAuthRole and VaultConfig
+	// ServerTLS is a Secret with the CA of the servers in its namespace, which are then always reached over TLS.
+	ServerTLS types.NamespacedName
 
 	Concurrency int                  // reconciliations at a time of each kind; 0: 16
 	QPS         float64              // requests a second to the API server in the long run; 0: 500
@@ -175,7 +177,7 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 		Client: kube, Events: mgr.GetEventRecorder("strongroom-operator"),
 		FirstSuccesses: flowcontrol.NewTokenBucketPassiveRateLimiter(firstEventsRate, firstEventsBurst),
 	}
-	connections := vaultconnection.Resolver{Cache: kube, Live: live}
+	connections := vaultconnection.Resolver{Cache: kube, Live: live, ServerTLS: options.ServerTLS}
 	auths := vaultauth.Resolver{
 		Former:      new(vaultauth.Former),
 		Connections: connections, Namespaces: options.Namespaces,

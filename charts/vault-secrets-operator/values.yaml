@@ -2,6 +2,13 @@
 # does not use are accepted with a warning. An empty (null) value selects the default. Inside resources, security contexts and the dashboard's
 # labels, null removes the key.
 
+# The recommended set-up of docs/guides/install.md. It changes the default of serverTLSSecret to vault/vault-tls.
+recommended: false
+
+# NAMESPACE/NAME of the servers' TLS Secret. The operator then reaches every Service in that namespace over TLS, even if a resource's address starts
+# with http://. It trusts the Secret's ca.crt, unless the resource names another CA.
+serverTLSSecret: ""
+
 global:
   # The chart refuses an image whose name or tag looks like HashiCorp's. Set this to true if the chart refuses your copy of Strongroom's image.
   skipImageCheck: false

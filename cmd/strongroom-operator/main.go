@@ -88,6 +88,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
 	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server, using this `name` for the Kubernetes cluster. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values. By default, no reports are sent")
+	flags.Func("server-tls-secret", "`NAMESPACE/NAME` of a Secret. Services in that namespace are always reached over TLS, and verified with its ca.crt by default", s.setServerTLS)
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "limit on average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")
@@ -114,6 +115,15 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	}
 	s.Dial = vaultclient.Redirect(instead)
 	return s, nil
+}
+
+func (s *settings) setServerTLS(value string) error {
+	parts := strings.Split(value, "/")
+	if len(parts) != 2 || parts[0] == "" || parts[1] == "" {
+		return errors.New("expected NAMESPACE/NAME, such as vault/vault-tls")
+	}
+	s.ServerTLS.Namespace, s.ServerTLS.Name = parts[0], parts[1]
+	return nil
 }
 
 // ownNamespace is the pod's own; empty outside of a pod.

@@ -99,14 +99,17 @@ func (c *call) ownToken(at *account) (string, error) {
 		return "", nil
 	}
 	at.address, at.skipVerify, at.ca, at.serverName = address, false, nil, ""
+	return token, c.useOwnCA(at)
+}
+
+// useOwnCA trusts VAULT_CACERT, if it is set.
+func (c *call) useOwnCA(at *account) (err error) {
 	if file := c.Getenv("VAULT_CACERT"); file != "" {
-		ca, err := usertext.ReadPEM(file)
-		if err != nil {
-			return "", fmt.Errorf("read VAULT_CACERT: %w", err)
+		if at.ca, err = usertext.ReadPEM(file); err != nil {
+			return fmt.Errorf("read VAULT_CACERT: %w", err)
 		}
-		at.ca = ca
 	}
-	return token, nil
+	return nil
 }
 
 // part is one source, and how its keys are chosen and named.

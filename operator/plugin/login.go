@@ -85,6 +85,11 @@ func isUnavailable(_ context.Context, response *http.Response, err error) (bool,
 
 // enter logs in as a resource of namespace does. The caller ends the login.
 func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault.Client, *vault.SecretAuth, error) {
+	if c.address != "" && len(at.ca) == 0 { // with the operator's --server-tls-secret, resources name no CA
+		if err := c.useOwnCA(at); err != nil {
+			return nil, nil, err
+		}
+	}
 	client, err := c.dial(at)
 	if err != nil {
 		return nil, nil, err

@@ -328,11 +328,13 @@ func plain(field, name string) error {
 func (r Resolver) Inline(ctx context.Context, namespace string, spec *v1beta1.VaultSecretServer, account string) (vaultclient.Login, error) {
 	kubernetes := spec.Auth.Kubernetes
 	tenant, err := r.tenant(ctx, namespace)
+	server := vaultclient.Server{Address: strings.TrimSuffix(spec.Address, "/"), SkipTLSVerify: spec.SkipTLSVerify, CACert: spec.CACert}
+	if err == nil {
+		server, err = r.Connections.WithServerTLS(ctx, server)
+	}
 	return vaultclient.Login{
-		Tenant: tenant,
-		Server: vaultclient.Server{
-			Address: strings.TrimSuffix(spec.Address, "/"), SkipTLSVerify: spec.SkipTLSVerify, CACert: spec.CACert,
-		},
+		Tenant:    tenant,
+		Server:    server,
 		Method:    v1beta1.MethodKubernetes,
 		Namespace: spec.Namespace,
 		Mount:     cmp.Or(kubernetes.MountPath, v1beta1.MethodKubernetes),

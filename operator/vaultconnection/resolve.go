@@ -1,8 +1,11 @@
 package vaultconnection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net"
+	"net/url"
 	"strings"
 	"time"
 
@@ -27,6 +30,8 @@ const (
 type Resolver struct {
 	Cache client.Reader // of VaultConnections
 	Live  client.Reader // of Secrets with CA certificates, which are not cached
+
+	ServerTLS types.NamespacedName // see WithServerTLS; zero disables it
 }
 
 // Server gives what connection says. Errors are Problems: InvalidSpec.
@@ -67,6 +72,36 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 				"VaultConnection %s reads its CA certificate from key %s of Secret %s, but the Secret or the key does not exist in namespace %s",
 				connection.Name, caKey, spec.CACertSecretRef, connection.Namespace)
 		}
+	}
+	return r.WithServerTLS(ctx, server)
+}
+
+// WithServerTLS switches to TLS if server is a Service in the namespace of the Secret ServerTLS, and uses that Secret's CA
+// by default. Manifests then keep working when the servers get TLS, or a new CA after a rebuild.
+func (r Resolver) WithServerTLS(ctx context.Context, server vaultclient.Server) (vaultclient.Server, error) {
+	address, err := url.Parse(server.Address)
+	if err != nil || r.ServerTLS.Name == "" {
+		return server, nil // the client reports a bad address
+	}
+	host, _, _ := strings.Cut(strings.ToLower(address.Hostname())+".", ".svc.")
+	if !strings.HasSuffix(strings.TrimRight(host, "."), "."+r.ServerTLS.Namespace) {
+		return server, nil
+	}
+	if address.Scheme == "http" { // skipTLSVerify had no effect there, so it must not weaken this connection
+		address.Scheme, address.Host = "https", net.JoinHostPort(address.Hostname(), cmp.Or(address.Port(), "80"))
+		server.Address, server.SkipTLSVerify = address.String(), false
+	}
+	if server.CACert != "" || server.SkipTLSVerify {
+		return server, nil
+	}
+	secret := &corev1.Secret{}
+	if err := r.Live.Get(ctx, r.ServerTLS, secret); client.IgnoreNotFound(err) != nil {
+		return server, fmt.Errorf("get the servers' CA certificate: %w", err)
+	}
+	if server.CACert = string(secret.Data[caKey]); server.CACert == "" {
+		return server, condition.Problemf(v1beta1.ReasonServerUnreachable,
+			"the CA of %s should be in key %s of Secret %s, which does not exist: install the servers with TLS, or correct the operator's serverTLSSecret",
+			server.Address, caKey, r.ServerTLS)
 	}
 	return server, nil
 }

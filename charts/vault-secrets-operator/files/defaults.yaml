@@ -140,6 +140,8 @@ metricsService:
     targetPort: http
   type: ClusterIP
 nameOverride: ""
+recommended: false
+serverTLSSecret: ""
 telemetry:
   alerts:
     enabled: false

@@ -101,6 +101,12 @@ spec:
             {{- if .Values.configResources.enabled }}
             - --config-resources
             {{- end }}
+            {{- with .Values.serverTLSSecret | default (.Values.recommended | ternary "vault/vault-tls" "") }}
+            {{- if and $.Values.watchNamespaces (not (has (dir .) $.Values.watchNamespaces)) }}
+            {{- fail (printf "watchNamespaces: the operator must read the servers' CA from the Secret %s. Add %s to watchNamespaces" . (dir .)) }}
+            {{- end }}
+            - --server-tls-secret={{ . }}
+            {{- end }}
             {{- with $manager.reportAs }}
             - {{ printf "--report-as=%s" . | quote }}
             {{- end }}
