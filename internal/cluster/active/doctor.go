@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
@@ -51,7 +52,8 @@ func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]d
 		if r.Plan.S3 == nil {
 			continue
 		}
-		if d.Bucket, d.Endpoint = r.Plan.S3.Bucket, r.Plan.S3.Endpoint; !d.Stale {
+		target, _ := bucket.FromEnv(bucket.Config{Endpoint: r.Plan.S3.Endpoint}) // the rehearsal reports an error
+		if d.Bucket, d.Endpoint = r.Plan.S3.Bucket, target.Endpoint; !d.Stale {
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
 				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
