@@ -14,7 +14,7 @@ func operatorGroup() *command {
 		name: "operator", synopsis: "Set up and maintain a cluster",
 		help: "Initializes, unseals and seals servers, rotates their keys, and manages the cluster.",
 		sub: []*command{
-			operatorInitCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), sealsGroup(), stepDownCommand(),
+			operatorInitCommand(), setupCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), sealsGroup(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
 			diagnoseCommand(), doctorCommand(), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
 		},

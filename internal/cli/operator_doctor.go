@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,17 +30,22 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 			if err == nil {
 				err = c.print(report, func() string { return formatReport(report) })
 			}
-			switch {
-			case err != nil, report.Status == doctor.OK, report.Status == doctor.Development:
-				return err
-			case report.Status == doctor.Critical:
-				return silent(1)
-			case report.Status == doctor.Warning:
-				return silent(2)
-			}
-			return silent(3)
+			return cmp.Or(err, reportExit(report))
 		}),
 	}
+}
+
+// reportExit returns the exit code for a report's status.
+func reportExit(report doctor.Report) error {
+	switch report.Status {
+	case doctor.OK, doctor.Development:
+		return nil
+	case doctor.Critical:
+		return silent(1)
+	case doctor.Warning:
+		return silent(2)
+	}
+	return silent(3)
 }
 
 // fetchReport returns the server's report, or else one that says why there is none.

@@ -48,7 +48,13 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 }
 
 func parseRestoreURL(text string) (string, error) {
-	_, err := bucket.ParseURL(text)
+	var err error
+	if strings.HasPrefix(text, "env://") {
+		text, err = readSetting("the URL", text)
+	}
+	if err == nil {
+		_, err = bucket.ParseURL(text)
+	}
 	return text, err
 }
 

@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+func setupCommand() *command {
+	return &command{
+		name: "setup", synopsis: "Finish the recommended set-up and print the recovery kit",
+		usage: "[options]", output: plain,
+		help: `
+Finishes a Helm release that has recommended=true. Run it in the first pod, without a terminal:
+
+    $ kubectl exec -n vault vault-0 -- {cmd} >> recovery-kit.yaml
+
+It initializes an empty cluster, and revokes that root token. In an existing cluster, log in first. It adds what is
+missing of secret/, Kubernetes logins, the user admin and the backup schedule, so you can run it again.
+
+The recovery kit goes to standard output. The command ends with the report and exit code of "operator doctor".`,
+		setup: func(f *flag.FlagSet) action {
+			s := new(clusterSetup)
+			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
+			f.BoolVar(&s.platform, "platform-role", false, "Also give the service account vault-config in this namespace full control, to manage the server from Git.")
+			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
+			return request(func(ctx context.Context, c *call, client *api.Client) error {
+				if c.options.curl || c.options.policy {
+					return usagef("This command sends many requests, so it does not support -output-curl-string or -output-policy")
+				}
+				s.call, s.client = c, client.WithNamespace("")
+				s.client.SetWrappingLookupFunc(func(string, string) string { return "" })
+				return s.run(ctx)
+			}).action()
+		},
+	}
+}
+
+// clusterSetup is one run of "operator setup".
+type clusterSetup struct {
+	*call
+	client   *api.Client
+	dir      string
+	platform bool
+	timeout  time.Duration
+	kit      recoveryKit
+}
+
+// run prints the kit as soon as its keys exist, so that no later failure loses them.
+func (s *clusterSetup) run(ctx context.Context) error {
+	status, err := s.awaitServer(ctx)
+	if err != nil {
+		return err
+	}
+	if s.kit, err = readKit(s.dir, s.env); err != nil {
+		return err
+	}
+	if status.Initialized {
+		err = s.resume(ctx)
+	} else {
+		err = s.initialize(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.configure(ctx); err != nil {
+		return fmt.Errorf("%w\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again", err)
+	}
+	var report doctor.Report
+	_ = s.await(ctx, "Checking the cluster", func() error { // the report itself says what is wrong
+		if report, err = fetchReport(ctx, s.client); err != nil {
+			return err
+		}
+		return reportExit(report)
+	})
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Stderr, "\n%s\n\nPrint the recovery kit, or put it in a password manager. It also says how to log in.\n", formatReport(report))
+	return reportExit(report)
+}
+
+// await repeats check until it succeeds or the timeout passes, and returns its last error.
+func (s *clusterSetup) await(ctx context.Context, step string, check func() error) error {
+	fmt.Fprintln(s.Stderr, step+"...")
+	for deadline := time.Now().Add(s.timeout); ; {
+		err := check()
+		if err == nil || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// awaitServer waits until the server is unsealed, or is empty and has nothing to restore. It prints each new obstacle.
+func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err error) {
+	if _, err := readKitHeader(s.dir); err != nil {
+		return nil, err
+	}
+	printed := ""
+	err = s.await(ctx, "Waiting for the server", func() error {
+		if status, err = fetchStatus(ctx, s.client); err != nil || !status.Sealed || status.Restore != nil && status.Restore.State == "no-snapshot" {
+			return err
+		}
+		if text := strings.Join(status.Warnings, "\n"); text != printed {
+			printed = text
+			s.warnings(status.Warnings)
+		}
+		if status.Restore != nil && status.Restore.State == "restored" {
+			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. To recover that cluster, apply its recovery kit. For a new cluster, choose another BACKUP_URL, and delete the pods and their volumes")
+		}
+		return errors.New(`it is still sealed, and "vault status" says why. If you correct the Secret, delete the pods so that they read it`)
+	})
+	return status, apiError("The server is not ready", err)
+}
+
+// keysPath keeps a new cluster's keys until the saved token expires, in case their first output reached nobody.
+const keysPath = "cubbyhole/recovery-kit"
+
+// initialize creates the cluster, and exchanges its root token for a login as the administrator.
+func (s *clusterSetup) initialize(ctx context.Context) error {
+	keys, err := postInit(ctx, s.client, &initRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
+	if err != nil {
+		return apiError("Error initializing", err)
+	}
+	s.kit.Shares, s.kit.Password = keys.RecoveryKeysB64, rand.Text()
+	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
+	ctx = context.WithoutCancel(ctx) // an interrupt now would leave nobody able to log in
+	s.client.SetToken(keys.RootToken)
+	if err := s.await(ctx, "Creating the user admin", func() error { return s.switchToAdmin(ctx) }); err != nil {
+		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again, and then revoke that token", err, keys.RootToken)
+	}
+	if err := s.client.Auth().Token().RevokeTreeWithContext(ctx, keys.RootToken); err != nil {
+		return apiError("Error revoking the root token. Keep the kit, and run this command again", err)
+	}
+	return apiError("Error writing the kit. Run this command again within an hour", lost)
+}
+
+func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
+	if err := s.ensureAdmin(ctx); err != nil {
+		return err
+	}
+	login, err := s.client.Logical().WriteWithContext(ctx, "auth/userpass/login/admin", map[string]any{"password": s.kit.Password})
+	if err != nil {
+		return apiError("Error logging in as admin", err)
+	}
+	s.client.SetToken(login.Auth.ClientToken)
+	if err := s.write(ctx, keysPath, s.kit.kitKeys); err != nil {
+		return err
+	}
+	keeper, err := s.tokenKeeper()
+	if err != nil {
+		return err
+	}
+	return keeper.write(login.Auth.ClientToken)
+}
+
+// checkSeals refuses a kit whose key would not decrypt the backups. The report tests each seal.
+func (s *clusterSetup) checkSeals(ctx context.Context) error {
+	var report struct{ Data doctor.Report }
+	if err := requestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report); err != nil {
+		return apiError("The cluster already exists, so this command needs an administrator's login in this pod", err)
+	}
+	for _, check := range report.Data.Checks {
+		for _, f := range check.Findings {
+			if strings.HasPrefix(f.Code, "seal_") {
+				return answerf("No kit was written, because its key might not unseal a backup. %s\n\n    %s", printable(f.Message), printable(f.Fix))
+			}
+		}
+	}
+	return nil
+}
+
+// resume prints the kit of an existing cluster, and creates the administrator if there is none.
+func (s *clusterSetup) resume(ctx context.Context) error {
+	if err := s.checkSeals(ctx); err != nil {
+		return err
+	}
+	var saved struct{ Data kitKeys }
+	if _, err := s.read(ctx, keysPath, &saved); err != nil {
+		return err
+	}
+	s.kit.kitKeys = saved.Data
+	found, err := s.read(ctx, adminUser, nil)
+	if err != nil {
+		return err
+	}
+	if !found {
+		s.kit.Password = rand.Text()
+	}
+	if _, err := fmt.Fprint(s.Stdout, s.kit.render()); err != nil || found {
+		return apiError("Error writing the kit", err)
+	}
+	return s.ensureAdmin(ctx)
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/hashicorp/vault/api"
+)
+
+const (
+	adminUser = "auth/userpass/users/admin"
+	// Existing roles might name a policy "admin", and would get full control if it were created.
+	adminPolicy  = "strongroom-admin"
+	schedulePath = "sys/storage/raft/snapshot-auto/config/recommended"
+)
+
+// serverObject is something that "operator setup" creates.
+type serverObject struct {
+	path string
+	data map[string]any
+}
+
+func adminPolicyObject() serverObject {
+	return serverObject{"sys/policies/acl/" + adminPolicy, map[string]any{
+		"policy": `path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo", "subscribe", "recover"]` + "\n  subscribe_event_types = [\"*\"] }\n",
+	}}
+}
+
+func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
+	return s.createMissing(ctx, adminPolicyObject(),
+		serverObject{"sys/auth/userpass", map[string]any{"type": "userpass"}},
+		serverObject{adminUser, map[string]any{"password": s.kit.Password, "token_policies": adminPolicy, "token_ttl": "1h", "token_max_ttl": "12h"}})
+}
+
+// configure leaves existing settings alone, except that the schedule must write where the kit would restore from.
+// The schedule gets its endpoint and credentials from the servers' environment.
+func (s *clusterSetup) configure(ctx context.Context) error {
+	fmt.Fprintln(s.Stderr, "Setting up secret/, Kubernetes logins and backups...")
+	name, prefix := s.kit.bucket.Bucket, s.kit.bucket.Prefix
+	objects := []serverObject{
+		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
+		{"sys/auth/kubernetes", map[string]any{"type": "kubernetes"}},
+		{"auth/kubernetes/config", map[string]any{"kubernetes_host": "https://kubernetes.default.svc"}},
+	}
+	if s.platform {
+		objects = append(objects, adminPolicyObject(), serverObject{"auth/kubernetes/role/platform", map[string]any{
+			"bound_service_account_names": "vault-config", "bound_service_account_namespaces": s.env("VAULT_K8S_NAMESPACE"),
+			"audience": "strongroom", "token_policies": adminPolicy, "token_ttl": "1h",
+		}})
+	}
+	objects = append(objects, serverObject{schedulePath, map[string]any{
+		"storage_type": "aws-s3", "interval": "1h", "on_change": "10s", "aws_s3_bucket": name, "path_prefix": prefix,
+	}})
+	if err := s.createMissing(ctx, objects...); err != nil {
+		return err
+	}
+	return s.write(ctx, schedulePath, map[string]any{"aws_s3_bucket": name, "path_prefix": prefix})
+}
+
+func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {
+	for _, o := range objects {
+		found, err := s.read(ctx, o.path, nil)
+		if err == nil && !found {
+			err = s.write(ctx, o.path, o.data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read decodes the response into out, if path exists. The status of a missing mount is 400.
+func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bool, err error) {
+	err = requestJSON(ctx, s.client, http.MethodGet, path, nil, out)
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok && (refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusBadRequest) {
+		return false, nil
+	}
+	return err == nil, apiError("Error reading "+path, err)
+}
+
+func (s *clusterSetup) write(ctx context.Context, path string, body any) error {
+	return apiError("Error writing "+path, requestJSON(ctx, s.client, http.MethodPost, path, body, nil))
+}

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// recoveryKit is a manifest of the Secret that the servers need. The steps and the keys for people are comments in it,
+// so applying it does not send them to Kubernetes.
+type recoveryKit struct {
+	header string // from the chart: the steps, and the manifest up to the Secret's data
+	secret map[string]string
+	bucket bucket.Config
+	kitKeys
+}
+
+// kitKeys are known only to the run that created them.
+type kitKeys struct {
+	Shares   []string `json:"shares"`
+	Password string   `json:"password"`
+}
+
+func readKitHeader(dir string) (string, error) {
+	header, err := os.ReadFile(filepath.Join(dir, "config", "recovery-kit.yaml"))
+	if err != nil {
+		return "", usagef("Run this command in a server's pod, after installing the Helm chart with recommended=true: %w", err)
+	}
+	return string(header), nil
+}
+
+// readKit reads the mounted Secret. The server uses the pod's variables instead, so a kit that differs from them would be untested.
+func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error) {
+	if kit.header, err = readKitHeader(dir); err != nil {
+		return kit, err
+	}
+	kit.secret = map[string]string{}
+	files, _ := filepath.Glob(filepath.Join(dir, "recovery", "[^.]*")) // Kubernetes' own files start with a dot
+	for _, file := range files {
+		value, err := os.ReadFile(file)
+		if err != nil {
+			return kit, usagef("Error reading the recovery Secret: %w", err)
+		}
+		if !utf8.Valid(value) {
+			return kit, usagef("%s in the recovery Secret cannot be printed, because it is not text. Store a key in hexadecimal", filepath.Base(file))
+		}
+		kit.secret[filepath.Base(file)] = string(value)
+	}
+	for _, name := range []string{"BACKUP_URL", "AWS_ENDPOINT_URL", "AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
+		if kit.secret[name] != getenv(name) {
+			return kit, usagef("The pod's %s differs from the recovery Secret's. Set it only in the Secret, and restart the pods", name)
+		}
+	}
+	if kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"]); err != nil {
+		return kit, usagef("BACKUP_URL in the recovery Secret: %w", err)
+	}
+	return kit, nil
+}
+
+// render starts a YAML document, so that a new kit can follow an older one in the same file. kubectl applies the last.
+func (k recoveryKit) render() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "---\n%s\nstringData:\n", strings.TrimSpace(k.header))
+	for _, name := range sortedKeys(k.secret) {
+		fmt.Fprintf(&b, "  %s: %+q\n", name, k.secret[name])
+	}
+	fmt.Fprintf(&b, "\n# Written on %s. Update it when you change a key or the password.\n", time.Now().Format(time.DateOnly))
+	fmt.Fprintf(&b, "# Password of the user admin: %s\n", cmp.Or(k.Password, "(unchanged: write it here)"))
+	if k.Shares == nil {
+		return b.String() + "# Key shares: (unchanged: write them here)\n"
+	}
+	b.WriteString("# Key shares, of which you need any three:\n")
+	for i, share := range k.Shares {
+		fmt.Fprintf(&b, "#   %d: %s\n", i+1, share)
+	}
+	return b.String()
+}

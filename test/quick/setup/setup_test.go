@@ -1,0 +1,130 @@
+// Package setup_test runs "vault operator setup" when things go wrong. TestInstall in test/integration/e2e runs it on pods.
+package setup_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
+)
+
+const config = `
+enable_multiseal = true
+seal "static" {
+  priority       = 1
+  current_key_id = "1"
+  current_key    = "file://%s/recovery/UNSEAL_KEY"
+}
+seal "shamir" {}
+restore "aws-s3" { url = "env://BACKUP_URL" }
+`
+
+// pod is one server, with the files and variables that the chart provides.
+type pod struct {
+	*cluster.Cluster
+	dir string
+	env []string
+}
+
+func newPod(t *testing.T, s3 s3test.Access, keyDigit string) *pod {
+	p, secret := &pod{dir: t.TempDir()}, s3.Env()
+	secret["BACKUP_URL"], secret["UNSEAL_KEY"] = s3.URL("kit"), strings.Repeat(keyDigit, 64)
+	for name, value := range secret {
+		p.write(t, "recovery/"+name, value)
+		p.env = append(p.env, name+"="+value)
+	}
+	p.write(t, "config/recovery-kit.yaml", "kind: Secret\n")
+	p.Cluster = cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf(config, p.dir), Env: p.env})
+	return p
+}
+
+func (p *pod) write(t *testing.T, name, text string) {
+	path := filepath.Join(p.dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// vault runs a command whose output must contain want, and returns its standard output.
+func (p *pod) vault(t *testing.T, want string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := p.Vault(t.Context(), p.Nodes[0], args...)
+	cmd.Env, cmd.Stderr = append(cmd.Env, p.env...), &stderr
+	out, err := cmd.Output()
+	if !strings.Contains(string(out)+stderr.String(), want) {
+		t.Fatalf("%s: %v, and the output lacks %q:\n%s%s", args, err, want, out, &stderr)
+	}
+	return string(out)
+}
+
+func (p *pod) setup(t *testing.T, want, timeout string) (kit string) {
+	t.Helper()
+	return p.vault(t, want, "operator", "setup", "-dir="+p.dir, "-timeout="+timeout)
+}
+
+func TestSetup(t *testing.T) {
+	s3 := s3test.New(t)
+	p := newPod(t, s3.Access, "1")
+	const odd = "\"\\ #: é\x7f\n---\n😀"
+	p.write(t, "recovery/NOTE", odd)
+
+	readOnly := s3.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
+	kit := p.setup(t, "The set-up is incomplete", "2m")
+	readOnly.Release()
+	var manifest struct{ StringData map[string]string }
+	if err := yaml.Unmarshal([]byte(kit), &manifest); err != nil || manifest.StringData["NOTE"] != odd || manifest.StringData["UNSEAL_KEY"] != strings.Repeat("1", 64) {
+		t.Errorf("the kit's Secret is %q: %v", manifest.StringData, err)
+	}
+	_, keys, _ := strings.Cut(kit, "# Password")
+	if again := p.setup(t, "Can I lose every disk?", "0s"); !strings.HasSuffix(again, keys) {
+		t.Errorf("a second run lacks the first one's keys:\n%s", again)
+	}
+	if accessors := p.vault(t, "Keys", "list", "auth/token/accessors"); len(strings.Fields(accessors)) != 3 {
+		t.Errorf("the administrator's token should be the only one:\n%s", accessors)
+	}
+	p.vault(t, "version", "kv", "put", "secret/app", "a=kept")
+	p.vault(t, "s3://", "operator", "raft", "snapshot", "backup", "recommended")
+	p.vault(t, " at 127.0.0.1 ", "operator", "doctor")
+
+	p.vault(t, "Success", "token", "revoke", "-self")
+	output := p.setup(t, "needs an administrator's login", "2m")
+	p.write(t, "recovery/AWS_SECRET_ACCESS_KEY", "untested")
+	output += p.setup(t, "AWS_SECRET_ACCESS_KEY differs", "2m")
+	p.Nodes[0].Kill()
+
+	// The five commands, typed again with the same bucket, must not start a second cluster. The kit's shares still unseal the first.
+	p = newPod(t, s3.Access, "2")
+	p.awaitRestore(t)
+	if output += p.setup(t, "apply its recovery kit", "0s"); output != "" {
+		t.Errorf("a failed run printed a kit:\n%s", output)
+	}
+	for _, share := range regexp.MustCompile(`#   \d: (\S+)`).FindAllStringSubmatch(keys, -1)[2:] {
+		p.vault(t, "Sealed", "operator", "unseal", share[1])
+	}
+	p.vault(t, "Success", "login", "-method=userpass", "username=admin", "password="+regexp.MustCompile(`admin: (\w+)`).FindStringSubmatch(keys)[1])
+	p.vault(t, "kept", "kv", "get", "secret/app")
+	if kit := p.setup(t, "No kit was written", "0s"); kit != "" {
+		t.Errorf("it printed a kit whose key decrypts nothing:\n%s", kit)
+	}
+}
+
+func (p *pod) awaitRestore(t *testing.T) {
+	poll.Within(t, poll.Timeout, func() error {
+		if status := p.vault(t, "", "status"); !strings.Contains(status, "Snapshot Taken") {
+			return fmt.Errorf("nothing is restored:\n%s", status)
+		}
+		return nil
+	})
+}
