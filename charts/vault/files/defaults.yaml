@@ -160,6 +160,7 @@ injector:
             - {{ template "vault.name" . }}-agent-injector
     timeoutSeconds: 30
   webhookAnnotations: {}
+recommended: false
 server:
   affinity: |
     podAntiAffinity:

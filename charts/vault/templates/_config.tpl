@@ -42,7 +42,7 @@
 {{- $config = trim $config -}}
 {{- with include "vault.seals.hcl" .root | trim -}}
   {{- if regexMatch "(?m)^[ \\t]*(seal[ \\t]|enable_multiseal\\b)" (regexReplaceAll "seal[ \\t]+\"?peer\\b" $config "") -}}
-    {{- fail "server.seals is set, and the configuration has its own seal block or enable_multiseal. Keep all seals in one place" -}}
+    {{- fail "The configuration has its own seal block or enable_multiseal, but server.seals or recommended is set. Move all seals to server.seals" -}}
   {{- end -}}
   {{- $config = printf "%s\n\n%s" $config . -}}
 {{- end -}}
@@ -57,6 +57,9 @@
 {{- end -}}
 {{- with .root.Values.server.initialize -}}
   {{- $config = printf "%s\n\n%s" $config (trim .) -}}
+{{- end -}}
+{{- if .root.Values.recommended -}}
+  {{- $config = printf "%s\n\n%s" $config (include "vault.recommended.hcl" (dict "config" $config "root" .root)) -}}
 {{- end -}}
 {{- if not (regexMatch "(?m)^[ \\t]*disable_mlock\\b" $config) -}}
   {{- $config = printf "%s\ndisable_mlock = true" $config | trim -}}

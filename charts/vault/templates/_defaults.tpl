@@ -6,6 +6,7 @@ repeats it. Every template begins with "vault.defaults", which puts the defaults
 {{- if not .Values.defaultsRestored -}}
 {{- include "vault.defaults.restore" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml) "path" "") -}}
 {{- $_ := set .Values "defaultsRestored" true -}}
+{{- if .Values.recommended }}{{ include "vault.recommended.apply" . }}{{ end -}}
 {{- end -}}
 {{- end -}}
 

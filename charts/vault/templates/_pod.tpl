@@ -124,6 +124,9 @@ priorityClassName: {{ . }}
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: VAULT_K8S_NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+{{- /* Kubernetes expands $(NAME) only if NAME comes earlier in the list. */}}
+- name: HOSTNAME
+  valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: VAULT_ADDR
   value: {{ $scheme }}://127.0.0.1:8200
 - name: VAULT_API_ADDR
@@ -138,8 +141,6 @@ priorityClassName: {{ . }}
   value: "true"
 - name: SKIP_SETCAP
   value: "true"
-- name: HOSTNAME
-  valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: VAULT_CLUSTER_ADDR
   value: {{ tpl ($server.ha.clusterAddr | default (printf "https://$(HOSTNAME).%s-internal:8201" $full)) . | quote }}
 {{- if and (include "vault.raft" .) $server.ha.raft.setNodeId }}
@@ -187,7 +188,7 @@ exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig
 {{- end -}}
 {{- $taken := list -}}
 {{- range $server.volumeMounts }}{{ $taken = append $taken (trimSuffix "/" .mountPath) }}{{ end -}}
-{{- if include "vault.persistent" (dict "storage" "audit" "root" .) }}{{ $taken = append $taken (trimSuffix "/" $server.auditStorage.mountPath) }}{{ end -}}
+{{- if or .Values.recommended (include "vault.persistent" (dict "storage" "audit" "root" .)) }}{{ $taken = append $taken (trimSuffix "/" $server.auditStorage.mountPath) }}{{ end -}}
 {{- range $name, $path := $folders }}
 {{- if not (has (trimSuffix "/" $path) $taken) }}
 - name: {{ $name }}
@@ -230,6 +231,14 @@ exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig
           path: token
           audience: {{ $server.peerUnseal.audience }}
           expirationSeconds: {{ $server.peerUnseal.expirationSeconds }}
+{{- end }}
+{{- if .Values.recommended }}
+{{- /* An optional volume empties when its Secret is deleted, so the seal's health check notices. */}}
+- name: recovery
+  secret:
+    secretName: {{ include "vault.recommended.secretName" . }}
+    defaultMode: 0440
+    optional: true
 {{- end }}
 {{- include "vault.seals.volumes" . }}
 {{- include "vault.volumes.theirs" . }}
@@ -275,6 +284,7 @@ exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig
   readOnly: true
   mountPath: /var/run/secrets/peer
 {{- end }}
+{{- if .Values.recommended }}{{ include "vault.recommended.volumeMounts" . }}{{ end }}
 {{- include "vault.seals.volumeMounts" . }}
 {{- include "vault.volumeMounts.theirs" . }}
 {{- end -}}

@@ -27,6 +27,7 @@ restore "aws-s3" {
 {{- $restore := .Values.server.restore -}}
 {{- $given := dict "AWS_ENDPOINT_URL" $restore.endpoint "AWS_REGION" $restore.region -}}
 {{- $required := list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" -}}
+{{- if .Values.recommended }}{{ $required = append $required "BACKUP_URL" }}{{ end -}}
 {{- $taken := list -}}
 {{- range .Values.server.extraSecretEnvironmentVars }}{{ $taken = append $taken .envName }}{{ end -}}
 {{- range $name := concat $required (list "AWS_ENDPOINT_URL" "AWS_REGION") }}

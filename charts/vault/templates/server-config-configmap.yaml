@@ -7,4 +7,8 @@ metadata:
 data:
   extraconfig-from-values.hcl: |-
     {{- include "vault.config" . | nindent 4 }}
+  {{- if .Values.recommended }}
+  recovery-kit.yaml: |
+    {{- include "vault.recommended.kit" . | nindent 4 }}
+  {{- end }}
 {{- end }}

@@ -75,6 +75,7 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 // testedElsewhere are the values that only switch checks on or off, and the sections whose keys are in testdata/documented.
 var testedElsewhere = []string{
 	"global.skipImageCheck", "server.takeover",
+	"recommended", // it refuses some of the switches; see TestVaultRecommended
 	"controller.kubeRbacProxy", "controller.manager.clientCache", "controller.manager.backoffOnSecretSourceError",
 }
 
@@ -173,6 +174,7 @@ func leaves(values map[string]any, prefix string, each func(path string, value a
 var samples = []struct{ pattern, value string }{
 	{`^(server|server.standalone|injector).enabled`, `false`},
 	{`(psp.enable|(agent|redundancyZones).enabled|allowDefault)`, `true`},
+	{`serverTLSSecret`, `"x/y"`},
 	{`pullPolicy`, `"Always"`},
 	{`podManagementPolicy`, `"OrderedReady"`},
 	{`updateStrategy(Type|.type)`, `"OnDelete"`},

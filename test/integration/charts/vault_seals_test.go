@@ -48,7 +48,7 @@ func TestVaultSeals(t *testing.T) {
 		refused(`seals: [{type: gcpckms, config: {credentials: '{"private_key": "k"}'}}]`, "credentials of gcpckms would be stored in a ConfigMap"),
 		refused("seals: [{type: transit, secretName: s}]", "needs both secretName and secretKeys"),
 		refused("seals: [{type: awskms}, {type: shamir}], initialize: 'initialize \"a\" {}'", "does not hand out key shares"),
-		refused("seals: [{type: shamir}], standalone: {config: 'seal \"transit\" {}'}", "Keep all seals in one place"),
+		refused("seals: [{type: shamir}], standalone: {config: 'seal \"transit\" {}'}", "Move all seals to server.seals"),
 		refused("seals: [{type: shamir}], standalone: {config: '{}'}", "server.seals with a configuration in JSON"),
 		refused("tpm: {group: 113}, statefulSet: {securityContext: {pod: {runAsUser: 5}}}", "Set supplementalGroups"),
 	})

@@ -101,7 +101,7 @@ func TestVaultStatefulSet(t *testing.T) {
 
 		// Environment.
 		statefulSet("environment", nil, map[string]string{
-			container + ".env[*].name": "HOST_IP POD_IP VAULT_K8S_POD_NAME VAULT_K8S_NAMESPACE VAULT_ADDR VAULT_API_ADDR SKIP_CHOWN SKIP_SETCAP HOSTNAME VAULT_CLUSTER_ADDR HOME",
+			container + ".env[*].name": "HOST_IP POD_IP VAULT_K8S_POD_NAME VAULT_K8S_NAMESPACE HOSTNAME VAULT_ADDR VAULT_API_ADDR SKIP_CHOWN SKIP_SETCAP VAULT_CLUSTER_ADDR HOME",
 			env("VAULT_ADDR"):          "http://127.0.0.1:8200", env("VAULT_API_ADDR"): "http://$(POD_IP):8200", env("VAULT_CLUSTER_ADDR"): "https://$(HOSTNAME).vault-internal:8201", env("HOME"): "/home/vault",
 			container + ".env[?(@.name=='HOSTNAME')].valueFrom.fieldRef.fieldPath": "metadata.name", container + ".env[?(@.name=='HOST_IP')].valueFrom.fieldRef.fieldPath": "status.hostIP",
 		}),
@@ -112,6 +112,7 @@ func TestVaultStatefulSet(t *testing.T) {
 		statefulSet("node id", with(raft, "server.ha.raft.setNodeId=true"), map[string]string{
 			container + ".env[?(@.name=='VAULT_RAFT_NODE_ID')].valueFrom.fieldRef.fieldPath": "metadata.name",
 		}),
+		statefulSet("$(HOSTNAME) is defined before the addresses", raft, map[string]string{container + ".env[*].name": "* HOSTNAME VAULT_ADDR VAULT_API_ADDR *"}),
 		statefulSet("api address", with(raft, "server.ha.apiAddr=https://example.com:8200"), map[string]string{env("VAULT_API_ADDR"): "https://example.com:8200"}),
 		statefulSet("cluster address", with(raft, "server.ha.clusterAddr=https://$(HOSTNAME).release-name-vault-internal:8201"), map[string]string{
 			env("VAULT_CLUSTER_ADDR"): "https://$(HOSTNAME).release-name-vault-internal:8201",

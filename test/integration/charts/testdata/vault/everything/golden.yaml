@@ -613,16 +613,16 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: HOSTNAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
             - name: VAULT_API_ADDR
               value: https://vault.example.com
             - name: SKIP_CHOWN
               value: "true"
             - name: SKIP_SETCAP
               value: "true"
-            - name: HOSTNAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
             - name: VAULT_CLUSTER_ADDR
               value: https://$(HOSTNAME).vault-internal:8201
             - name: VAULT_RAFT_NODE_ID

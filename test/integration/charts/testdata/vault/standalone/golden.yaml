@@ -234,6 +234,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: HOSTNAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
             - name: VAULT_ADDR
               value: http://127.0.0.1:8200
             - name: VAULT_API_ADDR
@@ -242,10 +246,6 @@ spec:
               value: "true"
             - name: SKIP_SETCAP
               value: "true"
-            - name: HOSTNAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
             - name: VAULT_CLUSTER_ADDR
               value: https://$(HOSTNAME).vault-internal:8201
             - name: HOME

@@ -1,0 +1,120 @@
+{{/* recommended=true: the set-up of docs/guides/install.md. It fills in other values, so most templates need not know about it. */}}
+
+{{- define "vault.recommended.secretName" -}}{{ include "vault.fullname" . }}-recovery{{- end -}}
+
+{{/* Priority classes are cluster-wide, so the name includes the namespace. */}}
+{{- define "vault.recommended.priorityClass" -}}{{ include "vault.fullname" . }}.{{ include "vault.namespace" . }}{{- end -}}
+
+{{/* Each of these applies unless the user has set a value other than false. */}}
+{{- define "vault.recommended.values" -}}
+ha: {enabled: true, raft: {enabled: true}}
+tls: {enabled: true}
+{{- if not .Values.server.resources }}
+resources: {requests: {cpu: 100m, memory: 256Mi}}
+{{- end }}
+priorityClassName: {{ include "vault.recommended.priorityClass" . | quote }}
+updateStrategyType: RollingUpdate
+includeConfigAnnotation: true
+restore: {url: "env://BACKUP_URL", secretName: {{ include "vault.recommended.secretName" . | quote }}}
+seals:
+  - {type: static, config: {current_key_id: "1", current_key: "file:///vault/recovery/UNSEAL_KEY"}}
+  - {type: shamir}
+{{- end -}}
+
+{{- define "vault.recommended.apply" -}}
+{{- $server := .Values.server -}}
+{{- range $name := list "secretName" "endpoint" "region" -}}
+  {{- if get $server.restore $name -}}
+    {{- fail (printf "recommended=true reads the bucket's settings from the Secret %s, so that the recovery kit has them. Set server.restore.%s to \"\"" (include "vault.recommended.secretName" $) $name) -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := merge $server (include "vault.recommended.values" . | fromYaml) -}}
+{{- if not (and (include "vault.raft" .) (include "vault.persistent" (dict "storage" "data" "root" .))) -}}
+  {{- fail "recommended=true needs servers with data volumes. Remove server.dev.enabled, server.enabled, server.dataStorage.enabled and global.externalVaultAddr from your values" -}}
+{{- end -}}
+{{- $shares := false -}}
+{{- range $server.seals }}{{ if and (eq .type "shamir") (not .disabled) }}{{ $shares = true }}{{ end }}{{ end -}}
+{{- if not $shares -}}
+  {{- fail "recommended=true needs {type: shamir} in server.seals, so that the recovery kit's key shares can decrypt a backup" -}}
+{{- end -}}
+{{- if $server.initialize -}}
+  {{- fail "recommended=true cannot be combined with server.initialize, because a cluster that initializes itself has no key shares. Remove server.initialize" -}}
+{{- end -}}
+{{- if hasPrefix "{" (trim (toString $server.ha.raft.config)) -}}
+  {{- fail "recommended=true adds to the configuration, so write server.ha.raft.config in HCL" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* There is no root token, so the key shares alone must be enough to generate one: dict "config" … "root" $. */}}
+{{- define "vault.recommended.hcl" -}}
+audit "file" "recommended" {
+  file_path = {{ printf "%s/strongroom.log" (trimSuffix "/" .root.Values.server.auditStorage.mountPath) | quote }}
+  rotate_bytes = "268435456"
+}
+{{- if not (regexMatch "(?m)^[ \\t]*enable_unauthenticated_access\\b" .config) }}
+enable_unauthenticated_access = ["generate-root"]
+{{- end }}
+{{- end -}}
+
+{{/* The audit log shares the data volume by default, because an existing StatefulSet cannot get another claim. */}}
+{{- define "vault.recommended.volumeMounts" -}}
+{{- $audit := trimSuffix "/" .Values.server.auditStorage.mountPath -}}
+{{- $mounted := include "vault.persistent" (dict "storage" "audit" "root" .) -}}
+{{- range .Values.server.volumeMounts }}{{ if eq (trimSuffix "/" .mountPath) $audit }}{{ $mounted = true }}{{ end }}{{ end }}
+- name: recovery
+  readOnly: true
+  mountPath: /vault/recovery
+{{- if not $mounted }}
+- name: data
+  subPath: audit-log
+  mountPath: {{ $audit }}
+{{- end }}
+{{- end -}}
+
+{{/* The start of the recovery kit. "vault operator setup" appends the Secret's data, the key shares and the password. */}}
+{{- define "vault.recommended.kit" -}}
+{{- $namespace := include "vault.namespace" . -}}
+{{- $exec := printf "kubectl exec -it -n %s %s-0 -- vault" $namespace (include "vault.fullname" .) -}}
+{{- $tls := printf "%s/%s" $namespace (include "vault.tls.secretName" .) -}}
+# STRONGROOM RECOVERY KIT
+# Anyone who has this file can read all your secrets. Print it, or put it in a
+# password manager. Keep it out of the cluster, the bucket and Git.
+#
+# To recover, save this file as recovery-kit.yaml, and make sure that the old
+# servers are off. On a new Kubernetes cluster that has Strongroom's images
+# ({{ .Chart.AppVersion }} or later), run:
+#
+#   kubectl apply -f recovery-kit.yaml
+#   helm install {{ .Release.Name }} ./charts/vault -n {{ $namespace }} --set recommended=true
+{{- range $name, $value := dict "nameOverride" .Values.nameOverride "fullnameOverride" .Values.fullnameOverride "server.tls.secretName" .Values.server.tls.secretName }}
+{{- with $value }} \
+#     --set {{ $name }}={{ . }}
+{{- end }}
+{{- end }}
+{{- if ne (int .Values.server.ha.replicas) 3 }} \
+#     --set server.ha.replicas={{ .Values.server.ha.replicas }}
+{{- end }}
+#   helm install vault-secrets-operator ./charts/vault-secrets-operator \
+#     -n vault-secrets-operator --create-namespace --set recommended=true
+{{- if ne $tls "vault/vault-tls" }} \
+#     --set serverTLSSecret={{ $tls }}
+{{- end }}
+#
+# ./charts is in Strongroom's source; a chart repository works too. Add any
+# other Helm values that you use. With Argo CD or Flux, only apply this file.
+# The servers restore the newest backup and unseal themselves. Check them:
+#
+#   {{ $exec }} status
+#   {{ $exec }} login -method=userpass username=admin
+#   {{ $exec }} operator doctor
+#
+# If they stay sealed, enter key shares in each pod with "vault operator unseal".
+# If nobody can log in, use the shares with "vault operator generate-root".
+apiVersion: v1
+kind: Namespace
+metadata: {name: {{ quote $namespace }}}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: {{ include "vault.recommended.secretName" . | quote }}, namespace: {{ quote $namespace }}}
+{{- end -}}

@@ -1,0 +1,35 @@
+//go:build integration
+
+package charts
+
+import "testing"
+
+// The golden file has the plain result. These cases combine it with the user's values.
+func TestVaultRecommended(t *testing.T) {
+	on := []string{"recommended=true"}
+	refused := func(value, text string) behaviour {
+		return behaviour{name: value, set: with(on, value), file: configFile, fails: text}
+	}
+	const auditVolume, kit = container + ".volumeMounts[?(@.mountPath=='/vault/audit')].name", `.data.recovery-kit\.yaml`
+	testBehaviours(t, vault, []behaviour{
+		statefulSet("a limit below the request", with(on, "server.resources.limits.memory=128Mi"), map[string]string{container + ".resources.requests": ""}),
+		statefulSet("an audit volume", with(on, "server.auditStorage.enabled=true"), map[string]string{auditVolume: "audit"}),
+		statefulSet("manual updates", with(on, "server.updateStrategyType=OnDelete"), map[string]string{".spec.updateStrategy.type": "OnDelete"}),
+		{name: "the user's priority class", set: with(on, "server.priorityClassName=high"), file: "server-priorityclass.yaml", none: true},
+		{name: "one server", set: with(on, "server.ha.replicas=1"), file: configFile, want: map[string]string{kit: "*--set server.ha.replicas=1*"}},
+		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
+		refused("server.restore.secretName=other", "server.restore.secretName"),
+		refused("server.dev.enabled=true", "needs servers with data volumes"),
+		refused("server.dataStorage.enabled=false", "needs servers with data volumes"),
+		refused("server.seals[0].type=awskms", "needs {type: shamir}"),
+		refused("server.initialize=x", "Remove server.initialize"),
+		refused(`server.ha.raft.config=\{\}`, "in HCL"),
+	})
+}
+
+func TestOperatorRecommended(t *testing.T) {
+	testBehaviours(t, operatorChart, []behaviour{
+		{name: "the CA", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--server-tls-secret=vault/vault-tls*"}},
+		{name: "no access to the CA", set: []string{"recommended=true", "watchNamespaces={shop}"}, file: "deployment.yaml", fails: "Add vault to watchNamespaces"},
+	})
+}
