@@ -1,15 +1,4 @@
-# Part 4 of the production guide: the KV mount, the policies and the roles.
-apiVersion: secrets.hashicorp.com/v1beta1
-kind: VaultConfig
-metadata:
-  name: secret
-  namespace: vault
-spec:
-  vaultAuthRef: platform
-  path: sys/mounts/secret
-  data:
-    type: kv-v2
----
+# The production guide's policies and roles. After a rebuild, the restored server already has them, so each has adopt: true.
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultPolicy
 metadata:
@@ -17,6 +6,7 @@ metadata:
   namespace: vault
 spec:
   vaultAuthRef: platform
+  adopt: true
   rules:
     - path: secret/data/longhorn-r2
       capabilities: [read]
@@ -28,6 +18,7 @@ metadata:
   namespace: vault
 spec:
   vaultAuthRef: platform
+  adopt: true
   serviceAccounts: [default]
   serviceAccountNamespaces: [longhorn-system]
   policies: [longhorn-r2-policy]
@@ -40,6 +31,7 @@ metadata:
   namespace: vault
 spec:
   vaultAuthRef: platform
+  adopt: true
   hcl: |
     path "secret/data/argocd/*" {
       capabilities = ["read"]
@@ -52,6 +44,7 @@ metadata:
   namespace: vault
 spec:
   vaultAuthRef: platform
+  adopt: true
   serviceAccounts: [argocd-repo-server]
   serviceAccountNamespaces: [argocd]
   policies: [argocd-secrets-reader]

@@ -5,7 +5,7 @@ metadata:
   name: vault-connection
   namespace: longhorn-system
 spec:
-  address: http://vault.vault:8200
+  address: https://vault.vault:8200
 ---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultAuth

@@ -1,4 +1,4 @@
-# The service account and the VaultAuth for the role platform, which server.initialize creates.
+# The service account and the VaultAuth for the role platform, which "vault operator setup -platform-role" creates.
 # Anyone who can create resources or pods in the namespace vault has full access to the server.
 apiVersion: v1
 kind: ServiceAccount
@@ -13,7 +13,7 @@ metadata:
   name: vault
   namespace: vault
 spec:
-  address: http://vault.vault:8200
+  address: http://vault.vault:8200 # with recommended=true, the operator uses TLS anyway
 ---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultAuth

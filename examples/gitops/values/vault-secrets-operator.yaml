@@ -1,2 +1,3 @@
+recommended: true
 configResources:
   enabled: true

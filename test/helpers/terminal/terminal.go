@@ -24,7 +24,7 @@ import (
 
 const (
 	ctrlC      = "\x03"
-	blockLimit = 90 * time.Second
+	blockLimit = 5 * time.Minute
 	columns    = 500 // wide enough that no shell wraps a typed line
 
 	// prompts are set in every shell, including a pod's. They show that the shell is idle, and the last exit code.

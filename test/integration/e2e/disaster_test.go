@@ -31,7 +31,6 @@ func testDisaster(t *testing.T, old *pods) {
 	backupGuide(t, old, s3, backupPath).follow(t, "Back up to Cloudflare R2", []expectation{
 		{prints: []string{loggedIn}},
 		{prints: []string{written}},
-		{prints: []string{written + `auth/kubernetes/config$`}},
 	})
 	old.awaitBackup(t, old.root, "r2")
 	secrets, last := writeLastSecrets(t, old)
@@ -49,6 +48,8 @@ func testDisaster(t *testing.T, old *pods) {
 		{prints: []string{`^Snapshot Source +bucket$`}, sealed: true, before: awaitRestored},
 		{prints: []string{`(?s)^Sealed +false$.*^HA Mode +active$(.*^Sealed +false$.*^HA Mode +standby$){2}`}},
 	})
+	p.restricted(t, secretSpace)
+	p.helm(t, "install", "vault-secrets-operator", "./charts/vault-secrets-operator", "-n", "vault-secrets-operator", "--create-namespace", "--wait")
 	applyGuideManifests(t, p)
 	p.condition(t, secretSpace, secretName, "Valid", 2*time.Minute)
 	if got := p.secret(t, secretSpace, "r2-longhorn-secret"); !maps.Equal(got, last) {
@@ -66,6 +67,7 @@ func testDisaster(t *testing.T, old *pods) {
 	p.root = old.root
 	p.vault(t, "vault-2", "kv", "put", "secret/after", "value=1")
 	p.awaitBackup(t, p.root, "r2") // the restored cluster continues the backups
+	t.Run("Adoption", func(t *testing.T) { testAdoption(t, p, s3) })
 }
 
 // writeLastSecrets writes new secrets, and then rotates the guide's.
@@ -105,14 +107,19 @@ func backupGuide(t *testing.T, p *pods, s3 s3test.Access, path string) *guide {
 	return g
 }
 
-// follow types the shell blocks of one section, each with its expectation.
-func (g *guide) follow(t *testing.T, section string, expected []expectation) {
+func shellBlocks(t *testing.T, page, section string) []*markdown.Block {
 	t.Helper()
-	blocks, err := markdown.Parse(readFile(t, g.path))
+	blocks, err := markdown.Parse(readFile(t, page))
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks = slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return b.Section != section || !b.IsShell() })
+	return slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return b.Section != section || !b.IsShell() })
+}
+
+// follow types the shell blocks of one section, each with its expectation.
+func (g *guide) follow(t *testing.T, section string, expected []expectation) {
+	t.Helper()
+	blocks := shellBlocks(t, g.path, section)
 	if len(blocks) != len(expected) {
 		t.Fatalf("%s: the section %q has %d shell blocks, and the test expects %d", g.path, section, len(blocks), len(expected))
 	}
@@ -133,11 +140,9 @@ func awaitRestored(t *testing.T, g *guide) {
 	})
 }
 
-// applyGuideManifests installs the operator and applies the production guide's manifests, as Argo CD would from Git.
+// applyGuideManifests applies the production guide's manifests, as Argo CD would from Git.
 func applyGuideManifests(t *testing.T, p *pods) {
 	t.Helper()
-	p.restricted(t, secretSpace)
-	p.helm(t, "install", "vault-secrets-operator", "./charts/vault-secrets-operator", "-n", "vault-secrets-operator", "--create-namespace", "--wait")
 	for _, b := range readGuide(t) {
 		if b.Lang == "yaml" && strings.Contains(b.Text, "namespace: "+secretSpace) {
 			p.pipe(t, b.Text, "apply", "-f", "-")

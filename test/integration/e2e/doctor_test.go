@@ -28,9 +28,7 @@ func testDoctor(t *testing.T, p *pods) {
 		{"<RELEASE>", "vault"}, {"<CHART>", "./charts/vault"},
 		{"<ENDPOINT>", bucketEndpoint}, {"<BUCKET>", s3.Bucket}, {"<ACCESS_KEY_ID>", s3.AccessKeyID}, {"<SECRET_ACCESS_KEY>", s3.SecretAccessKey},
 	})
-	holder := 0
-	g.terminal.ReplyTo(regexp.MustCompile(`Key \(will be hidden\): $`), func() string { holder++; return p.shares[holder%len(p.shares)] })
-	g.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return p.root })
+	g.answerKeyPrompts()
 	p.vault(t, "vault-0", "write", "cubbyhole/doctor", "value=kept")
 
 	for _, finding := range awaitFindings(t, p, "manual_unseal", "backup_missing", "audit_missing") {
@@ -54,6 +52,13 @@ func testDoctor(t *testing.T, p *pods) {
 			t.Errorf("after all pods were deleted, %s reads %q", name, got)
 		}
 	}
+}
+
+// answerKeyPrompts types the root token, and the key shares in turn.
+func (g *guide) answerKeyPrompts() {
+	p, holder := g.pods, 0
+	g.terminal.ReplyTo(regexp.MustCompile(`Key \(will be hidden\): $`), func() string { holder++; return p.shares[holder%len(p.shares)] })
+	g.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return p.root })
 }
 
 // awaitFindings waits until the report has exactly the findings with these codes, and returns them.

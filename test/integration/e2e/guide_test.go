@@ -38,12 +38,14 @@ func newGuide(t *testing.T, p *pods, path string, fill [][2]string) *guide {
 		enter = p.cluster.Enter() // where port 8200 is free
 	}
 	g.terminal = terminal.Open(t, t.TempDir(), enter, p.access.Env...)
-	charts, err := filepath.Abs("../../../charts")
-	if err == nil {
-		err = os.Symlink(charts, filepath.Join(g.terminal.Dir, "charts"))
-	}
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"charts", "examples"} {
+		dir, err := filepath.Abs("../../../" + name)
+		if err == nil {
+			err = os.Symlink(dir, filepath.Join(g.terminal.Dir, name))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 	return g
 }

@@ -17,9 +17,9 @@ import (
 
 const nodesPath = "../../../docs/operations/nodes.md"
 
-// TestLostQuorum loses two of three machines with their servers and etcd members, and follows the runbook. It is not
-// parallel, because TestPods builds the same images.
+// TestLostQuorum loses two of three machines with their servers and etcd members, and follows the runbook.
 func TestLostQuorum(t *testing.T) {
+	t.Parallel()
 	if os.Getenv(foreignKubeconfig) != "" {
 		t.Skip("it destroys nodes")
 	}
@@ -141,7 +141,7 @@ func awaitActive(t *testing.T, g *guide) {
 func (p *pods) awaitSealed(t *testing.T, name string) {
 	t.Helper()
 	poll.Within(t, 3*time.Minute, func() error {
-		if status, _ := p.ask(t, "/api/v1/namespaces/vault/pods/"+name+":8200/proxy/v1/sys/seal-status"); !strings.Contains(string(status), `"sealed":true`) {
+		if status, _ := p.inPod(t, "vault", name, "vault", "status", "-format=json"); !strings.Contains(status, `"sealed": true`) {
 			return fmt.Errorf("%s is not running sealed: %s", name, status)
 		}
 		return nil

@@ -5,12 +5,14 @@ package e2e_test
 import (
 	"context"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -128,11 +130,30 @@ func chartVersion(t *testing.T) string {
 	return m[1]
 }
 
-// buildImages builds both images for this machine's kind of processor, and
-// returns their folder, or "" when it said in the test's log why not.
+// built has a directory of images for each version, which all tests share.
+var built struct {
+	sync.Mutex
+	dir string
+}
+
+func TestMain(m *testing.M) {
+	var err error
+	if built.dir, err = os.MkdirTemp("", "strongroom-images-"); err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(built.dir)
+	m.Run()
+}
+
+// buildImages builds both images once, and returns their directory. After an error, it fails the test and returns "".
 func buildImages(t *testing.T, version string) (dir string) {
+	built.Lock()
+	defer built.Unlock()
 	began := time.Now()
-	dir = t.TempDir()
+	dir = filepath.Join(built.dir, version)
+	if _, err := os.Stat(filepath.Join(dir, "strongroom-operator.tar")); err == nil {
+		return dir
+	}
 	args := []string{"run", "./build/image", "-version", version, "-arch", runtime.GOARCH, "-out", dir}
 	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = "../../.."
