@@ -146,7 +146,7 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 			return report(sys, installCompletion(sys, program, false))
 		}
 	}
-	found, words, rest := root.find(rest)
+	found, words, rest := root.find(root.rewriteHelp(rest))
 	path := strings.Join(append([]string{program}, words...), " ")
 	switch {
 	case found.program:

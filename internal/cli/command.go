@@ -20,6 +20,7 @@ import (
 type command struct {
 	name     string
 	synopsis string // one line, shown in the group's list
+	heading  string // starts a section of that list
 	usage    string // what follows the name, such as "[options] PATH"
 	help     string // paragraphs and examples; "{cmd}" stands for the full name, "{program}" for the binary
 	min, max int    // how many positional arguments; max < 0 is any number
@@ -98,6 +99,18 @@ func (c *command) find(args []string) (found *command, words, rest []string) {
 	return c, nil, args
 }
 
+// rewriteHelp turns "help kv put" into "kv put -h". It drops a command's arguments, so that asking for help never runs the command.
+func (c *command) rewriteHelp(args []string) []string {
+	if len(args) == 0 || args[0] != "help" {
+		return args
+	}
+	found, words, rest := c.find(args[1:])
+	if found.setup != nil || found.program {
+		rest = nil
+	}
+	return slices.Concat(words, rest, []string{"-h"})
+}
+
 func isHelp(arg string) bool {
 	return arg == "-h" || arg == "-help" || arg == "--help"
 }
@@ -132,17 +145,17 @@ func (c *command) groupHelp(path string) string {
 	if c.help != "" {
 		fmt.Fprintf(&b, "\n%s\n", indent(expand(c.help, path)))
 	}
-	b.WriteString("\n")
-	if c.name == "" {
-		b.WriteString("Commands:\n")
-	} else {
-		b.WriteString("Subcommands:\n")
+	if c.name != "" {
+		b.WriteString("\nSubcommands:\n")
 	}
 	width := 0
 	for _, sub := range c.sub {
 		width = max(width, len(sub.name))
 	}
 	for _, sub := range c.sub {
+		if sub.heading != "" {
+			fmt.Fprintf(&b, "\n%s:\n", sub.heading)
+		}
 		if !sub.absent {
 			fmt.Fprintf(&b, "    %-*s    %s\n", width, sub.name, sub.synopsis)
 		}

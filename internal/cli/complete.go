@@ -37,6 +37,9 @@ func complete(ctx context.Context, sys IO, root *command, line string, asked []s
 	if len(words) == 0 {
 		return exitOK
 	}
+	if len(words) > 1 && words[1] == "help" {
+		words = words[1:]
+	}
 	found, path, rest := root.find(words[1:])
 	there := "" // what of last the shell leaves alone: bash parts words at = too, and says by its second argument which part it means
 	if len(asked) == 3 && strings.HasSuffix(last, asked[1]) {
@@ -168,6 +171,43 @@ func mountNames(ctx context.Context, client *api.Client, kind, prefix string) []
 	return prefixed(prefix, sortedKeys(mounts))
 }
 
+func completionCommand(program string) *command {
+	return &command{
+		name: "completion", synopsis: "Print a shell's tab completion script",
+		usage: "bash|zsh|fish", min: 1, max: 1, output: local,
+		help: `
+Prints a script that completes commands, flags and paths. Load it in your shell's startup file:
+
+    source <({cmd} bash)    # ~/.bashrc
+    source <({cmd} zsh)     # ~/.zshrc
+    {cmd} fish | source     # ~/.config/fish/config.fish`,
+		setup: func(*flag.FlagSet) action {
+			return func(_ context.Context, c *call) error {
+				// The shell finds the binary in PATH, so a saved script still works after the binary has moved.
+				script, ok := completionScripts(program, program)[c.args[0]]
+				if !ok {
+					return usagef("Unsupported shell: use bash, zsh or fish")
+				}
+				if c.args[0] == "zsh" {
+					c.println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
+				}
+				c.println(script)
+				return nil
+			}
+		},
+	}
+}
+
+// completionScripts make each shell run binary to complete program. -autocomplete-uninstall must find the lines that earlier releases installed.
+func completionScripts(binary, program string) map[string]string {
+	return map[string]string{
+		"bash": "complete -C " + quote(binary) + " " + program,
+		"zsh":  "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + quote(binary) + " " + program,
+		"fish": "function __complete_" + program + "\n    set -lx COMP_LINE (commandline -cp)\n    test -z (commandline -ct)\n    and set COMP_LINE \"$COMP_LINE \"\n    " +
+			quote(binary) + "\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
+	}
+}
+
 // installCompletion adds the lines that make shells ask this program to their start-up files, or takes them out again. A shell that has no
 // such file is not used here.
 func installCompletion(sys IO, program string, install bool) error {
@@ -179,12 +219,8 @@ func installCompletion(sys IO, program string, install bool) error {
 	if err != nil {
 		return usagef("Error finding the path of this binary: %w", err)
 	}
-	done := 0
-	for _, shell := range []struct{ file, line string }{
-		{".bashrc", "complete -C " + quote(self) + " " + program},
-		{".bash_profile", "complete -C " + quote(self) + " " + program},
-		{".zshrc", "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + quote(self) + " " + program},
-	} {
+	done, scripts := 0, completionScripts(self, program)
+	for _, shell := range []struct{ file, line string }{{".bashrc", scripts["bash"]}, {".bash_profile", scripts["bash"]}, {".zshrc", scripts["zsh"]}} {
 		changed, err := editLine(filepath.Join(home, shell.file), shell.line, install)
 		if err != nil {
 			return usagef("Error changing %s: %w", shell.file, err)
@@ -193,7 +229,7 @@ func installCompletion(sys IO, program string, install bool) error {
 			done++
 		}
 	}
-	changed, err := fishCompletion(home, self, program, install)
+	changed, err := fishCompletion(home, scripts["fish"], program, install)
 	if err != nil {
 		return usagef("Error changing fish's completions: %w", err)
 	}
@@ -244,7 +280,7 @@ func editLine(path, line string, want bool) (changed bool, err error) {
 }
 
 // fishCompletion is the same for fish, which has a folder of files for it.
-func fishCompletion(home, self, program string, install bool) (changed bool, err error) {
+func fishCompletion(home, script, program string, install bool) (changed bool, err error) {
 	dir := filepath.Join(home, ".config", "fish")
 	if _, err := os.Stat(dir); err != nil {
 		return false, nil
@@ -264,7 +300,5 @@ func fishCompletion(home, self, program string, install bool) (changed bool, err
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return false, err
 	}
-	text := "function __complete_" + program + "\n    set -lx COMP_LINE (commandline -cp)\n    test -z (commandline -ct)\n    and set COMP_LINE \"$COMP_LINE \"\n    " +
-		quote(self) + "\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"\n"
-	return true, os.WriteFile(path, []byte(text), 0o644)
+	return true, os.WriteFile(path, []byte(script+"\n"), 0o644)
 }

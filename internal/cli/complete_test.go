@@ -21,6 +21,7 @@ func TestComplete(t *testing.T) {
 	}{
 		{"vault kv e", nil, "enable-versioning\n"},
 		{"vault kv  metadata p", nil, "patch\nput\n"},
+		{"vault help kv e", nil, "enable-versioning\n"},
 		{"vault hc", nil, ""}, // what is absent is not offered
 		{"vault kv get -fie", nil, "-field\n"},
 		{"vault kv get -format ", nil, "json\npretty\ntable\nyaml\n"},

@@ -1,19 +1,29 @@
 package cli
 
-import "fmt"
+import "slices"
+
+const rootHelp = `
+Store, issue and revoke secrets with a Strongroom server. "{program} help COMMAND" explains a command.
+
+To start, set VAULT_ADDR to your server's address, and run "{program} login".
+If you have no server yet, "{program} server -dev" starts one to try out.`
 
 // commands is the command table. It is built for every run, so nothing is shared between runs.
 func commands(program string, build Build) *command {
-	root := &command{help: fmt.Sprintf(
-		"Store, issue and revoke secrets with a %s server. \"%s <command> -h\" explains a command.", "Strongroom", program)}
-	root.sub = []*command{
-		agentCommand(), readCommand(), writeCommand(), deleteCommand(), listCommand(), kubectlCommand(), loginCommand(), serverCommand(), statusCommand(),
-		auditGroup(), authGroup(), eventsGroup(), injectorCommand(), kvGroup(), leaseGroup(), monitorCommand(), namespaceGroup(), operatorGroup(), patchCommand(), pathHelpCommand(), policyGroup(),
-		printGroup(), proxyCommand(), recoverCommand(), runCommand(), scanCommand(), secretsGroup(), sshCommand(), tlsCommand(), tokenGroup(), transitGroup(), unwrapCommand(), versionCommand(build),
-		pluginGroup(), versionHistoryCommand(), debugCommand(), driverCommand(), providerCommand(),
-		pkiGroup(), absent("transform"), absent("hcp"),
-	}
-	return root
+	return &command{help: rootHelp, sub: slices.Concat(
+		under("Common commands", loginCommand(), statusCommand(), kvGroup(), readCommand(), writeCommand(), listCommand(), deleteCommand(), runCommand()),
+		under("Access", authGroup(), policyGroup(), tokenGroup(), leaseGroup(), namespaceGroup(), auditGroup()),
+		under("Secrets", secretsGroup(), patchCommand(), scanCommand(), recoverCommand(), unwrapCommand(), eventsGroup(), pkiGroup(), sshCommand(), transitGroup()),
+		under("Servers", serverCommand(), operatorGroup(), monitorCommand(), debugCommand(), pluginGroup(), versionHistoryCommand()),
+		under("Applications and Kubernetes", agentCommand(), proxyCommand(), kubectlCommand(), injectorCommand(), driverCommand(), providerCommand(), tlsCommand()),
+		under("Other commands", completionCommand(program), pathHelpCommand(), printGroup(), versionCommand(build), absent("transform"), absent("hcp")),
+	)}
+}
+
+// under lists commands below a heading in the help.
+func under(heading string, section ...*command) []*command {
+	section[0].heading = heading
+	return section
 }
 
 // absent is a command of Vault's that a later release brings: it is named, so that a script that uses it
