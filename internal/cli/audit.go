@@ -47,7 +47,7 @@ configuration.
 				at := mountPath(path)
 				err := client.Sys().EnableAuditWithOptionsWithContext(ctx, cleanPath(at), &api.EnableAuditOptions{Type: kind, Description: description, Options: options, Local: local})
 				if err != nil {
-					return apiError("Error enabling audit device", err)
+					return apiError("Error enabling audit device", suggestType(err, kind, auditTypes))
 				}
 				c.printf("Success! Enabled the %s audit device at: %s", kind, at)
 				return nil

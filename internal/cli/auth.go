@@ -45,7 +45,7 @@ Enables an auth method below auth/. The default path is the name of the method's
 					}
 				}
 				if err := client.Sys().EnableAuthWithOptionsWithContext(ctx, cleanPath(path), m.input(kind)); err != nil {
-					return apiError("Error enabling "+kind+" auth", err)
+					return apiError("Error enabling "+kind+" auth", suggestType(err, kind, authTypes))
 				}
 				c.printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), path)
 				return nil

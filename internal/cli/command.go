@@ -13,6 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // command is one row of the command table: a group (sub), a command (setup), the name of a Program, or of something
@@ -118,20 +120,20 @@ func isHelp(arg string) bool {
 // group answers for a word that only holds commands: its help, on stdout if it was asked for.
 func (c *command) group(sys IO, path string, args []string) int {
 	top := c.name == ""
-	for _, arg := range args {
-		if isHelp(arg) || (top && arg == "help") {
-			fmt.Fprintln(sys.Stdout, c.groupHelp(path))
-			return exitOK
-		}
-	}
-	code := exitUsage
-	if top {
+	code, out := exitUsage, sys.Stderr
+	switch {
+	case slices.ContainsFunc(args, isHelp) || top && slices.Contains(args, "help"):
+		code, out = exitOK, sys.Stdout
+	case top:
 		code = exitUnknown
 	}
-	if len(args) > 0 {
-		sys.complain(ansiRed, fmt.Sprintf("Unknown command: %s %s\n", path, args[0]))
+	unknown := len(args) > 0 && !isHelp(args[0]) && args[0] != "help"
+	if code == exitOK || !unknown {
+		fmt.Fprintln(out, c.groupHelp(path))
 	}
-	fmt.Fprintln(sys.Stderr, c.groupHelp(path))
+	if unknown {
+		sys.complain(ansiRed, c.unknownCommand(path, args))
+	}
 	return code
 }
 
@@ -179,7 +181,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		}
 	})
 
-	if err := flags.Parse(args); err != nil {
+	if err := spelling.ParseFlags(flags, args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			fmt.Fprintln(sys.Stdout, c.commandHelp(path, own, standard))
 			return exitOK

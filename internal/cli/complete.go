@@ -56,13 +56,10 @@ func complete(ctx context.Context, sys IO, root *command, line string, asked []s
 // candidates are what may stand at the place of last: commands, flags, values of a flag, or names that the server knows.
 func (c *command) candidates(ctx context.Context, sys IO, path, before []string, last string) []string {
 	if c.setup == nil {
-		var names []string
-		for _, sub := range c.sub {
-			if !sub.absent && len(before) == 0 {
-				names = append(names, sub.name)
-			}
+		if len(before) > 0 {
+			return nil
 		}
-		return names
+		return c.subNames()
 	}
 	flags := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	c.setup(flags)

@@ -44,7 +44,7 @@ Enables a secrets engine. The default path is the name of the engine's type; -pa
 				}
 				input := m.input(kind)
 				if err := client.Sys().MountWithContext(ctx, cleanPath(path), input); err != nil {
-					return apiError("Error enabling", err)
+					return apiError("Error enabling", suggestType(err, kind, engineTypes))
 				}
 				c.printf("Success! Enabled the %s at: %s", m.label(c.args[0], "secrets engine"), path)
 				return nil

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/usertext/spelling"
+)
+
+// synonyms are the commands and types that a word may stand for, although they are spelled differently.
+func synonyms(word string) []string {
+	return strings.Fields(map[string]string{
+		"ls": "list", "rm": "delete", "remove": "delete disable", "delete": "disable revoke",
+		"get": "read lookup", "read": "get lookup", "show": "get read lookup",
+		"set": "put write", "put": "write", "write": "put", "create": "put write enable save", "add": "put write enable create",
+		"mount": "enable", "unmount": "disable", "policies": "policy",
+		"kv1": "kv", "kv2": "kv-v2", "k8s": "kubernetes", "k3s": "kubernetes", "password": "userpass", "tls": "cert pki", "stdout": "file",
+		"db": "database", "postgres": "database", "postgresql": "database", "mysql": "database", "redis": "database",
+	}[strings.ToLower(word)])
+}
+
+// similarNames returns the names that typed may stand for.
+func similarNames(typed string, names []string) []string {
+	if same := slices.DeleteFunc(synonyms(typed), func(s string) bool { return !slices.Contains(names, s) }); len(same) > 0 {
+		return same
+	}
+	return spelling.Closest(typed, names)
+}
+
+// unknownCommand describes args, which name none of the group's commands. It repeats only words that look like names.
+func (c *command) unknownCommand(path string, args []string) string {
+	typed, _, _ := strings.Cut(args[0], "=")
+	text := "Unknown command: " + path + " " + typed + "\n"
+	if !spelling.IsName(typed) {
+		text = "Unknown command (not shown, because it may be a secret).\n"
+	}
+	if strings.HasPrefix(typed, "-") {
+		text += "Flags go after the command's name. "
+	} else if meant := c.similarCommands(typed, args[1:]); len(meant) > 0 {
+		return text + "\nDid you mean:\n" + strings.Join(prefixed("    "+path+" ", meant), "\n")
+	}
+	return text + fmt.Sprintf("%q lists the commands.", path+" -h")
+}
+
+// similarCommands prefers the exact name in a subgroup, then a similar name in the group itself, then a similar name in a subgroup.
+func (c *command) similarCommands(typed string, rest []string) (meant []string) {
+	paths := map[string][][]string{}
+	c.indexByName(paths, nil)
+	candidates := paths[typed]
+	if candidates == nil {
+		for _, name := range similarNames(typed, c.subNames()) {
+			candidates = append(candidates, []string{name})
+		}
+	}
+	if candidates == nil {
+		for _, name := range similarNames(typed, sortedKeys(paths)) {
+			candidates = append(candidates, paths[name]...)
+		}
+	}
+	for _, path := range candidates {
+		_, words, _ := c.find(slices.Concat(path, rest)) // keeps subcommands, and drops arguments
+		meant = append(meant, strings.Join(words, " "))
+	}
+	return meant[:min(len(meant), 4)]
+}
+
+// indexByName adds the path of every command below c to paths.
+func (c *command) indexByName(paths map[string][][]string, parent []string) {
+	for _, sub := range c.sub {
+		if path := append(slices.Clone(parent), sub.name); !sub.absent {
+			paths[sub.name] = append(paths[sub.name], path)
+			sub.indexByName(paths, path)
+		}
+	}
+}
+
+func (c *command) subNames() (names []string) {
+	for _, sub := range c.sub {
+		if !sub.absent {
+			names = append(names, sub.name)
+		}
+	}
+	return names
+}
+
+// The built-in types are only for suggestions: the server decides what exists, because it may have plugins.
+const (
+	engineTypes = "database, kubernetes, kv, kv-v2, ldap, pki, ssh, totp, transit"
+	authTypes   = "approle, cert, github, jwt, kubernetes, ldap, oidc, userpass"
+	auditTypes  = "file, http, socket, syslog"
+)
+
+// suggestType adds a suggestion to err, if err says that the server does not know the type.
+func suggestType(err error, typed, types string) error {
+	names, text := strings.Split(types, ", "), err.Error()
+	unknown := strings.Contains(text, "not found in the catalog: "+typed+";") || strings.Contains(text, "unknown audit device type")
+	if !unknown {
+		return err
+	}
+	if meant := similarNames(typed, names); meant != nil {
+		return fmt.Errorf("%w\n\nDid you mean %s?", err, strings.Join(meant, " or "))
+	}
+	return fmt.Errorf("%w\n\nBuilt-in types: %s", err, types)
+}

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestSuggestions(t *testing.T) {
+	const secret = "hvs.Zm9vYmFy0LongSecret"
+	unknown := func(name string) answer {
+		return answer{400, `{"errors":["plugin not found in the catalog: ` + name + `; add it"]}`}
+	}
+	term := newTerminal(t, serve(t, map[string]answer{
+		"POST sys/mounts/kv2": unknown("kv2"), "POST sys/auth/k8s": unknown("k8s"), "POST sys/mounts/aws": unknown("aws"),
+		"POST sys/mounts/pkix": {400, `{"errors":["path is in use"]}`},
+		"PUT sys/audit/fiel":   {400, `{"errors":["unknown audit device type"]}`},
+	}))
+	for _, tc := range []struct {
+		line string
+		code int
+		ends string
+	}{
+		{"statsu", 127, ":\n    vault status"},
+		{"unseal " + secret, 127, ":\n    vault operator unseal"},
+		{"unsael", 127, ":\n    vault operator unseal"},
+		{"snapshot save " + secret, 127, ":\n    vault operator raft snapshot save"},
+		{"kv set", 1, ":\n    vault kv put"},
+		{secret, 127, `"vault -h" lists the commands.`},
+		{"-token=" + secret + " status", 127, `name. "vault -h" lists the commands.`},
+		{"kv get -feild=" + secret, 1, "(did you mean -field?)"},
+		{"status -skip-verify", 1, "(did you mean -tls-skip-verify?)"},
+		{"login -" + secret, 1, `starts with "-"`},
+		{"login -----" + secret, 1, `starts with "-"`},
+		{"secrets enable kv2", 2, "Did you mean kv-v2?"},
+		{"secrets enable aws", 2, engineTypes},
+		{"secrets enable pkix", 2, "path is in use"},
+		{"auth enable k8s", 2, "Did you mean kubernetes?"},
+		{"audit enable fiel", 2, "Did you mean file?"},
+	} {
+		got := term.run(strings.Fields(tc.line)...)
+		if got.code != tc.code || got.stdout != "" || !strings.HasSuffix(got.stderr, tc.ends+"\n") || strings.Contains(got.stderr, secret) || strings.Contains(got.stderr, "Usage") {
+			t.Errorf("%s: got %+v, want code %d and %q", tc.line, got, tc.code, tc.ends)
+		}
+	}
+}
