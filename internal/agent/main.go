@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/render"
 	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // program holds what differs between the agent and the proxy.
@@ -86,7 +87,7 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	boolFlag("exit-after-auth", "exit_after_auth", "exit when every sink has a token and every template is rendered")
 	o.requestFlags(flags)
 	o.log.Flags(flags)
-	err := flags.Parse(args)
+	err := spelling.ParseFlags(flags, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintf(out, help, p.name, p.description)
 		flags.SetOutput(out)

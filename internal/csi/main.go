@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // Process holds the version and output streams of the running binary.
@@ -81,7 +82,7 @@ func (p program) main(ctx context.Context, args []string, process Process) int {
 	f.SetOutput(io.Discard) // the error is printed once, below
 	o.flags(f)
 	p.addFlags(f)
-	err := f.Parse(args)
+	err := spelling.ParseFlags(f, args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(process.Stdout, p.help)

@@ -91,7 +91,7 @@ func TestOptions(t *testing.T) {
 		"-vault-image: the agent in hashicorp/vault:1 cannot read": {"-tls-auto=x", "-tls-auto-hosts=y", "-vault-address=x", "-vault-image=hashicorp/vault:1"},
 		`unexpected argument "x"`:                                  {"x"},
 		"must be tls10, tls11, tls12 or tls13":                     {"-tls-min-version=1"},
-		"flag provided but not defined: -vault-adres":              {"-vault-adres=x"},
+		"-vault-adres (did you mean -vault-address?)":              {"-vault-adres=x"},
 	} {
 		if _, err := parse(args, func(string) (string, bool) { return "", false }, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", args, err, want)

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/injector/patch"
 	"github.com/strongroom/strongroom/settings"
 	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 const usage = `Usage: vault injector [options]
@@ -144,7 +145,7 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 		}
 		declare(opt.name, opt.usage+" ("+variable+")", func(text string) error { return apply("command line", text) })
 	}
-	err := flags.Parse(args)
+	err := spelling.ParseFlags(flags, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(help, usage)
 		flags.SetOutput(help)

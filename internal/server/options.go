@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/settings"
 	"github.com/strongroom/strongroom/settings/logs"
 	"github.com/strongroom/strongroom/settings/telemetry"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // Options are the flags of the server command.
@@ -61,7 +62,7 @@ func ParseOptions(args []string, stderr io.Writer) (Options, error) {
 	}
 	flags := o.flags()
 	o.acceptClientFlags(flags)
-	if err := flags.Parse(args); err != nil {
+	if err := spelling.ParseFlags(flags, args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			fmt.Fprint(stderr, serverUsage)
 			flags = o.flags() // without the client flags

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 const usage = `Usage: strongroom tls ensure -secret=NAME [options]
@@ -90,7 +91,7 @@ func parseFlags(args []string, help io.Writer) (r Request, kubeconfig string, er
 	flags.DurationVar(&r.RenewBefore, "renew-before", 2920*time.Hour, "renew the certificate this long before it expires")
 	flags.BoolVar(&r.Force, "force", false, "create a new certificate even if the current one is valid")
 	flags.StringVar(&kubeconfig, "kubeconfig", "", "`path` of a kubeconfig, for use outside Kubernetes")
-	if err := flags.Parse(args); err != nil {
+	if err := spelling.ParseFlags(flags, args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			fmt.Fprint(help, usage)
 			flags.SetOutput(help)

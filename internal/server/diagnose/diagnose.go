@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // Vault's exit codes.
@@ -91,7 +92,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return nil
 	})
 	flags.BoolVar(&o.debug, "debug", false, "also print the effective configuration, without secrets, to standard error")
-	switch err := flags.Parse(args); {
+	switch err := spelling.ParseFlags(flags, args); {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stderr, usage)
 		flags.SetOutput(stderr)
