@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -50,12 +49,14 @@ const (
 // call is one command under way.
 type call struct {
 	screen
+	words []string // the names of the program and the command
 	args  []string
 	flags *flag.FlagSet
 
-	anonymous  bool         // a client was created without a token
-	laterRules []policyRule // see alsoNeeds
-	upload     string       // the file that is the request's body, for -output-curl-string
+	anonymous     bool         // a client was created without a token
+	authenticated bool         // all requests carry the user's token
+	laterRules    []policyRule // see alsoNeeds
+	upload        string       // the file that is the request's body, for -output-curl-string
 }
 
 // given tells whether one of the flags stood on the command line, rather than having its default.
@@ -206,13 +207,9 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 	if err := opts.check(c.output); err != nil {
 		return report(sys, err)
 	}
-	carried := &call{screen: screen{sys, opts}, args: flags.Args(), flags: flags}
+	carried := &call{screen: screen{sys, opts}, words: strings.Fields(path), args: flags.Args(), flags: flags}
 	err := describe(ctx, carried, body(ctx, carried))
-	var refused *api.ResponseError
-	if carried.anonymous && errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden {
-		err = anonymous{err}
-	}
-	return report(sys, err)
+	return report(sys, adviseOnDenial(carried, err))
 }
 
 func (c *command) checkArgs(n int, path string) error {

@@ -161,7 +161,7 @@ func (r kvRequest) on(mount *string) action {
 			return err
 		}
 		if target.key == "" {
-			return usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.mount)
+			return adviseOnFolder(ctx, c, client, target, usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.mount))
 		}
 		return r(ctx, c, client, target)
 	}).action()
@@ -246,7 +246,7 @@ Prints a secret. Use -field to print only one value, and -version to print an ol
 					return apiError("Error reading "+path, err)
 				}
 				if secret == nil {
-					return answerf("No value found at %s", path)
+					return adviseOnFolder(ctx, c, client, target, answerf("No value found at %s", path))
 				}
 				return printKVSecret(c, secret, target)
 			}).on(&mount)

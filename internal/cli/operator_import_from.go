@@ -53,6 +53,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 			return nil, err
 		}
 	}
+	c.authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
 	interval := o.interval.Duration
 	if interval == 0 {

@@ -137,7 +137,7 @@ func (c *call) client() (*api.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.anonymous = token == ""
+	c.anonymous, c.authenticated = token == "", token != ""
 	client.SetToken(token)
 	return client, nil
 }

@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// withNextCommand adds to err a command for the user to run, on the same server and in the same namespace.
+// It leaves out -header and -mfa, which hold secrets.
+func withNextCommand(c *call, err error, advice, command, path string) error {
+	words := []string{c.words[0], command}
+	for _, name := range []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key", "tls-server-name", "tls-skip-verify", "namespace", "ns"} {
+		if c.given(name) {
+			words = append(words, "-"+name+"="+quote(c.flags.Lookup(name).Value.String()))
+		}
+	}
+	if strings.HasPrefix(path, "-") {
+		words = append(words, "--")
+	}
+	gap := "\n\n"
+	if strings.HasSuffix(err.Error(), gap) {
+		gap = ""
+	}
+	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), quote(path))
+}
+
+// adviseOnDenial adds the next step to the error of a request that was denied.
+func adviseOnDenial(c *call, err error) error {
+	refused, ok := errors.AsType[*api.ResponseError](err)
+	switch {
+	case !ok || refused.StatusCode != http.StatusForbidden:
+		return err
+	case c.anonymous:
+		return anonymous{err}
+	case !c.ErrIsTerminal || !c.authenticated || refused.RawError: // a raw error comes from a proxy
+		return err
+	}
+	text := strings.Join(refused.Errors, " ")
+	if strings.Contains(text, "invalid token") { // "policy explain" would be denied too
+		return fmt.Errorf("%w%s", err, `The token is wrong, has expired or was revoked: run "`+c.words[0]+` login". VAULT_TOKEN overrides the saved token.`)
+	}
+	address, parseErr := url.Parse(refused.URL)
+	if parseErr != nil || !strings.Contains(text, "permission denied") && !strings.Contains(text, "preflight capability check") {
+		return err
+	}
+	_, path, _ := strings.Cut(address.Path, "/v1/")
+	flags := "-api -capability=" + requestCapability(refused.HTTPMethod, address.Query())
+	if hidden, ok := strings.CutPrefix(path, "sys/internal/ui/mounts/"); ok {
+		// The token cannot see the mount, so the API path is unknown, and every capability is denied for the same reason.
+		flags, path = "", hidden
+		if c.given("mount") && len(c.args) > 0 {
+			path = cleanPath(hidden + "/" + c.args[0])
+		}
+	} else if path == "sys/access/explain-self" {
+		return err
+	}
+	return withNextCommand(c, err, "To see why, run:", strings.TrimSpace("policy explain "+flags), path)
+}
+
+// requestCapability is the capability that a request needs. A write counts as update: the explanation says if it may need create.
+func requestCapability(method string, query url.Values) string {
+	for _, verb := range []string{"list", "scan"} {
+		if query.Get(verb) == "true" {
+			return verb
+		}
+	}
+	if query.Has("recover_snapshot_id") {
+		return "recover"
+	}
+	return cmp.Or(map[string]string{http.MethodGet: "read", http.MethodPut: "update", http.MethodPost: "update"}[method], strings.ToLower(method))
+}
+
+// adviseOnFolder adds "kv list" to the error of "kv get", if the target is a folder.
+// The check is audited and counts as a use of the token, so a script that captures the output does not send it.
+func adviseOnFolder(ctx context.Context, c *call, client *api.Client, target kvTarget, err error) error {
+	if !c.ErrIsTerminal || !c.OutIsTerminal || !slices.Equal(c.words[1:], []string{"kv", "get"}) {
+		return err
+	}
+	if target.key != "" {
+		if keys, _ := (&page{limit: 1}).list(ctx, c, client, target.path("metadata")); keys == nil {
+			return err
+		}
+	}
+	return withNextCommand(c, err, "This path is a folder. To list its secrets, run:", "kv list", mountPath(target.mount+target.key))
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestHintsOnATerminal(t *testing.T) {
+	denied := answer{403, `{"errors":["permission denied"]}`}
+	server := serve(t, map[string]answer{
+		"GET sys/internal/ui/mounts/secret": ok(`{"data":{"path":"secret/","options":{"version":"2"}}}`),
+		"GET sys/internal/ui/mounts/hidden": {403, `{"errors":["preflight capability check returned 403"]}`},
+		"GET secret/metadata/team":          ok(`{"data":{"keys":["a"]}}`),
+		"GET expired":                       {403, `{"errors":["permission denied, invalid token"]}`},
+
+		"GET secret/data/$x": denied, "GET secret/metadata/x": denied, "PUT x": denied, "DELETE x": denied,
+		"PUT auth/userpass/login/a": denied, "GET sys/access/explain-self": denied,
+	})
+	for line, ends := range map[string]string{
+		"kv get -ns=a -header=k=v -mount=secret $x":    "vault policy explain -api -capability=read -ns=a 'secret/data/$x'",
+		"kv list -mount=secret x":                      "-capability=list secret/metadata/x",
+		"write x a=b":                                  "-capability=update x",
+		"delete x":                                     "-capability=delete x",
+		"kv get -mount=hidden x":                       "vault policy explain hidden/x",
+		"read expired":                                 "overrides the saved token.",
+		"policy explain x":                             "permission denied",
+		"login -method=userpass username=a password=b": "permission denied",
+		"kv get -mount=secret team":                    "vault kv list secret/team/",
+		"kv get secret":                                "vault kv list secret/",
+		"kv get -mount=secret none":                    "No value found at secret/data/none",
+	} {
+		term := newTerminal(t, server)
+		script := term.run(strings.Fields(line)...)
+		term.errIsTTY, term.outIsTTY, term.env["NO_COLOR"] = true, true, "1"
+		got := term.run(strings.Fields(line)...)
+		if !strings.HasSuffix(got.stderr, ends+"\n") || got.code != script.code || got.stdout != "" || strings.Contains(script.stderr, " run") {
+			t.Errorf("%s: a terminal gets %+v, and a script %+v; want %q", line, got, script, ends)
+		}
+	}
+}
