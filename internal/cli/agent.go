@@ -25,7 +25,7 @@ func agentCommand() *command {
 
 func generateConfigCommand() *command {
 	return &command{
-		name: "generate-config", synopsis: "Generate an agent configuration",
+		name: "generate-config", synopsis: "Generate an agent configuration", activity: "Reading secrets",
 		usage: "-type=env-template [options] [FILE]", max: 1, output: plain,
 		help: `
 Generates an agent configuration that runs a program with secrets as environment variables. -path selects the

@@ -24,7 +24,7 @@ const maxAuditBytes = 16 << 20
 
 func auditSearchCommand() *command {
 	return &command{
-		name: "search", synopsis: "Search the audit logs of all nodes",
+		name: "search", synopsis: "Search the audit logs of all nodes", activity: "Searching the audit log",
 		usage: "[options] [PATH_PREFIX]", max: 1, output: formatted,
 		help: `
 Searches the current audit file of every node, and prints the newest records first.

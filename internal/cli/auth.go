@@ -60,7 +60,7 @@ func (m *mountFlags) declareTokenType(f *flag.FlagSet) {
 
 func authDisableCommand() *command {
 	return &command{
-		name: "disable", synopsis: "Remove an auth method and revoke its tokens",
+		name: "disable", synopsis: "Remove an auth method and revoke its tokens", activity: "Disabling the auth method",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -140,7 +140,7 @@ Changes the settings of the auth method at a path. Settings that you leave out d
 
 func authMoveCommand() *command {
 	return &command{
-		name: "move", synopsis: "Change an auth method's path",
+		name: "move", synopsis: "Change an auth method's path", activity: "Moving the auth method",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves an auth method to a new path, together with its roles and settings. The service tokens that the method issued

@@ -47,6 +47,8 @@ type IO struct {
 	UnwrapOldSeal func(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error)
 	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
 	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
+
+	statusLine *statusLine // set by showStatus
 }
 
 // ProcessIO is the IO of the running process.

@@ -24,6 +24,7 @@ type command struct {
 	heading  string // starts a section of that list
 	usage    string // what follows the name, such as "[options] PATH"
 	help     string // paragraphs and examples; "{cmd}" stands for the full name, "{program}" for the binary
+	activity string // what the status line says, if the command can take long
 	min, max int    // how many positional arguments; max < 0 is any number
 	output   output // which of the standard flags it has
 	setup    func(f *flag.FlagSet) action
@@ -208,7 +209,9 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, err)
 	}
 	carried := &call{screen: screen{sys, opts}, words: strings.Fields(path), args: flags.Args(), flags: flags}
+	stopStatus := showStatus(carried, c.activity)
 	err := describe(ctx, carried, body(ctx, carried))
+	stopStatus()
 	return report(sys, adviseOnDenial(carried, err))
 }
 

@@ -169,7 +169,7 @@ func (r kvRequest) on(mount *string) action {
 
 func kvEnableVersioningCommand() *command {
 	return &command{
-		name: "enable-versioning", synopsis: "Upgrade an engine to version 2",
+		name: "enable-versioning", synopsis: "Upgrade an engine to version 2", activity: "Upgrading the engine",
 		usage: "[options] MOUNT", min: 1, max: 1, output: formatted,
 		help: "Upgrades a KV engine from version 1 to version 2, which keeps old versions of secrets. This cannot be undone.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

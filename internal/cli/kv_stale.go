@@ -13,7 +13,7 @@ import (
 
 func kvStaleCommand() *command {
 	return &command{
-		name: "stale", synopsis: "List secrets that are unused or due for rotation",
+		name: "stale", synopsis: "List secrets that are unused or due for rotation", activity: "Checking secrets",
 		usage: "[options] [PATH]", max: 1, output: formatted,
 		help: `
 Lists stale secrets. A secret is stale if its rotate_after or expires_at has passed. It is also stale if it has not

@@ -61,7 +61,7 @@ func leaseRenewCommand() *command {
 
 func leaseRevokeCommand() *command {
 	return &command{
-		name: "revoke", synopsis: "Revoke a lease, or all leases under a prefix",
+		name: "revoke", synopsis: "Revoke a lease, or all leases under a prefix", activity: "Revoking",
 		usage: "[options] ID", min: 1, max: 1, output: plain,
 		help: `
 Revokes a lease and its secret. With -prefix, ID is a path, and all leases under it are revoked.

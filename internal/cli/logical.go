@@ -252,7 +252,7 @@ Lists the keys below a path. A key that ends in a slash is a folder.
 
 func scanCommand() *command {
 	return &command{
-		name: "scan", synopsis: "List the keys below a path recursively",
+		name: "scan", synopsis: "List the keys below a path recursively", activity: "Listing keys",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Lists the keys below a path, including those in subfolders. The engine must support recursive listing. The token

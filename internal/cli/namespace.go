@@ -93,7 +93,7 @@ func namespaceLookupCommand() *command {
 
 func namespaceDeleteCommand() *command {
 	return &command{
-		name: "delete", synopsis: "Delete a namespace and its data",
+		name: "delete", synopsis: "Delete a namespace and its data", activity: "Deleting the namespace",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
 Deletes a namespace. The namespace stops serving requests immediately. Its tokens and leases are revoked, and its

@@ -16,7 +16,7 @@ import (
 
 func doctorCommand() *command {
 	return &command{
-		name: "doctor", synopsis: "Check whether the cluster is safe",
+		name: "doctor", synopsis: "Check whether the cluster is safe", activity: "Checking the cluster",
 		usage: "[options]", output: formatted,
 		help: `
 Checks whether the cluster would survive a lost node, a power cut and the loss of every disk. It also checks the key

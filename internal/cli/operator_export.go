@@ -13,7 +13,7 @@ import (
 
 func exportCommand() *command {
 	return &command{
-		name: "export", synopsis: "Export all data to a file that other tools can read",
+		name: "export", synopsis: "Export all data to a file that other tools can read", activity: "Exporting",
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
 Exports all of the cluster's data as JSON lines: every version of every secret, and all policies, users, tokens,
@@ -39,7 +39,8 @@ sudo on sys/storage/export.`,
 					return err
 				}
 				return saveFile(c.args[0], "export", func(file *os.File) error {
-					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
+					w := io.MultiWriter(file, c.statusLine.counter("Exporting", 0))
+					return apiError("Error exporting", receiveExport(ctx, client, w, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
 				})
 			}).action()
 		},

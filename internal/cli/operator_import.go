@@ -62,7 +62,7 @@ sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
-		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster",
+		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster", activity: "Importing",
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {
@@ -117,7 +117,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 		}
 		maps.Copy(fields, keys)
 	}
-	report, err := sendImport(ctx, client, file, fields)
+	report, err := sendImport(ctx, client, &uploadBody{from: file, progress: c.statusLine.counter("Uploading", 0)}, fields)
 	if err != nil {
 		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
 	}

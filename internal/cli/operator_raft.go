@@ -23,7 +23,7 @@ func raftGroup() *command {
 
 func joinCommand() *command {
 	return &command{
-		name: "join", synopsis: "Join a node to a cluster",
+		name: "join", synopsis: "Join a node to a cluster", activity: "Joining the cluster",
 		usage: "[options] [LEADER_API_ADDR | AUTO_JOIN]", max: 1, output: formatted,
 		help: `
 Adds a node to an existing cluster. -address names the node to add. The joining node must not have any data yet. If

@@ -44,7 +44,7 @@ type sealStep struct {
 
 func sealsApplyCommand() *command {
 	return &command{
-		name: "apply", synopsis: "Submit a key share to approve a change of seals",
+		name: "apply", synopsis: "Submit a key share to approve a change of seals", activity: "Waiting for the server",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
 Enrolls the seals that the active node's configuration lists, and removes all other seals. The cluster keeps

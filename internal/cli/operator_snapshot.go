@@ -30,7 +30,7 @@ func snapshotGroup() *command {
 
 func snapshotSaveCommand() *command {
 	return &command{
-		name: "save", synopsis: "Save a snapshot of the cluster to a file",
+		name: "save", synopsis: "Save a snapshot of the cluster to a file", activity: "Saving the snapshot",
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all of the cluster's data to a file. The data stays encrypted, exactly as in storage. The file appears only
@@ -47,6 +47,8 @@ a pipe, such as /dev/stdout, nothing is written to it until the whole snapshot h
 				return err
 			}
 			return saveSnapshot(c.args[0], func(w io.Writer) error {
+				defer c.statusLine.set("Checking the snapshot")
+				w = io.MultiWriter(w, c.statusLine.counter("Saving the snapshot", 0))
 				return apiError("Error taking the snapshot", client.Sys().RaftSnapshotWithContext(ctx, w))
 			})
 		}),
@@ -139,7 +141,7 @@ type keyStats struct {
 
 func snapshotInspectCommand() *command {
 	return &command{
-		name: "inspect", synopsis: "Summarize the contents of a snapshot",
+		name: "inspect", synopsis: "Summarize the contents of a snapshot", activity: "Reading the snapshot",
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: `
 Checks a snapshot's checksums, and prints the number and size of its records by key prefix. The command needs no
@@ -165,7 +167,7 @@ server and no unseal key, and decrypts nothing. To check that every record decry
 					return err
 				}
 				defer source.Close()
-				found, err := inspectSnapshot(source.file, *depth, *filter)
+				found, err := inspectSnapshot(io.TeeReader(source.file, c.statusLine.counter("Reading the snapshot", source.size)), *depth, *filter)
 				if err != nil {
 					return usagef("Error reading the snapshot: %w", err)
 				}

@@ -28,7 +28,7 @@ AWS_PROFILE and a pod's AWS identity. The exit code is 2 if there is no snapshot
 
 func snapshotListCommand() *command {
 	return &command{
-		name: "list", synopsis: "List the snapshots in a bucket",
+		name: "list", synopsis: "List the snapshots in a bucket", activity: "Listing snapshots",
 		usage: "[options] s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: snapshotListHelp,
 		setup: func(f *flag.FlagSet) action {

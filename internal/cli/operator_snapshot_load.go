@@ -29,7 +29,7 @@ sealed or another node becomes active.`
 
 func snapshotLoadCommand() *command {
 	return &command{
-		name: "load", synopsis: "Load a snapshot to recover individual paths from it",
+		name: "load", synopsis: "Load a snapshot to recover individual paths from it", activity: "Loading the snapshot",
 		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {

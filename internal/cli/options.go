@@ -199,6 +199,7 @@ func (c *call) token() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	defer c.statusLine.pause()() // a token helper may prompt
 	return keeper.read()
 }
 

@@ -19,7 +19,7 @@ type healthOptions struct {
 
 func pkiHealthCommand() *command {
 	return &command{
-		name: "health-check", synopsis: "Check a PKI mount for expiring CAs and risky settings",
+		name: "health-check", synopsis: "Check a PKI mount for expiring CAs and risky settings", activity: "Checking the engine",
 		usage: "[options] MOUNT", max: 1, output: formatted,
 		help: `
 Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing.

@@ -87,7 +87,7 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 
 func policyWhoCommand() *command {
 	return &command{
-		name: "who", synopsis: "List who has access to a path",
+		name: "who", synopsis: "List who has access to a path", activity: "Checking access",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Lists the policies, roles, groups, entities and service tokens that have access to a path. Each entry shows the
@@ -149,7 +149,7 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 
 func policyReviewCommand() *command {
 	return &command{
-		name: "review", synopsis: "List policies, roles and tokens that need attention",
+		name: "review", synopsis: "List policies, roles and tokens that need attention", activity: "Reviewing access",
 		usage: "[options]", output: formatted,
 		help: `
 Checks one namespace for usable root tokens, roles bound to "*", missing policies, rules that match no mount, and

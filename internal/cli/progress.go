@@ -7,12 +7,11 @@ import (
 )
 
 const (
-	terminalProgressInterval = 200 * time.Millisecond
-	logProgressInterval      = 5 * time.Second
-	logProgressLines         = 10 // maximum, not counting the final line
+	logProgressInterval = 5 * time.Second
+	logProgressLines    = 10 // maximum, not counting the final line
 )
 
-// transferProgress reports a transfer on stderr: one updating line on a terminal, and a few lines in a log.
+// transferProgress reports a transfer on stderr: in the status line if there is one, and otherwise in a few lines.
 // It is an io.Writer that counts bytes, and is safe for concurrent use.
 type transferProgress struct {
 	sys   IO
@@ -20,11 +19,11 @@ type transferProgress struct {
 	total int64  // 0 if unknown
 	quiet bool   // print nothing if the transfer ends before the first update
 
-	mu          sync.Mutex
-	done        int64
-	shown       int64 // value of done when it was last printed
-	last        time.Time
-	open, ended bool // open: the terminal's line has no newline yet
+	mu    sync.Mutex
+	done  int64
+	shown int64 // value of done when it was last printed
+	last  time.Time
+	ended bool
 }
 
 func newProgress(sys IO, label string, total int64, quiet bool) *transferProgress {
@@ -35,15 +34,15 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.done += int64(len(b))
-	due := time.Since(p.last) >= terminalProgressInterval
-	if !p.sys.ErrIsTerminal {
-		step := p.total / logProgressLines
-		if p.total == 0 {
-			step = p.shown // a line whenever the size has doubled
-		}
-		due = time.Since(p.last) >= logProgressInterval && p.done-p.shown >= step
+	step := p.total / logProgressLines
+	if p.total == 0 {
+		step = p.shown // a line whenever the size has doubled
 	}
-	if due && !p.ended && p.done != p.total {
+	switch {
+	case p.ended:
+	case p.sys.statusLine != nil:
+		p.sys.statusLine.set(p.text())
+	case time.Since(p.last) >= logProgressInterval && p.done-p.shown >= step && p.done != p.total:
 		p.print("")
 	}
 	return len(b), nil
@@ -66,25 +65,23 @@ func (p *transferProgress) finish(suffix string) {
 	p.stop()
 }
 
-// stop ends the updates, and leaves the cursor on a new line.
+// stop ends the updates.
 func (p *transferProgress) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.open {
-		fmt.Fprintln(p.sys.Stderr)
-	}
-	p.open, p.ended = false, true
+	p.ended = true
+	p.sys.statusLine.set("")
 }
 
-func (p *transferProgress) print(suffix string) {
+func (p *transferProgress) text() string {
 	line := p.label + ": " + byteSize(p.done)
 	if p.total > 0 {
 		line += fmt.Sprintf(" of %s (%d%%)", byteSize(p.total), p.done*100/p.total)
 	}
-	if p.open = p.sys.ErrIsTerminal; p.open {
-		fmt.Fprint(p.sys.Stderr, "\r"+line+suffix+"\x1b[K")
-	} else {
-		fmt.Fprintln(p.sys.Stderr, line+suffix)
-	}
+	return line
+}
+
+func (p *transferProgress) print(suffix string) {
+	fmt.Fprintln(p.sys.Stderr, p.text()+suffix)
 	p.shown, p.last = p.done, time.Now()
 }

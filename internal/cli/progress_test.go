@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"context"
+	"flag"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -8,10 +11,10 @@ import (
 )
 
 // transfer reports 1,000 KB, one a second.
-func transfer(t *testing.T, terminal bool, total int64) string {
+func transfer(t *testing.T, total int64) string {
 	var stderr strings.Builder
 	synctest.Test(t, func(*testing.T) {
-		p := newProgress(IO{Stderr: &stderr, ErrIsTerminal: terminal}, "Sending", total, true)
+		p := newProgress(IO{Stderr: &stderr}, "Sending", total, true)
 		for range 1000 {
 			time.Sleep(time.Second)
 			_, _ = p.Write(make([]byte, 1024))
@@ -24,14 +27,53 @@ func transfer(t *testing.T, terminal bool, total int64) string {
 
 func TestProgress(t *testing.T) {
 	const last = "Sending: 1000 KB of 1000 KB (100%), done"
-	if got := transfer(t, false, 1000<<10); strings.Count(got, "\n") != 10 || strings.ContainsAny(got, "\r\x1b") ||
+	if got := transfer(t, 1000<<10); strings.Count(got, "\n") != 10 || strings.ContainsAny(got, "\r\x1b") ||
 		!strings.HasPrefix(got, "Sending: 100 KB of 1000 KB (10%)\n") || !strings.HasSuffix(got, last+"\n") {
 		t.Errorf("a log gets %q", got)
 	}
-	if got := transfer(t, false, 0); strings.Count(got, "\n") != 9 || !strings.HasSuffix(got, "Sending: 1000 KB, done\n") {
+	if got := transfer(t, 0); strings.Count(got, "\n") != 9 || !strings.HasSuffix(got, "Sending: 1000 KB, done\n") {
 		t.Errorf("without a size, a log gets %q", got)
 	}
-	if got := transfer(t, true, 1000<<10); strings.Count(got, "\n") != 1 || strings.Count(got, "\r") != 1000 || !strings.HasSuffix(got, "\r"+last+"\x1b[K\n") {
-		t.Errorf("a terminal gets %q", got)
+}
+
+func TestStatusLine(t *testing.T) {
+	const first, second = eraseLine + "[1s] Working", eraseLine + "[1s] Sending: 3 B"
+	work := func(c *call) {
+		time.Sleep(statusDelay + statusInterval/2)
+		c.println("out")
+		_, _ = io.WriteString(c.statusLine.counter("Sending", 0), "abc")
+		time.Sleep(statusInterval)
+	}
+	ask := func(c *call) { _, _ = c.secretInput(t.Context(), "Key") }
+	for name, tc := range map[string]struct {
+		outIsTTY, errIsTTY bool
+		args               string
+		body               func(*call)
+		want               string
+	}{
+		"terminal": {true, true, "", work, first + eraseLine + "out\n" + second + eraseLine},
+		"pipeline": {false, true, "", work, first + eraseLine + "out\n"},
+		"script":   {false, false, "", work, "out\n"},
+		"JSON":     {true, true, "-format=json", work, "out\n"},
+		"quick":    {true, true, "", func(*call) {}, ""},
+		"prompt":   {true, true, "", ask, "Key (will be hidden): \n"},
+		"stdin":    {true, true, "", func(c *call) { _, _ = io.ReadAll(c.Stdin) }, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var screen strings.Builder
+			stdin, keyboard := io.Pipe()
+			defer time.AfterFunc(2*statusDelay+statusInterval/2, func() { keyboard.Close() }).Stop()
+			sys := IO{
+				Stdin: stdin, Stdout: &screen, Stderr: &screen, OutIsTerminal: tc.outIsTTY, ErrIsTerminal: tc.errIsTTY,
+				LookupEnv:    func(string) (string, bool) { return "", false },
+				ReadPassword: func(context.Context) ([]byte, error) { return io.ReadAll(stdin) },
+			}
+			long := command{activity: "Working", output: formatted, setup: func(*flag.FlagSet) action {
+				return func(_ context.Context, c *call) error { tc.body(c); return nil }
+			}}
+			if long.run(t.Context(), sys, "vault long", strings.Fields(tc.args)); screen.String() != tc.want {
+				t.Errorf("%s: got %q, want %q", name, screen.String(), tc.want)
+			}
+		})
 	}
 }

@@ -41,7 +41,7 @@ type recoverOptions struct {
 
 func recoverCommand() *command {
 	return &command{
-		name: "recover", synopsis: "Recover a secret, policy or role from a snapshot",
+		name: "recover", synopsis: "Recover a secret, policy or role from a snapshot", activity: "Recovering",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: recoverHelp,
 		setup: func(f *flag.FlagSet) action {

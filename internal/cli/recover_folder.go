@@ -38,7 +38,8 @@ func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api
 	}
 	report, counts := make([]recoveredPath, 0, len(names)), map[string]int{}
 	var stopped error
-	for _, name := range names {
+	for i, name := range names {
+		c.statusLine.set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
 		line := recoveredPath{Path: target.child(name).path("data")}
 		secret, err := o.send(ctx, client, source.child(name), target.child(name))
 		if stopped = line.record(secret, err); stopped != nil {

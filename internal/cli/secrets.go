@@ -55,7 +55,7 @@ Enables a secrets engine. The default path is the name of the engine's type; -pa
 
 func secretsDisableCommand() *command {
 	return &command{
-		name: "disable", synopsis: "Remove a secrets engine and its data",
+		name: "disable", synopsis: "Remove a secrets engine and its data", activity: "Disabling the engine",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: "Disables the secrets engine at a path, revokes its leases and deletes all its data.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -129,7 +129,7 @@ Changes the settings of the secrets engine at a path. Settings that you leave ou
 
 func secretsMoveCommand() *command {
 	return &command{
-		name: "move", synopsis: "Change a secrets engine's path",
+		name: "move", synopsis: "Change a secrets engine's path", activity: "Moving the engine",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves a secrets engine with its data and settings. The engine's leases are revoked, because their IDs contain the

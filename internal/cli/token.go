@@ -179,7 +179,7 @@ func tokenRenewCommand() *command {
 
 func tokenRevokeCommand() *command {
 	return &command{
-		name: "revoke", synopsis: "Revoke a token, with its children and leases",
+		name: "revoke", synopsis: "Revoke a token, with its children and leases", activity: "Revoking",
 		usage: "[options] [TOKEN | ACCESSOR]", max: 1, output: plain,
 		help: `
 Revokes a token, its child tokens, and all their leases. -mode=orphan keeps the children. -mode=path revokes

@@ -35,6 +35,7 @@ var (
 	ready  = regexp.MustCompile(`\[(\d+) ready\] $`)
 	more   = regexp.MustCompile(`\[more\] $`)
 	inPod  = regexp.MustCompile(`(?m)^[~/]\S* \$ $`) // the first prompt of a pod's shell
+	erased = regexp.MustCompile(".*\r\x1b\\[K")
 	escape = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 )
 
@@ -159,7 +160,7 @@ func (t *Terminal) await(ctx context.Context, until ...*regexp.Regexp) (output s
 
 // render returns what a person sees: no control sequences, and only the last version of an overwritten line.
 func render(raw []byte) string {
-	text := strings.ReplaceAll(escape.ReplaceAllString(string(raw), ""), "\r\n", "\n")
+	text := strings.ReplaceAll(escape.ReplaceAllString(erased.ReplaceAllString(string(raw), ""), ""), "\r\n", "\n")
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		if at := strings.LastIndex(strings.TrimRight(line, "\r"), "\r"); at >= 0 {

@@ -1,0 +1,118 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+)
+
+const (
+	statusDelay    = time.Second // a quick command shows no status
+	statusInterval = 200 * time.Millisecond
+	eraseLine      = "\r\x1b[K"
+)
+
+// statusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
+// so it is erased before any output, and stays hidden during a prompt. A nil statusLine shows nothing.
+type statusLine struct {
+	terminal io.Writer
+
+	mu      sync.Mutex
+	detail  string // replaces the command's activity
+	visible bool
+	midLine bool // the last output has no newline yet, as in a prompt
+	piped   bool // stdout has fed another process, which may now be writing to the terminal
+	pauses  int
+}
+
+// showStatus runs a status line for c until stop is called.
+func showStatus(c *call, activity string) (stop func()) {
+	// "kubectl exec -t" merges both streams, so a script may be parsing the JSON on a terminal.
+	parsed := c.OutIsTerminal && (c.given("format", "field") || c.env("VAULT_FORMAT") != "")
+	if activity == "" || !c.ErrIsTerminal || c.env("TERM") == "dumb" || parsed {
+		return func() {}
+	}
+	s := &statusLine{terminal: c.Stderr}
+	c.statusLine, c.Stdin = s, statusReader{s, c.Stdin}
+	c.Stdout, c.Stderr = statusWriter{s, c.Stdout, c.OutIsTerminal}, statusWriter{s, c.Stderr, true}
+	start, done := time.Now(), make(chan struct{})
+	go func() {
+		for wait := statusDelay; ; wait = statusInterval {
+			select {
+			case <-done:
+				return
+			case <-time.After(wait):
+				s.update(func() { s.draw(activity, time.Since(start)) })
+			}
+		}
+	}()
+	return func() {
+		done <- struct{}{} // waits for a draw in flight
+		s.update(s.erase)
+	}
+}
+
+// update calls change with the lock held.
+func (s *statusLine) update(change func()) {
+	if s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		change()
+	}
+}
+
+func (s *statusLine) draw(activity string, elapsed time.Duration) {
+	if !s.midLine && !s.piped && s.pauses == 0 {
+		fmt.Fprintf(s.terminal, "%s[%s] %s", eraseLine, elapsed.Truncate(time.Second), cmp.Or(s.detail, activity))
+		s.visible = true
+	}
+}
+
+func (s *statusLine) erase() {
+	if s.visible {
+		fmt.Fprint(s.terminal, eraseLine)
+		s.visible = false
+	}
+}
+
+// set replaces the line's text. It must be short, because a line that wraps cannot be erased.
+func (s *statusLine) set(detail string) { s.update(func() { s.detail = detail }) }
+
+// pause stops the updates while the user may be typing, here or at another process's prompt.
+func (s *statusLine) pause() (resume func()) {
+	s.update(func() { s.pauses++ })
+	return func() { s.update(func() { s.pauses-- }) }
+}
+
+// counter shows the number of bytes that are written to it. Unlike newProgress, it prints nothing to a log.
+func (s *statusLine) counter(label string, total int64) *transferProgress {
+	return newProgress(IO{Stderr: io.Discard, statusLine: s}, label, total, true)
+}
+
+type statusWriter struct {
+	line       *statusLine
+	to         io.Writer
+	isTerminal bool
+}
+
+func (w statusWriter) Write(p []byte) (n int, err error) {
+	w.line.update(func() {
+		w.line.erase()
+		if n, err = w.to.Write(p); n > 0 {
+			w.line.midLine, w.line.piped = p[n-1] != '\n', w.line.piped || !w.isTerminal
+		}
+	})
+	return n, err
+}
+
+type statusReader struct {
+	line *statusLine
+	from io.Reader
+}
+
+func (r statusReader) Read(p []byte) (int, error) {
+	defer r.line.pause()()
+	return r.from.Read(p)
+}
