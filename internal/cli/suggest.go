@@ -45,6 +45,9 @@ func (c *command) unknownCommand(path string, args []string) string {
 
 // similarCommands prefers the exact name in a subgroup, then a similar name in the group itself, then a similar name in a subgroup.
 func (c *command) similarCommands(typed string, rest []string) (meant []string) {
+	if spelling.Closest(typed, []string{"help"}) != nil {
+		return []string{"-h"}
+	}
 	paths := map[string][][]string{}
 	c.indexByName(paths, nil)
 	candidates := paths[typed]
@@ -58,6 +61,7 @@ func (c *command) similarCommands(typed string, rest []string) (meant []string) 
 			candidates = append(candidates, paths[name]...)
 		}
 	}
+	slices.SortStableFunc(candidates, func(a, b []string) int { return len(a) - len(b) })
 	for _, path := range candidates {
 		_, words, _ := c.find(slices.Concat(path, rest)) // keeps subcommands, and drops arguments
 		meant = append(meant, strings.Join(words, " "))

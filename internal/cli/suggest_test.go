@@ -24,6 +24,8 @@ func TestSuggestions(t *testing.T) {
 		{"unseal " + secret, 127, ":\n    vault operator unseal"},
 		{"unsael", 127, ":\n    vault operator unseal"},
 		{"snapshot save " + secret, 127, ":\n    vault operator raft snapshot save"},
+		{"put", 127, ":\n    vault kv put\n    vault kv metadata put"},
+		{"hlep", 127, ":\n    vault -h"},
 		{"kv set", 1, ":\n    vault kv put"},
 		{secret, 127, `"vault -h" lists the commands.`},
 		{"-token=" + secret + " status", 127, `name. "vault -h" lists the commands.`},
