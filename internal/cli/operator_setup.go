@@ -136,7 +136,7 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	if err != nil {
 		return apiError("Error initializing", err)
 	}
-	s.kit.Shares, s.kit.Password = keys.RecoveryKeysB64, rand.Text()
+	s.kit.Shares, s.kit.Password = keys.RecoveryKeys, rand.Text() // on paper, base64 confuses l with I
 	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
 	ctx = context.WithoutCancel(ctx) // an interrupt now would leave nobody able to log in
 	s.client.SetToken(keys.RootToken)
