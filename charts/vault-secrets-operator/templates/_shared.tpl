@@ -17,7 +17,7 @@ A private repository called vault may hold either product, so its tag decides. T
 {{- $path := regexReplaceAll "(@.*|:[^/]*)$" (regexReplaceAll "@.*$" (lower .repository) "") "" -}}
 {{- $tag := regexReplaceAll "@.*$" (toString .tag) "" -}}
 {{- $name := base $path -}}
-{{- $version := regexFind "^v?\\d{1,3}\\.\\d{1,3}(\\.\\d{1,3})?([-_+]|$)" $tag | regexFind "\\d+\\.\\d+" | default "0.0" -}}
+{{- $version := regexFind "^v?\\d{1,3}\\.\\d{1,3}(\\.\\d+)?([-_+]|$)" $tag | regexFind "\\d+\\.\\d+" | default "0.0" -}}
 {{- $ours := regexFind "\\d+\\.\\d+" .root.Chart.AppVersion | default "0.0" -}}
 {{- $foreignTag := semverCompare (printf ">%s.0, >=%s.0, <3.0.0" $ours .since) (printf "%s.0" $version) -}}
 {{- if .root.Values.global.skipImageCheck -}}

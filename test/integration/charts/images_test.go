@@ -50,6 +50,7 @@ func TestImages(t *testing.T) {
 			{tag: "latest", want: ours + ":latest", warns: true},
 			{tag: digest, want: ours + "@" + digest},
 			{repository: "registry.example/hashicorp/" + ours, tag: "0.1.0@" + digest, want: "registry.example/hashicorp/" + ours + ":0.1.0@" + digest},
+			{repository: "vault", tag: "0.1.2345-dev.g1a2b3c4d", want: "vault:0.1.2345-dev.g1a2b3c4d"},
 			{repository: "registry.example/vault", tag: "0.1.0", want: "registry.example/vault:0.1.0"},
 			{repository: "registry.example/secrets", tag: "1.2.3", want: "registry.example/secrets:1.2.3"},
 			{repository: "registry.example/vault", tag: "stable", want: "registry.example/vault:stable", warns: true},
