@@ -1,10 +1,10 @@
 # The images of `make image`, built by docker or podman: the same program, build/image, makes their files, so both ways give the same.
 #
-#   docker build --target server   -t strongroom:0.1.0-dev .
-#   docker build --target operator -t strongroom-operator:0.1.0-dev .
+#   docker build --target server   -t strongroom:$(build/version -chart) .
+#   docker build --target operator -t strongroom-operator:$(build/version -chart) .
 #
 # The .git folder stays outside, so say which commit it is:
-#   --build-arg REVISION=$(git rev-parse --short=12 HEAD) --build-arg BUILD_DATE=$(date -u +%Y-%m-%dT%H:%M:%SZ)
+#   --build-arg VERSION=$(build/version) --build-arg REVISION=$(git rev-parse --short=12 HEAD) --build-arg BUILD_DATE=$(date -u +%Y-%m-%dT%H:%M:%SZ)
 
 # Debian, for the packages of busybox and of the CA certificates.
 FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS build
@@ -13,10 +13,10 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG TARGETARCH
-ARG VERSION=0.1.0-dev
+ARG VERSION
 ARG REVISION
 ARG BUILD_DATE
-RUN go run ./build/image -rootfs -version "$VERSION" -arch "$TARGETARCH" -out /out \
+RUN go run ./build/image -rootfs -version "${VERSION:-$(build/version)}" -arch "$TARGETARCH" -out /out \
  && for image in strongroom strongroom-operator; do mkdir "/out/$image" && tar -xpf "/out/$image.tar" -C "/out/$image" --numeric-owner; done
 
 FROM scratch AS operator

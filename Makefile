@@ -4,7 +4,9 @@
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
 	vet lint lint-go lint-ui generated fmt generate bench chaos lifecycle soak image package terraform takeover compare plugins kubelogin clean
 
-VERSION ?= 0.1.0-dev
+# build/version explains the format. Unless you set VERSION, images also get the tag that the charts in this checkout name.
+VERSION ?= $(shell build/version)
+ALIAS    = $(if $(filter file,$(origin VERSION)),$(shell build/version -chart))
 ARCH    ?= amd64,arm64
 SYSTEMS ?= linux
 LDFLAGS  = $(shell build/ldflags $(VERSION))
@@ -182,7 +184,7 @@ kubelogin: ## log in with kubelogin, built from the module proxy
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed
-	go run ./build/image -version $(VERSION) -arch $(ARCH) -out dist
+	go run ./build/image -version $(VERSION) -alias '$(ALIAS)' -arch $(ARCH) -out dist
 
 # What is for one machine is there sooner: make package ARCH=amd64. SYSTEMS=linux,darwin adds archives for macOS. The images come first, for the checksums.
 package: ui ## dist/: packages for Debian, Red Hat and Alpine, archives, a chart repository, a manifest for K3s, images, checksums

@@ -2,7 +2,7 @@
 # This image is Debian with the server, the pkcs11 plugin and the Debian packages that PACKAGES lists.
 # If Debian has no package for your library, use this image as a base image and add the library.
 #
-#   docker build -f build/pkcs11.Dockerfile --build-arg PACKAGES=opensc-pkcs11 -t strongroom-pkcs11:0.1.0-dev .
+#   docker build -f build/pkcs11.Dockerfile --build-arg PACKAGES=opensc-pkcs11 -t strongroom-pkcs11:$(build/version -chart) .
 
 # cgo needs the target's compiler, so this stage runs on the target platform.
 FROM golang:1.26-bookworm AS build
@@ -11,10 +11,10 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG TARGETARCH
-ARG VERSION=0.1.0-dev
+ARG VERSION
 ARG REVISION
 ARG BUILD_DATE
-RUN go run ./build/package -version "$VERSION" -arch "$TARGETARCH" -system linux -out /dist \
+RUN go run ./build/package -version "${VERSION:-$(build/version)}" -arch "$TARGETARCH" -system linux -out /dist \
  && mkdir /out /out/server /out/plugin \
  && tar -xzf /dist/strongroom-[0-9]*.tar.gz -C /out/server --strip-components=1 \
  && tar -xzf /dist/strongroom-kms-pkcs11-*.tar.gz -C /out/plugin --strip-components=1

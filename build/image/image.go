@@ -71,7 +71,7 @@ func index(images map[string]v1.Image, architectures []string) v1.ImageIndex {
 func reference(name, tag string) string { return "docker.io/library/" + name + ":" + tag }
 
 // writeArchive writes index as an OCI archive, an OCI image layout in a tar file, whole or not at all.
-func writeArchive(file string, index v1.ImageIndex, name, tag string) (err error) {
+func writeArchive(file string, index v1.ImageIndex, name string, tags []string) (err error) {
 	dir, err := os.MkdirTemp(filepath.Dir(file), ".image-")
 	if err != nil {
 		return err
@@ -81,11 +81,13 @@ func writeArchive(file string, index v1.ImageIndex, name, tag string) (err error
 	if err != nil {
 		return err
 	}
-	if err := images.AppendIndex(index, layout.WithAnnotations(map[string]string{
-		"io.containerd.image.name":          reference(name, tag),
-		"org.opencontainers.image.ref.name": tag,
-	})); err != nil {
-		return err
+	for _, tag := range tags {
+		if err := images.AppendIndex(index, layout.WithAnnotations(map[string]string{
+			"io.containerd.image.name":          reference(name, tag),
+			"org.opencontainers.image.ref.name": tag,
+		})); err != nil {
+			return err
+		}
 	}
 	made := filepath.Join(dir, "archive.tar")
 	if err := tarDirectory(made, string(images)); err != nil {

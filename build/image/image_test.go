@@ -100,7 +100,7 @@ func (w withoutModules) ReadDir(name string) ([]fs.DirEntry, error) {
 
 func build(t *testing.T, dir string, args ...string) {
 	t.Helper()
-	o, err := parse(append(args, "-version", "1.2.3-test", "-arch", runtime.GOARCH, "-out", dir), t.Output())
+	o, err := parse(append(args, "-version", "1.2.3-test", "-alias", "1.2.0-dev", "-arch", runtime.GOARCH, "-out", dir), t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,8 +128,11 @@ func open(t *testing.T, file string) opened {
 		t.Fatal(err)
 	}
 	manifest, err := root.IndexManifest()
-	if err != nil || len(manifest.Manifests) != 1 {
+	if err != nil || len(manifest.Manifests) != 2 {
 		t.Fatalf("index.json names %d images: %v", len(manifest.Manifests), err)
+	}
+	if alias := manifest.Manifests[1]; alias.Digest != manifest.Manifests[0].Digest || !strings.HasSuffix(alias.Annotations["io.containerd.image.name"], ":1.2.0-dev") {
+		t.Errorf("the alias is %+v", alias)
 	}
 	o := opened{digest: manifest.Manifests[0].Digest.String(), names: manifest.Manifests[0].Annotations,
 		files: map[string]*tar.Header{}, content: map[string][]byte{}}

@@ -2,6 +2,7 @@
 // registry: it compiles both programs, takes busybox and the CA certificates from Debian's packages, and writes OCI
 // archives that `ctr images import`, `k3s ctr images import` and `podman load` take (`docker load` where Docker keeps
 // its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit and packages give the same bytes.
+// With -alias, an archive has two tags, so podman and skopeo need one of them: oci-archive:FILE:TAG.
 //
 //	go run ./build/image -version 0.1.0 -arch amd64,arm64 -out dist
 package main
@@ -40,6 +41,7 @@ func main() {
 // options are the flags.
 type options struct {
 	version       string
+	alias         string
 	architectures []string
 	out           string
 	programs      string // folder that keeps what was compiled; "": none
@@ -52,6 +54,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags := flag.NewFlagSet("image", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&o.version, "version", "", "`version` of the binaries, and tag of the images")
+	flags.StringVar(&o.alias, "alias", "", "second `tag` of the images")
 	flags.StringVar(&architectures, "arch", "amd64,arm64", "`architectures` to build for, separated by commas")
 	flags.StringVar(&o.out, "out", "dist", "`directory` to write to")
 	flags.StringVar(&o.programs, "programs", "", "`directory` that caches the binaries, so that the next run links only the binaries that have changed")
@@ -182,9 +185,13 @@ func (o options) write(ctx context.Context, progress io.Writer, src program.Sour
 	if err != nil {
 		return err
 	}
-	if err := writeArchive(file, index, c.name, o.version); err != nil {
+	tags := []string{o.version}
+	if o.alias != "" && o.alias != o.version {
+		tags = append(tags, o.alias)
+	}
+	if err := writeArchive(file, index, c.name, tags); err != nil {
 		return err
 	}
-	fmt.Fprintf(progress, "%s: %s:%s for %s, %s\n", file, c.name, o.version, strings.Join(o.architectures, " and "), digest)
+	fmt.Fprintf(progress, "%s: %s:%s for %s, %s\n", file, c.name, strings.Join(tags, " and :"), strings.Join(o.architectures, " and "), digest)
 	return newBill(c.kind, o.version, src.Created, c.programs, c.debs).write(filepath.Join(o.out, c.name+".cdx.json"))
 }

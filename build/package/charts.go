@@ -76,10 +76,10 @@ func (r repositoryIndex) add(name, filename string, chartYAML, archive []byte) e
 }
 
 // chartVersionOf returns the charts' version for a version of the binaries. Helm hides prereleases unless it gets --devel.
-// That suits a release candidate, but not the default build, so "-dev" becomes build metadata.
+// That suits a release candidate, but not the default build, so the suffix from build/version becomes build metadata.
 func chartVersionOf(version string) string {
-	if release, prerelease, _ := strings.Cut(version, "-"); prerelease == "dev" {
-		return release + "+dev"
+	if release, prerelease, _ := strings.Cut(version, "-"); prerelease == "dev" || strings.HasPrefix(prerelease, "dev.g") {
+		return release + "+" + prerelease
 	}
 	return version
 }

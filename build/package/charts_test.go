@@ -42,11 +42,12 @@ func helm(t *testing.T, chart, name string, args ...string) string {
 
 // testCharts checks that each packaged chart renders like its directory, and that the manifest for K3s embeds it.
 func testCharts(t *testing.T, dist string) {
+	checkedIn := string(appVersion.FindSubmatch(readFile(t, "../../charts/vault/Chart.yaml"))[1])
 	for _, name := range chartNames() {
 		packed := filepath.Join(dist, name+"-"+version+".tgz")
 		got := helm(t, packed, name)
-		want := strings.NewReplacer("0.1.0-dev", version, name+"-0.1.0", name+"-"+version).Replace(helm(t, "../../charts/"+name, name))
-		if got != want || !strings.Contains(got, "strongroom") || strings.Contains(got, "0.1.0-dev") {
+		want := strings.NewReplacer(checkedIn, version, name+"-"+strings.TrimSuffix(checkedIn, "-dev"), name+"-"+version).Replace(helm(t, "../../charts/"+name, name))
+		if got != want || !strings.Contains(got, "strongroom") || strings.Contains(got, checkedIn) {
 			t.Errorf("%s renders\n%s\nand its directory\n%s", packed, got, want)
 		}
 		if !bytes.Equal(readHelmChart(t, dist, name).Spec.ChartContent, readFile(t, packed)) {
@@ -66,10 +67,13 @@ func readFile(t *testing.T, path string) []byte {
 	return content
 }
 
+// devVersion is the longest form that build/version prints.
+const devVersion = "0.1.2345-dev.g1a2b3c4d.dirty5e6f7a"
+
 // packageCharts writes the charts as make package does by default, and returns the directory.
 func packageCharts(t *testing.T) string {
 	t.Helper()
-	o := options{version: "0.1.0-dev", out: t.TempDir()}
+	o := options{version: devVersion, out: t.TempDir()}
 	src, err := program.Find(t.Context(), o.version)
 	if err == nil {
 		err = o.charts(src)
@@ -81,7 +85,7 @@ func packageCharts(t *testing.T) string {
 }
 
 func TestChartVersion(t *testing.T) {
-	for version, want := range map[string]string{"0.1.0-dev": "0.1.0+dev", "1.2.3": "1.2.3", "1.2.3-rc.1": "1.2.3-rc.1", "1.2.3-rc-dev": "1.2.3-rc-dev"} {
+	for version, want := range map[string]string{"1.2.3-dev": "1.2.3+dev", "1.2.3-dev.g1a": "1.2.3+dev.g1a", "1.2.3": "1.2.3", "1.2.3-rc.1": "1.2.3-rc.1", "1.2.3-rc-dev": "1.2.3-rc-dev"} {
 		if got := chartVersionOf(version); got != want {
 			t.Errorf("%s: %s, want %s", version, got, want)
 		}
@@ -100,7 +104,7 @@ func TestRepositoryIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range chartNames() {
-		digest := fmt.Sprintf("%x", sha256.Sum256(readFile(t, filepath.Join(dist, name+"-0.1.0-dev.tgz"))))
+		digest := fmt.Sprintf("%x", sha256.Sum256(readFile(t, filepath.Join(dist, name+"-"+devVersion+".tgz"))))
 		if entries := index.Entries[name]; len(entries) != 1 || entries[0]["digest"] != digest {
 			t.Errorf("%s has the entries %v, want one with the digest %s", name, entries, digest)
 		}
@@ -136,9 +140,9 @@ func testRepository(t *testing.T, term terminal, dist string) {
 	}
 	term.run(t, script.String())
 	// Argo CD pulls an exact version.
-	term.run(t, "helm pull vault --version 0.1.0+dev --repo "+server.URL+"/some/path; tar -tf vault-*.tgz vault/Chart.yaml")
+	term.run(t, "helm pull vault --version "+chartVersionOf(devVersion)+" --repo "+server.URL+"/some/path; tar -tf vault-*.tgz vault/Chart.yaml")
 	images := term.run(t, `kubectl get statefulset,deployment -A -o jsonpath='{range .items[*]}{.spec.replicas} {..image}, {end}'`)
-	if want := "3 strongroom:0.1.0-dev, 1 strongroom-operator:0.1.0-dev, "; images != want {
+	if want := "3 strongroom:" + devVersion + ", 1 strongroom-operator:" + devVersion + ", "; images != want {
 		t.Errorf("replicas and images are %q, want %q", images, want)
 	}
 	term.run(t, `helm uninstall -n vault vault; helm uninstall -n vault-secrets-operator vault-secrets-operator; kubectl delete crd --all`)

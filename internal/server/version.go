@@ -1,8 +1,34 @@
 package server
 
-// What the build says of itself; the Makefile sets them with -ldflags -X.
+import (
+	"cmp"
+	"regexp"
+	"runtime/debug"
+)
+
+// sourceVersion is the version of a build without git. make bump updates it.
+const sourceVersion = "0.1.1-dev"
+
+// linkedVersion is set by build/ldflags.
+var linkedVersion string
+
+// These describe the build. build/ldflags sets the last two.
 var (
-	Version   = "0.1.0-dev"
+	Version   = cmp.Or(linkedVersion, moduleVersion(debug.ReadBuildInfo()))
 	Revision  = ""
 	BuildDate = ""
 )
+
+// moduleVersion returns the version of a plain go build or go install, which record a tag, or a commit's time and hash.
+func moduleVersion(info *debug.BuildInfo, ok bool) string {
+	if !ok {
+		return sourceVersion
+	}
+	if commit := regexp.MustCompile(`\d{14}-[0-9a-f]{12}`).FindString(info.Main.Version); commit != "" {
+		return sourceVersion + "." + commit
+	}
+	if tag := regexp.MustCompile(`^v([^+]+)$`).FindStringSubmatch(info.Main.Version); tag != nil {
+		return tag[1]
+	}
+	return sourceVersion
+}

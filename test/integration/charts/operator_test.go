@@ -32,7 +32,7 @@ func TestOperatorBehaviours(t *testing.T) {
 				".metadata.name":                         "vault-secrets-operator",
 				".metadata.namespace":                    "vault-secrets-operator",
 				".spec.replicas":                         "1",
-				container + ".image":                     "strongroom-operator:0.1.0-dev",
+				container + ".image":                     "strongroom-operator:" + appVersion(t),
 				container + ".name":                      "manager",
 				args:                                     "--metrics-bind-address=:8080 --health-probe-bind-address=:8081 --leader-elect --leader-election-id=vault-secrets-operator --leader-election-lease-duration=30s --log-level=info --log-format=json",
 				".spec.template.spec.serviceAccountName": "vault-secrets-operator-controller-manager",
@@ -246,6 +246,13 @@ func TestOperatorHasTheGeneratedDefinitions(t *testing.T) {
 	}
 }
 
+// appVersion returns the image tag that the checked-in charts name.
+func appVersion(t *testing.T) string {
+	t.Helper()
+	tag, _ := parseValues(t, read(t, filepath.Join(vault.dir(), "Chart.yaml")))["appVersion"].(string)
+	return tag
+}
+
 // Charts, images and programs say one version.
 func TestVersionsAgree(t *testing.T) {
 	said := func(file, pattern string) string {
@@ -260,14 +267,13 @@ func TestVersionsAgree(t *testing.T) {
 		}
 		return string(found[1])
 	}
-	version := said("Makefile", `(?m)^VERSION \?= (\S+)$`)
+	version := appVersion(t)
 	for file, pattern := range map[string]string{
-		"charts/vault/Chart.yaml":                  `(?m)^appVersion: (\S+)$`,
 		"charts/vault-secrets-operator/Chart.yaml": `(?m)^appVersion: (\S+)$`,
-		"Dockerfile": `(?m)^ARG VERSION=(\S+)$`,
+		"internal/server/version.go":               `sourceVersion = "(.+)"`,
 	} {
 		if got := said(file, pattern); got != version {
-			t.Errorf("%s says version %s, the Makefile %s", file, got, version)
+			t.Errorf("%s says version %s, the vault chart %s", file, got, version)
 		}
 	}
 }

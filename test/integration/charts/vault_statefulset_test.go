@@ -72,7 +72,7 @@ func TestVaultStatefulSet(t *testing.T) {
 		}),
 		statefulSet("image without a tag", []string{"server.image.repository=foo", "server.image.tag="}, map[string]string{container + ".image": "foo:latest"}),
 		statefulSet("image by default", nil, map[string]string{
-			container + ".image": "strongroom:0.1.0-dev", container + ".imagePullPolicy": "IfNotPresent", pod + ".imagePullSecrets": "",
+			container + ".image": "strongroom:" + appVersion(t), container + ".imagePullPolicy": "IfNotPresent", pod + ".imagePullSecrets": "",
 		}),
 		statefulSet("pull secrets as maps", []string{"global.imagePullSecrets[0].name=foo", "global.imagePullSecrets[1].name=bar"}, map[string]string{
 			pod + ".imagePullSecrets[*].name": "foo bar",
