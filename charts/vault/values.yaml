@@ -287,7 +287,7 @@ server:
   # In all images, the tag may be a digest (sha256:…), or end with one (TAG@sha256:…).
   image:
     repository: strongroom
-    tag: 0.1.0-dev
+    tag: 0.1.1-dev
     pullPolicy: IfNotPresent
 
   # With Parallel, the servers do not have to start in order. With OrderedReady and server.initialize, an empty server counts as ready,

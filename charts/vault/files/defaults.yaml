@@ -253,7 +253,7 @@ server:
   image:
     pullPolicy: IfNotPresent
     repository: strongroom
-    tag: 0.1.0-dev
+    tag: 0.1.1-dev
   includeConfigAnnotation: false
   ingress:
     activeService: true
