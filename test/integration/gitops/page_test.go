@@ -83,7 +83,7 @@ func (r release) with(valueFiles ...string) release {
 func (k kube) render(t *testing.T, r release, args ...string) string {
 	t.Helper()
 	chart := filepath.Join("../../../charts", r.chart)
-	if version, isDev := strings.CutSuffix(r.version, "+dev"); !isDev || !strings.Contains(readFile(t, chart+"/Chart.yaml"), "\nappVersion: "+version+"-dev\n") {
+	if major, isRange := strings.CutSuffix(r.version, "x"); !isRange || !strings.Contains(readFile(t, chart+"/Chart.yaml"), "\nappVersion: "+major) {
 		t.Errorf("make package does not write version %s of %s", r.version, r.chart)
 	}
 	var server struct{ ServerVersion struct{ GitVersion string } }
