@@ -2,7 +2,8 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
-	vet lint lint-go lint-ui generated fmt generate bench chaos lifecycle soak image package terraform takeover compare plugins kubelogin clean
+	vet lint lint-go lint-ui generated fmt generate bench chaos lifecycle soak image package terraform takeover compare plugins kubelogin clean \
+	vulncheck bump need-tag release publish
 
 # build/version explains the format. Unless you set VERSION, images also get the tag that the charts in this checkout name.
 VERSION ?= $(shell build/version)
@@ -26,6 +27,7 @@ unexport $(filter VAULT_%,$(.VARIABLES))
 
 # A module of its own version, run from source: golangci-lint would bring several hundred modules for the same findings.
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0
 
 # Prints each package's result as it finishes. The vet target has run go vet. One more package than cores runs at a time,
 # because many tests wait for timers.
@@ -191,6 +193,25 @@ package: ui ## dist/: packages for Debian, Red Hat and Alpine, archives, a chart
 	@if command -v apt-get >/dev/null; then $(MAKE) --no-print-directory image; \
 	else echo "there is no apt-get, which container images need: dist/ gets none"; fi
 	go run ./build/package -version $(VERSION) -arch $(ARCH) -system $(SYSTEMS) -out dist
+
+# With cgo, so that it sees the pkcs11 plugin.
+vulncheck: ## fail if the binaries call code with a known vulnerability; VULNDB=URL names a mirror of Go's database
+	go run -exec 'env CGO_ENABLED=1' $(GOVULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./cmd/...
+
+bump: ## prepare the charts for the release VERSION=X.Y.Z
+	build/bump $(VERSION)
+	go test -tags integration -count=1 -run Golden ./test/integration/charts -update
+
+need-tag:
+	@[ "$$(build/version)" = '$(VERSION)' ] && [ "$$(build/version -chart)" = '$(VERSION)-dev' ] || \
+	{ echo 'Cannot release $(VERSION): run make bump VERSION=X.Y.Z, commit all changes, and tag that commit vX.Y.Z.' >&2; exit 1; }
+
+release: need-tag ## make package for a tagged commit, in an empty dist/
+	rm -rf dist
+	@$(MAKE) --no-print-directory package
+
+publish: need-tag ## upload the files of make release to a draft release on GitHub; needs gh
+	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read CHANGELOG.md before you upgrade.' $$(find dist -maxdepth 1 -type f)
 
 clean: ## remove what build made; the test Kubernetes stays in its cache
 	rm -rf bin dist
