@@ -87,6 +87,7 @@ func TestWatchedNamespaces(t *testing.T) {
 		{"engines of a real server", testRealEngines},
 		{"generate", testGenerate},
 		{"policies, roles and mounts", testConfigResources},
+		{"namespace deletion", testNamespaceDeletion},
 		{"lockout", testLockout},
 		{"manifests that users bring", testBroughtManifests},
 		{"export", testExport},

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -76,7 +77,7 @@ func (e *Engine) finalize(ctx context.Context, request reconcile.Request, resour
 	case err != nil && !known:
 		return reconcile.Result{}, err
 	case known && condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable) &&
-		time.Since(resource.GetDeletionTimestamp().Time) < releaseFor:
+		time.Since(resource.GetDeletionTimestamp().Time) < releaseFor && !ServerDeletedWith(ctx, e.Targets.Live, resource, e.Auths.OperatorNamespace, err):
 		problem = &condition.Problem{Reason: problem.Reason, Message: "deletion of this resource is waiting until its credentials are revoked: " + problem.Message, Cause: problem.Cause}
 		if err := e.Reporter.Report(ctx, before, resource, "Release", problem, ""); err != nil {
 			return reconcile.Result{}, err
@@ -84,6 +85,7 @@ func (e *Engine) finalize(ctx context.Context, request reconcile.Request, resour
 		return reconcile.Result{RequeueAfter: e.Watcher.Next(request, problem, time.Minute)}, nil
 	case known:
 		// Whoever took the login away as well, as in a namespace that is deleted, must not be stuck with the resource.
+		log.FromContext(ctx).Error(problem, "the credentials were not revoked, and stay valid until they expire") // a terminating namespace accepts no events
 		e.Reporter.Events.Eventf(resource, nil, corev1.EventTypeWarning, "RevokeFailed", "Release", "the credentials were not revoked, and stay valid until they expire: %s", problem.Message)
 	}
 	resource.SetFinalizers(slices.DeleteFunc(resource.GetFinalizers(), isReleaseFinalizer))

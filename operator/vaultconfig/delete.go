@@ -63,6 +63,9 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 	if errors.Is(problem.Cause, errHandoverPending) { // it has its own timeout
 		return true
 	}
+	if syncer.ServerDeletedWith(ctx, s.Live, s.object, s.Auths.OperatorNamespace, problem) {
+		return false
+	}
 	if _, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, ""); err == nil && problem.Reason != v1beta1.ReasonServiceAccountNotFound {
 		return true
 	}

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -143,13 +144,15 @@ func (r *Reconciler) finalize(ctx context.Context, request reconcile.Request, pu
 		case err != nil && !known:
 			return reconcile.Result{}, err
 		case known && push.Spec.DeletionPolicy == v1beta1.DeletionDelete && time.Since(push.DeletionTimestamp.Time) < releaseFor &&
-			condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable):
+			condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable) && !syncer.ServerDeletedWith(ctx, r.Live, push, r.Auths.OperatorNamespace, err):
 			problem = &condition.Problem{Reason: problem.Reason, Message: "deletion of this resource is waiting until the pushed secret is deleted on the server: " + problem.Message, Cause: problem.Cause}
 			if err := r.Reporter.Report(ctx, before, push, "Release", problem, ""); err != nil {
 				return reconcile.Result{}, err
 			}
 			return reconcile.Result{RequeueAfter: r.Watcher.Next(request, problem, time.Minute)}, nil
 		case known: // whoever took the login away as well must not be stuck with the resource
+			// Log it too, because a terminating namespace accepts no events.
+			log.FromContext(ctx).Error(err, "the pushed secret is left unchanged on the server", "path", where.Mount+"/"+where.Path)
 			r.tellLeft(push, where, err)
 		}
 	}
