@@ -116,7 +116,7 @@ func New(ctx context.Context, cluster *rest.Config, options Options) (manager.Ma
 	if err := register(ctx, mgr, options); err != nil {
 		return nil, err
 	}
-	return unblockingManager{mgr, options}, nil
+	return mgr, nil
 }
 
 func managerOptions(scheme *runtime.Scheme, options Options) manager.Options {

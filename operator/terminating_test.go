@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator"
@@ -19,10 +18,10 @@ func finalizedKinds() []condition.Object {
 	return []condition.Object{&v1beta1.VaultPolicy{}, &v1beta1.VaultPushSecret{}, &v1beta1.VaultPKISecret{}}
 }
 
-// testNamespaceDeletion deletes the server's namespace, an application's, and the operator's.
+// testNamespaceDeletion deletes the server's namespace and an application's.
 func testNamespaceDeletion(t *testing.T, p *plane) {
-	const servers, app, own = "deleted-servers", "deleted-app", "deleted-operator"
-	w := configWorld{prepareWorld(p, servers, app, own), newRealServer(t, p)}
+	const servers, app = "deleted-servers", "deleted-app"
+	w := configWorld{prepareWorld(p, servers, app), newRealServer(t, p)}
 	w.host = "vault." + servers + ":8200"
 	target := &url.URL{Scheme: "http", Host: w.server.address}
 	w.net.serve(t, w.host, httputil.NewSingleHostReverseProxy(target))
@@ -33,11 +32,7 @@ func testNamespaceDeletion(t *testing.T, p *plane) {
 	for _, namespace := range w.namespaces {
 		w.addFinalizedResources(t, namespace)
 	}
-	start := func() func() {
-		stop := w.replica(t, func(o *operator.Options) { o.ConfigResources, o.OperatorNamespace = true, own }, nil)
-		t.Cleanup(stop)
-		return stop
-	}
+	t.Cleanup(w.replica(t, func(o *operator.Options) { o.ConfigResources = true }, nil))
 	await := func(namespace, status string, says ...string) {
 		t.Helper()
 		for _, kind := range finalizedKinds() {
@@ -46,7 +41,6 @@ func testNamespaceDeletion(t *testing.T, p *plane) {
 			}
 		}
 	}
-	stop := start()
 	for _, namespace := range w.namespaces {
 		await(namespace, "Valid")
 	}
@@ -59,20 +53,7 @@ func testNamespaceDeletion(t *testing.T, p *plane) {
 	w.leave(t, &corev1.Namespace{}, "", app)
 	w.remove(t, &corev1.Namespace{}, "", servers)
 	await(app, v1beta1.ReasonServerUnreachable, "is waiting") // the server can be restored
-	stop()
-	for _, kind := range finalizedKinds() {
-		if err := w.kube.Get(t.Context(), client.ObjectKey{Namespace: own, Name: "r"}, kind); err != nil || len(kind.GetFinalizers()) == 0 {
-			t.Errorf("an ordinary exit removed the finalizer of %T (%v)", kind, err)
-		}
-	}
-
-	w.setDown(false)
-	stop = start()
-	w.testRetainedHasNoFinalizer(t, own)
-	w.leave(t, &corev1.Namespace{}, "", own)
-	stop()
-	w.kubectl(t, "", "wait", "--for=delete", "--timeout="+limit.String(), "namespace/"+own)
-	for _, skipped := range []string{"sys/policies/acl/" + servers, "path=secret/" + servers, "were not revoked", "skipping the cleanup"} {
+	for _, skipped := range []string{"sys/policies/acl/" + servers, "path=secret/" + servers, "were not revoked"} {
 		if !strings.Contains(w.logs.String(), skipped) {
 			t.Errorf("the log lacks %q", skipped)
 		}
@@ -87,14 +68,4 @@ func (w configWorld) addFinalizedResources(t *testing.T, namespace string) {
 	w.apply(t, pushManifest(namespace, "r", "secret", namespace, "deletionPolicy: Delete"))
 	w.apply(t, resource("VaultPolicy", namespace, "r", "{vaultAuthRef: push, name: "+namespace+", rules: [{path: a, capabilities: [read]}]}"))
 	w.apply(t, resource("VaultPKISecret", namespace, "r", "{vaultAuthRef: push, mount: pki, role: web, commonName: a.example, revoke: true, destination: {name: cert, create: true}}"))
-}
-
-func (w configWorld) testRetainedHasNoFinalizer(t *testing.T, namespace string) {
-	for _, policy := range []string{"Retain", "Delete", "Retain"} {
-		w.apply(t, resource("VaultPolicy", namespace, "retained", "{vaultAuthRef: push, rules: [{path: a, capabilities: [read]}], deletionPolicy: "+policy+"}"))
-		var got v1beta1.VaultPolicy
-		if w.status(t, &got, namespace, "retained", "Valid"); (len(got.Finalizers) == 0) != (policy == "Retain") {
-			t.Errorf("with %s, the finalizers are %v", policy, got.Finalizers)
-		}
-	}
 }

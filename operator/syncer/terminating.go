@@ -16,11 +16,11 @@ import (
 // Waiting for that server is a deadlock: it cannot be installed again until the namespace is gone.
 func ServerDeletedWith(ctx context.Context, live client.Reader, resource client.Object, operatorNamespace string, err error) bool {
 	outage, ok := errors.AsType[*vaultclient.Outage](err)
-	return ok && serviceNamespace(outage.Address, operatorNamespace) == resource.GetNamespace() && IsTerminating(ctx, live, resource.GetNamespace())
+	return ok && serviceNamespace(outage.Address, operatorNamespace) == resource.GetNamespace() && isTerminating(ctx, live, resource.GetNamespace())
 }
 
-// IsTerminating reports whether a namespace is known to be terminating.
-func IsTerminating(ctx context.Context, live client.Reader, name string) bool {
+// isTerminating reports whether a namespace is known to be terminating.
+func isTerminating(ctx context.Context, live client.Reader, name string) bool {
 	var namespace corev1.Namespace
 	return live.Get(ctx, client.ObjectKey{Name: name}, &namespace) == nil && !namespace.DeletionTimestamp.IsZero()
 }

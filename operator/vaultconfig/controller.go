@@ -158,15 +158,6 @@ func (c *controller) newRun(object resource) *syncRun {
 	return &syncRun{controller: c, object: object, stored: clone(object), spec: spec, status: status}
 }
 
-// updateFinalizer reports whether it changed the resource. One in the operator's namespace may be uninstalled along with the operator,
-// so it has no finalizer if its path is retained anyway.
-func (c *controller) updateFinalizer(object resource) bool {
-	if spec, _ := object.Managed(); spec.DeletionPolicy == v1beta1.DeletionRetain && object.GetNamespace() == c.Auths.OperatorNamespace {
-		return controllerutil.RemoveFinalizer(object, syncer.Finalizer)
-	}
-	return controllerutil.AddFinalizer(object, syncer.Finalizer)
-}
-
 // Reconcile syncs one resource and reports the result.
 func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	object := c.kind.newObject()
@@ -178,7 +169,7 @@ func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !object.GetDeletionTimestamp().IsZero() {
 		return c.finalize(ctx, request)
 	}
-	if stored := clone(object); c.updateFinalizer(object) {
+	if stored := clone(object); controllerutil.AddFinalizer(object, syncer.Finalizer) {
 		if err := c.Client.Patch(ctx, object, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{})); err != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
