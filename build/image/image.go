@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
@@ -71,7 +73,7 @@ func index(images map[string]v1.Image, architectures []string) v1.ImageIndex {
 func reference(name, tag string) string { return "docker.io/library/" + name + ":" + tag }
 
 // writeArchive writes index as an OCI archive, an OCI image layout in a tar file, whole or not at all.
-func writeArchive(file string, index v1.ImageIndex, name string, tags []string) (err error) {
+func writeArchive(file string, index v1.ImageIndex, native v1.Image, name string, tags []string) (err error) {
 	dir, err := os.MkdirTemp(filepath.Dir(file), ".image-")
 	if err != nil {
 		return err
@@ -89,11 +91,34 @@ func writeArchive(file string, index v1.ImageIndex, name string, tags []string) 
 			return err
 		}
 	}
+	if err := writeDockerManifest(images, native, name, tags); err != nil {
+		return err
+	}
 	made := filepath.Join(dir, "archive.tar")
 	if err := tarDirectory(made, string(images)); err != nil {
 		return err
 	}
 	return os.Rename(made, file)
+}
+
+// writeDockerManifest makes the layout a Docker archive of one image too. podman load refuses an OCI archive with two tags.
+func writeDockerManifest(dir layout.Path, image v1.Image, name string, tags []string) error {
+	manifest, err := image.Manifest()
+	if err != nil {
+		return err
+	}
+	entry := tarball.Descriptor{Config: "blobs/sha256/" + manifest.Config.Digest.Hex}
+	for _, layer := range manifest.Layers {
+		entry.Layers = append(entry.Layers, "blobs/sha256/"+layer.Digest.Hex)
+	}
+	for _, tag := range tags {
+		entry.RepoTags = append(entry.RepoTags, reference(name, tag))
+	}
+	text, err := json.Marshal(tarball.Manifest{entry})
+	if err != nil {
+		return err
+	}
+	return dir.WriteFile("manifest.json", text, 0o644)
 }
 
 // tarDirectory writes dir's files to the tar file out, sorted and without what differs between machines.

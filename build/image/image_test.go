@@ -27,6 +27,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"github.com/strongroom/strongroom/build/program"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
@@ -120,6 +121,13 @@ func buildAndOpen(t *testing.T, args ...string) built {
 func open(t *testing.T, file string) opened {
 	t.Helper()
 	dir := t.TempDir()
+	docker, err := tarball.ImageFromPath(file, nil) // what podman load reads
+	if err == nil {
+		_, err = docker.Digest()
+	}
+	if err != nil {
+		t.Errorf("as a Docker archive: %v", err)
+	}
 	if out, err := exec.Command("tar", "-xf", file, "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("tar: %v\n%s", err, out)
 	}

@@ -8,6 +8,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,6 +17,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -189,7 +191,8 @@ func (o options) write(ctx context.Context, progress io.Writer, src program.Sour
 	if o.alias != "" && o.alias != o.version {
 		tags = append(tags, o.alias)
 	}
-	if err := writeArchive(file, index, c.name, tags); err != nil {
+	native := cmp.Or(c.images[runtime.GOARCH], c.images[o.architectures[0]])
+	if err := writeArchive(file, index, native, c.name, tags); err != nil {
 		return err
 	}
 	fmt.Fprintf(progress, "%s: %s:%s for %s, %s\n", file, c.name, strings.Join(tags, " and :"), strings.Join(o.architectures, " and "), digest)
