@@ -75,6 +75,9 @@ func writeSums(dir string, progress io.Writer) error {
 	var sums bytes.Buffer
 	root := os.DirFS(dir)
 	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		if name == "helm" { // the charts' archives have the same files
+			return fs.SkipDir
+		}
 		if err != nil || entry.IsDir() {
 			return err
 		}

@@ -23,7 +23,7 @@ import (
 //go:embed k3s.yaml
 var k3sManifest string
 
-// charts writes a Helm chart repository with both charts, and the manifest for K3s that embeds them.
+// charts writes both charts as a Helm repository, as directories whose names have no version, and in a manifest for K3s.
 func (o options) charts(src program.Source) error {
 	index := repositoryIndex{APIVersion: "v1", Generated: src.Created.UTC(), Entries: map[string][]map[string]any{}}
 	var encoded []any
@@ -35,6 +35,12 @@ func (o options) charts(src program.Source) error {
 		path := filepath.Join(o.out, name+"-"+o.version+".tgz")
 		if err := writeTar(path, files, src.Created); err != nil {
 			return err
+		}
+		for _, f := range files {
+			unpacked := filepath.Join(o.out, "helm", f.name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(unpacked), 0o755), os.WriteFile(unpacked, f.content, 0o644)); err != nil {
+				return err
+			}
 		}
 		archive, err := os.ReadFile(path)
 		if err != nil {

@@ -130,7 +130,7 @@ func testRepository(t *testing.T, term terminal, dist string) {
 	server := httptest.NewServer(http.StripPrefix("/some/path", http.FileServer(http.Dir(dist))))
 	defer server.Close()
 	var script strings.Builder
-	for line := range strings.Lines(strings.ReplaceAll(codeBlock(t, "../../README.md", "helm repo add"), "\\\n", "")) {
+	for line := range strings.Lines(strings.ReplaceAll(codeBlock(t, "../../charts/README.md", "helm repo add"), "\\\n", "")) {
 		if strings.HasPrefix(line, "helm ") {
 			script.WriteString(strings.ReplaceAll(line, "http://127.0.0.1:8879", server.URL+"/some/path"))
 		}
@@ -141,6 +141,7 @@ func testRepository(t *testing.T, term terminal, dist string) {
 	term.run(t, script.String())
 	// Argo CD pulls an exact version.
 	term.run(t, "helm pull vault --version "+chartVersionOf(devVersion)+" --repo "+server.URL+"/some/path; tar -tf vault-*.tgz vault/Chart.yaml")
+	term.run(t, "tar -xf vault-*.tgz; diff -r vault "+filepath.Join(dist, "helm", "vault"))
 	images := term.run(t, `kubectl get statefulset,deployment -A -o jsonpath='{range .items[*]}{.spec.replicas} {..image}, {end}'`)
 	if want := "3 strongroom:" + devVersion + ", 1 strongroom-operator:" + devVersion + ", "; images != want {
 		t.Errorf("replicas and images are %q, want %q", images, want)

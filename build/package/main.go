@@ -166,7 +166,7 @@ func (o options) platform(ctx context.Context, src program.Source, system, arch,
 
 // removeFormer removes the output of earlier runs, of any version.
 func removeFormer(dir string) error {
-	for _, pattern := range []string{"strongroom-[0-9]*", "strongroom_[0-9]*", pkcs11Plugin + "-[0-9]*", "vault-[0-9]*.tgz", "vault-secrets-operator-[0-9]*.tgz", "completion", "SHA256SUMS"} {
+	for _, pattern := range []string{"strongroom-[0-9]*", "strongroom_[0-9]*", pkcs11Plugin + "-[0-9]*", "vault-[0-9]*.tgz", "vault-secrets-operator-[0-9]*.tgz", "helm/vault*", "completion", "SHA256SUMS"} {
 		files, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
 			return err

@@ -85,7 +85,7 @@ enable_unauthenticated_access = ["generate-root"]
 # ({{ .Chart.AppVersion }} or later), run:
 #
 #   kubectl apply -f recovery-kit.yaml
-#   helm install {{ .Release.Name }} ./charts/vault -n {{ $namespace }} --set recommended=true
+#   helm install {{ .Release.Name }} ./dist/helm/vault -n {{ $namespace }} --set recommended=true
 {{- range $name, $value := dict "nameOverride" .Values.nameOverride "fullnameOverride" .Values.fullnameOverride "server.tls.secretName" .Values.server.tls.secretName }}
 {{- with $value }} \
 #     --set {{ $name }}={{ . }}
@@ -94,13 +94,13 @@ enable_unauthenticated_access = ["generate-root"]
 {{- if ne (int .Values.server.ha.replicas) 3 }} \
 #     --set server.ha.replicas={{ .Values.server.ha.replicas }}
 {{- end }}
-#   helm install vault-secrets-operator ./charts/vault-secrets-operator \
+#   helm install vault-secrets-operator ./dist/helm/vault-secrets-operator \
 #     -n vault-secrets-operator --create-namespace --set recommended=true
 {{- if ne $tls "vault/vault-tls" }} \
 #     --set serverTLSSecret={{ $tls }}
 {{- end }}
 #
-# ./charts is in Strongroom's source; a chart repository works too. Add any
+# "make package" writes ./dist/helm; a chart repository works too. Add any
 # other Helm values that you use. With Argo CD or Flux, only apply this file.
 # The servers restore the newest backup and unseal themselves. Check them:
 #

@@ -38,8 +38,10 @@ func newGuide(t *testing.T, p *pods, path string, fill [][2]string) *guide {
 		enter = p.cluster.Enter() // where port 8200 is free
 	}
 	g.terminal = terminal.Open(t, t.TempDir(), enter, p.access.Env...)
-	for _, name := range []string{"charts", "examples"} {
-		dir, err := filepath.Abs("../../../" + name)
+	write(t, filepath.Join(g.terminal.Dir, "dist", "index.yaml"), "")
+	// The packaged charts differ only in their version, which build/package tests.
+	for name, source := range map[string]string{"charts": "charts", "dist/helm": "charts", "examples": "examples"} {
+		dir, err := filepath.Abs("../../../" + source)
 		if err == nil {
 			err = os.Symlink(dir, filepath.Join(g.terminal.Dir, name))
 		}

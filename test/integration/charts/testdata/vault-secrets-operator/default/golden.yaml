@@ -10,9 +10,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 ---
 # Source: vault-secrets-operator/templates/manager-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -24,9 +24,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   - apiGroups: [""]
     resources: [configmaps, secrets]
@@ -81,9 +81,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -104,9 +104,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   # A Lease cannot be created by name, but only this one may be read and taken.
   - apiGroups: [coordination.k8s.io]
@@ -135,9 +135,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -158,9 +158,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   type: ClusterIP
   selector:
@@ -184,9 +184,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   replicas: 1
   selector:
@@ -201,9 +201,9 @@ spec:
         app.kubernetes.io/instance: vault-secrets-operator
         control-plane: controller-manager
         app.kubernetes.io/component: controller-manager
-        app.kubernetes.io/version: "0.1.0-dev"
+        app.kubernetes.io/version: "0.1.1-dev"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: vault-secrets-operator-0.1.0
+        helm.sh/chart: vault-secrets-operator-0.1.1
       annotations:
         kubectl.kubernetes.io/default-container: manager
     spec:
@@ -215,7 +215,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: manager
-          image: "strongroom-operator:0.1.0-dev"
+          image: "strongroom-operator:0.1.1-dev"
           imagePullPolicy: IfNotPresent
           args:
             - --metrics-bind-address=:8080
@@ -266,7 +266,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -281,7 +281,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -317,7 +317,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -341,7 +341,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -357,7 +357,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: check
-      image: "strongroom-operator:0.1.0-dev"
+      image: "strongroom-operator:0.1.1-dev"
       imagePullPolicy: IfNotPresent
       args:
         - check
@@ -385,7 +385,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -400,7 +400,7 @@ spec:
       labels:
         app.kubernetes.io/name: vault-secrets-operator-hook
         app.kubernetes.io/instance: vault-secrets-operator
-        app.kubernetes.io/version: "0.1.0-dev"
+        app.kubernetes.io/version: "0.1.1-dev"
         app.kubernetes.io/managed-by: Helm
     spec:
       serviceAccountName: vault-secrets-operator-upgrade-crds
@@ -411,7 +411,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: upgrade-crds
-          image: "strongroom-operator:0.1.0-dev"
+          image: "strongroom-operator:0.1.1-dev"
           imagePullPolicy: IfNotPresent
           args: [crds, apply, --timeout=30s]
           resources:

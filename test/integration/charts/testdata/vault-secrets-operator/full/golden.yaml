@@ -10,9 +10,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   minAvailable: 1
   selector:
@@ -32,9 +32,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
   annotations:
     example.com/role: operator
 ---
@@ -49,9 +49,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Secrets
@@ -788,9 +788,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 data:
   warnings: |
     controller.manager.logging.stacktraceLevel, controller.manager.logging.timeEncoding: ignored, because logs have RFC 3339 times and no stack traces
@@ -810,9 +810,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [secrets.hashicorp.com]
@@ -839,9 +839,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   - apiGroups: [secrets.hashicorp.com]
@@ -861,9 +861,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   - apiGroups: [""]
     resources: [configmaps, secrets]
@@ -918,9 +918,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -941,9 +941,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   # A Lease cannot be created by name, but only this one may be read and taken.
   - apiGroups: [coordination.k8s.io]
@@ -972,9 +972,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -995,9 +995,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   type: ClusterIP
   selector:
@@ -1021,9 +1021,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     team: platform
 spec:
   replicas: 2
@@ -1044,9 +1044,9 @@ spec:
         app.kubernetes.io/instance: vault-secrets-operator
         control-plane: controller-manager
         app.kubernetes.io/component: controller-manager
-        app.kubernetes.io/version: "0.1.0-dev"
+        app.kubernetes.io/version: "0.1.1-dev"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: vault-secrets-operator-0.1.0
+        helm.sh/chart: vault-secrets-operator-0.1.1
         team: platform
       annotations:
         kubectl.kubernetes.io/default-container: manager
@@ -1160,9 +1160,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     release: prometheus
 spec:
   groups:
@@ -1245,9 +1245,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
     release: prometheus
 spec:
   selector:
@@ -1276,9 +1276,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   vaultConnectionRef: default
   method: kubernetes
@@ -1313,9 +1313,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   address: "https://vault.example.com:8200"
   skipTLSVerify: false
@@ -1334,7 +1334,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -1349,7 +1349,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -1385,7 +1385,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -1409,7 +1409,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1463,7 +1463,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
@@ -1478,7 +1478,7 @@ spec:
       labels:
         app.kubernetes.io/name: vault-secrets-operator-hook
         app.kubernetes.io/instance: vault-secrets-operator
-        app.kubernetes.io/version: "0.1.0-dev"
+        app.kubernetes.io/version: "0.1.1-dev"
         app.kubernetes.io/managed-by: Helm
     spec:
       serviceAccountName: vault-secrets-operator-upgrade-crds

@@ -10,9 +10,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 ---
 # Source: vault-secrets-operator/templates/leader-election-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -25,9 +25,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   # A Lease cannot be created by name, but only this one may be read and taken.
   - apiGroups: [coordination.k8s.io]
@@ -56,9 +56,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   - apiGroups: [""]
     resources: [configmaps, secrets]
@@ -114,9 +114,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 rules:
   - apiGroups: [""]
     resources: [configmaps, secrets]
@@ -172,9 +172,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -195,9 +195,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -218,9 +218,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -241,9 +241,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   type: ClusterIP
   selector:
@@ -267,9 +267,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   replicas: 1
   selector:
@@ -284,9 +284,9 @@ spec:
         app.kubernetes.io/instance: vault-secrets-operator
         control-plane: controller-manager
         app.kubernetes.io/component: controller-manager
-        app.kubernetes.io/version: "0.1.0-dev"
+        app.kubernetes.io/version: "0.1.1-dev"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: vault-secrets-operator-0.1.0
+        helm.sh/chart: vault-secrets-operator-0.1.1
       annotations:
         kubectl.kubernetes.io/default-container: manager
     spec:
@@ -298,7 +298,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: manager
-          image: "strongroom-operator:0.1.0-dev"
+          image: "strongroom-operator:0.1.1-dev"
           imagePullPolicy: IfNotPresent
           args:
             - --metrics-bind-address=:8080
@@ -352,9 +352,9 @@ metadata:
     app.kubernetes.io/instance: vault-secrets-operator
     control-plane: controller-manager
     app.kubernetes.io/component: controller-manager
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: vault-secrets-operator-0.1.0
+    helm.sh/chart: vault-secrets-operator-0.1.1
 spec:
   address: "http://vault.vault.svc.cluster.local:8200"
   skipTLSVerify: false
@@ -368,7 +368,7 @@ metadata:
   labels:
     app.kubernetes.io/name: vault-secrets-operator-hook
     app.kubernetes.io/instance: vault-secrets-operator
-    app.kubernetes.io/version: "0.1.0-dev"
+    app.kubernetes.io/version: "0.1.1-dev"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -384,7 +384,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: check
-      image: "strongroom-operator:0.1.0-dev"
+      image: "strongroom-operator:0.1.1-dev"
       imagePullPolicy: IfNotPresent
       args:
         - check

@@ -6,7 +6,7 @@ metadata:
   name: vault-csi-driver
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-driver
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -19,7 +19,7 @@ metadata:
   name: vault-csi-provider
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -32,7 +32,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -45,7 +45,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -57,7 +57,7 @@ metadata:
   name: vault-config
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -88,7 +88,7 @@ metadata:
   name: vault-chart-warnings
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -103,7 +103,7 @@ kind: ClusterRole
 metadata:
   name: vault-vault-csi-provider
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -121,7 +121,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-vault-csi-provider
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -141,7 +141,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -162,7 +162,7 @@ metadata:
   name: vault-csi-provider
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -182,7 +182,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -203,7 +203,7 @@ metadata:
   name: vault-csi-provider
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -223,7 +223,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -244,7 +244,7 @@ metadata:
   name: vault-internal
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -272,7 +272,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -297,7 +297,7 @@ metadata:
   name: vault-csi-provider
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-provider
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -327,7 +327,7 @@ spec:
       priorityClassName: system-node-critical
       containers:
         - name: vault-csi-provider
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command: [vault, csi-provider]
           args:
@@ -398,7 +398,7 @@ metadata:
   name: vault-csi-driver
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-driver
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -420,7 +420,7 @@ spec:
       priorityClassName: system-node-critical
       containers:
         - name: vault-csi-driver
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command: [vault, csi-driver]
           args:
@@ -513,7 +513,7 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: vault-0.1.0
+        helm.sh/chart: vault-0.1.1
         app.kubernetes.io/name: vault
         app.kubernetes.io/instance: vault
         component: server
@@ -554,7 +554,7 @@ spec:
             defaultMode: 0440
       containers:
         - name: vault
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -667,7 +667,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -700,7 +700,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: tls
-              image: strongroom:0.1.0-dev
+              image: strongroom:0.1.1-dev
               imagePullPolicy: IfNotPresent
               command:
                 - strongroom
@@ -746,7 +746,7 @@ kind: CSIDriver
 metadata:
   name: csi.strongroom
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-csi-driver
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -768,7 +768,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -784,7 +784,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -809,7 +809,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -834,7 +834,7 @@ metadata:
   name: vault-server-test
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -854,7 +854,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: server-test
-      image: strongroom:0.1.0-dev
+      image: strongroom:0.1.1-dev
       imagePullPolicy: IfNotPresent
       env:
         - name: VAULT_ADDR
@@ -906,7 +906,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -937,7 +937,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: tls
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - strongroom

@@ -6,7 +6,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -18,7 +18,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -39,7 +39,7 @@ metadata:
   name: vault-internal
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -67,7 +67,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -109,7 +109,7 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: vault-0.1.0
+        helm.sh/chart: vault-0.1.1
         app.kubernetes.io/name: vault
         app.kubernetes.io/instance: vault
         component: server
@@ -134,7 +134,7 @@ spec:
           emptyDir: {}
       containers:
         - name: vault
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -226,7 +226,7 @@ metadata:
   name: vault-server-test
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -246,7 +246,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: server-test
-      image: strongroom:0.1.0-dev
+      image: strongroom:0.1.1-dev
       imagePullPolicy: IfNotPresent
       env:
         - name: VAULT_ADDR

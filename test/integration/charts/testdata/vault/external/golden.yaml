@@ -6,7 +6,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -19,7 +19,7 @@ metadata:
   name: vault-token
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -35,7 +35,7 @@ metadata:
   name: vault-chart-warnings
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -50,7 +50,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm

@@ -6,7 +6,7 @@ metadata:
   name: vault-agent-injector
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -26,7 +26,7 @@ metadata:
   name: vault-agent-injector
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -41,7 +41,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -54,7 +54,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -66,7 +66,7 @@ metadata:
   name: vault-config
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -95,7 +95,7 @@ kind: ClusterRole
 metadata:
   name: vault-agent-injector-clusterrole
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -112,7 +112,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-agent-injector-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -133,7 +133,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -153,7 +153,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -174,7 +174,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -194,7 +194,7 @@ metadata:
   name: vault-agent-injector-svc
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -219,7 +219,7 @@ metadata:
   name: vault-internal
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -247,7 +247,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -272,7 +272,7 @@ metadata:
   name: vault-agent-injector
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -323,7 +323,7 @@ spec:
         - name: registry
       containers:
         - name: sidecar-injector
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - vault
@@ -458,7 +458,7 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: vault-0.1.0
+        helm.sh/chart: vault-0.1.1
         app.kubernetes.io/name: vault
         app.kubernetes.io/instance: vault
         component: server
@@ -499,7 +499,7 @@ spec:
             defaultMode: 0440
       containers:
         - name: vault
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -614,7 +614,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -647,7 +647,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: tls
-              image: strongroom:0.1.0-dev
+              image: strongroom:0.1.1-dev
               imagePullPolicy: IfNotPresent
               command:
                 - strongroom
@@ -694,7 +694,7 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: vault-agent-injector-cfg
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault-agent-injector
     app.kubernetes.io/instance: vault
     component: webhook
@@ -740,7 +740,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -756,7 +756,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -781,7 +781,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -806,7 +806,7 @@ metadata:
   name: vault-server-test
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -828,7 +828,7 @@ spec:
     - name: registry
   containers:
     - name: server-test
-      image: strongroom:0.1.0-dev
+      image: strongroom:0.1.1-dev
       imagePullPolicy: IfNotPresent
       env:
         - name: VAULT_ADDR
@@ -880,7 +880,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -911,7 +911,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: tls
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - strongroom

@@ -5,7 +5,7 @@ kind: PriorityClass
 metadata:
   name: vault.vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -21,7 +21,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -40,7 +40,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -53,7 +53,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -65,7 +65,7 @@ metadata:
   name: vault-config
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -137,14 +137,14 @@ data:
     #
     # To recover, save this file as recovery-kit.yaml, and make sure that the old
     # servers are off. On a new Kubernetes cluster that has Strongroom's images
-    # (0.1.0-dev or later), run:
+    # (0.1.1-dev or later), run:
     #
     #   kubectl apply -f recovery-kit.yaml
-    #   helm install vault ./charts/vault -n vault --set recommended=true
-    #   helm install vault-secrets-operator ./charts/vault-secrets-operator \
+    #   helm install vault ./dist/helm/vault -n vault --set recommended=true
+    #   helm install vault-secrets-operator ./dist/helm/vault-secrets-operator \
     #     -n vault-secrets-operator --create-namespace --set recommended=true
     #
-    # ./charts is in Strongroom's source; a chart repository works too. Add any
+    # "make package" writes ./dist/helm; a chart repository works too. Add any
     # other Helm values that you use. With Argo CD or Flux, only apply this file.
     # The servers restore the newest backup and unseal themselves. Check them:
     #
@@ -169,7 +169,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -190,7 +190,7 @@ metadata:
   name: vault-discovery-role
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -210,7 +210,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -231,7 +231,7 @@ metadata:
   name: vault-discovery-rolebinding
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -251,7 +251,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -272,7 +272,7 @@ metadata:
   name: vault-active
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -300,7 +300,7 @@ metadata:
   name: vault-standby
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -328,7 +328,7 @@ metadata:
   name: vault-internal
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -356,7 +356,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -398,7 +398,7 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: vault-0.1.0
+        helm.sh/chart: vault-0.1.1
         app.kubernetes.io/name: vault
         app.kubernetes.io/instance: vault
         component: server
@@ -451,7 +451,7 @@ spec:
             requests:
               cpu: 100m
               memory: 256Mi
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -600,7 +600,7 @@ metadata:
   name: vault-tls
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -633,7 +633,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: tls
-              image: strongroom:0.1.0-dev
+              image: strongroom:0.1.1-dev
               imagePullPolicy: IfNotPresent
               command:
                 - strongroom
@@ -680,7 +680,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -696,7 +696,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -721,7 +721,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -746,7 +746,7 @@ metadata:
   name: vault-server-test
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -766,7 +766,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: server-test
-      image: strongroom:0.1.0-dev
+      image: strongroom:0.1.1-dev
       imagePullPolicy: IfNotPresent
       env:
         - name: VAULT_ADDR
@@ -820,7 +820,7 @@ metadata:
   name: vault-tls-install
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -851,7 +851,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: tls
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - strongroom

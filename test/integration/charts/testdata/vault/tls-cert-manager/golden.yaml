@@ -7,7 +7,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -26,7 +26,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -38,7 +38,7 @@ metadata:
   name: vault-config
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -84,7 +84,7 @@ kind: ClusterRoleBinding
 metadata:
   name: vault-server-binding
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -105,7 +105,7 @@ metadata:
   name: vault-discovery-role
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -125,7 +125,7 @@ metadata:
   name: vault-discovery-rolebinding
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -146,7 +146,7 @@ metadata:
   name: vault-active
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -174,7 +174,7 @@ metadata:
   name: vault-standby
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -202,7 +202,7 @@ metadata:
   name: vault-internal
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -230,7 +230,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -272,7 +272,7 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: vault-0.1.0
+        helm.sh/chart: vault-0.1.1
         app.kubernetes.io/name: vault
         app.kubernetes.io/instance: vault
         component: server
@@ -313,7 +313,7 @@ spec:
             defaultMode: 0440
       containers:
         - name: vault
-          image: strongroom:0.1.0-dev
+          image: strongroom:0.1.1-dev
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
@@ -426,7 +426,7 @@ metadata:
   name: vault-ca
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -449,7 +449,7 @@ metadata:
   name: vault
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -500,7 +500,7 @@ metadata:
   name: vault-self-signed
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -514,7 +514,7 @@ metadata:
   name: vault-ca
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -530,7 +530,7 @@ metadata:
   name: vault-server-test
   namespace: vault
   labels:
-    helm.sh/chart: vault-0.1.0
+    helm.sh/chart: vault-0.1.1
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
@@ -550,7 +550,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: server-test
-      image: strongroom:0.1.0-dev
+      image: strongroom:0.1.1-dev
       imagePullPolicy: IfNotPresent
       env:
         - name: VAULT_ADDR
