@@ -65,7 +65,7 @@ func TestPage(t *testing.T) {
 	}
 	t.Run("Flux", func(t *testing.T) { testFlux(t, k, p, releases) })
 	t.Run("Longhorn", func(t *testing.T) { testStorageClass(t, k, releases[0].with(p.values...)) })
-	t.Run("Traefik", func(t *testing.T) { testTraefik(t, k, releases[0], p.values) })
+	t.Run("Traefik", func(t *testing.T) { testTraefik(t, k, releases[0].with(p.values...)) })
 }
 
 // release is a chart with its values.
@@ -159,6 +159,7 @@ func testFlux(t *testing.T, k kube, p page, releases []release) {
 						SourceRef      struct{ Kind, Name string }
 					}
 				}
+				Install    struct{ DisableWait bool }
 				ValuesFrom []struct{ Kind, Name, ValuesKey string }
 			}
 		}
@@ -166,6 +167,9 @@ func testFlux(t *testing.T, k kube, p page, releases []release) {
 		spec, chart := object.Spec, object.Spec.Chart.Spec
 		if spec.ReleaseName != want.name || spec.TargetNamespace != want.namespace || chart.Chart != want.chart || chart.Version != want.version {
 			t.Errorf("Flux installs %+v, and Argo CD %+v", spec, want)
+		}
+		if want.chart == "vault" && !spec.Install.DisableWait {
+			t.Error("Flux's installation would time out, because no server is ready until operator setup")
 		}
 		k.kubectl(t, "get", "-n", "flux-system", chart.SourceRef.Kind, chart.SourceRef.Name)
 		var values struct{ Data map[string]string }

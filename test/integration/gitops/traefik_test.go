@@ -26,12 +26,14 @@ import (
 
 const publicName = "vault.example.com"
 
-// testTraefik runs Traefik on the page's Ingress, first to a server without TLS and then to one with the chart's certificate.
-// The last of the page's values turn that on.
-func testTraefik(t *testing.T, k kube, servers release, values []string) {
+// testTraefik runs Traefik on the page's Ingress, in front of a server with the chart's certificate.
+func testTraefik(t *testing.T, k kube, servers release) {
 	binDir := conda.Require(t, "traefik=3.7")
-	plain := cluster.NewReady(t, 1)
-	strongroom := filepath.Join(plain.BinDir, "strongroom")
+	serverDir, err := cluster.BuildServer(t.Context(), t.Output())
+	if err != nil {
+		t.Fatal(err)
+	}
+	strongroom := filepath.Join(serverDir, "strongroom")
 	ensureCertificate := func(args ...string) {
 		mustOutput(t, exec.CommandContext(t.Context(), strongroom, append(args, "-kubeconfig="+k.Kubeconfig)...))
 	}
@@ -40,18 +42,14 @@ func testTraefik(t *testing.T, k kube, servers release, values []string) {
 	client := startTraefik(t, k, filepath.Join(binDir, "traefik"), k.secretFiles(t, "vault-ingress-tls"))
 	const health = "https://" + publicName + "/v1/sys/health"
 
-	k.publish(t, servers.with(values[:len(values)-1]...), plain.Nodes[0].Addr)
-	awaitResponse(t, client, health, http.StatusOK, `"sealed":false`)
-	awaitResponse(t, client, "http://"+publicName+"/v1/sys/health", http.StatusNotFound, "404 page not found")
-
 	// No pod runs, so the test runs the command of the chart's certificate job.
-	servers = servers.with(values...)
 	k.apply(t, k.render(t, servers, "--show-only", "templates/server-tls-job.yaml"))
 	command := k.kubectl(t, "get", "cronjob", "-n", "vault", "-o", "jsonpath={.items[0].spec.jobTemplate.spec.template.spec.containers[0].command[*]}")
 	ensureCertificate(strings.Fields(command)[1:]...)
 	encrypted := cluster.NewWith(t, cluster.Options{TLSDir: k.secretFiles(t, "vault-tls")})
 	k.publish(t, servers, encrypted.Nodes[0].Addr)
 	awaitResponse(t, client, health, http.StatusNotImplemented, `"initialized":false`)
+	awaitResponse(t, client, "http://"+publicName+"/v1/sys/health", http.StatusNotFound, "404 page not found")
 
 	// The certificate has the test server's address, but not that of a real pod. So check that a name is set, and verified.
 	k.kubectl(t, "patch", "serverstransport/vault", "-n", "vault", "--type=json", "-p",

@@ -32,7 +32,7 @@
     releaseName: string
     targetNamespace: string
     storageNamespace: string
-    install: {createNamespace: boolean}
+    install: {createNamespace: boolean, disableWait: boolean}
     chart:
       spec: {chart: string, version: string, sourceRef: {kind: string, name: string}}
     valuesFrom: [{kind: string, name: string, valuesKey: string}]
