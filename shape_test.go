@@ -19,6 +19,7 @@ const (
 // mirrors are the types that may have more fields, as each mirrors a document or a table.
 var mirrors = []string{
 	"internal/cli.mountFlags", // the flags of `secrets enable` and `auth enable`
+	"operator.Options",        // the operator's flags; grouping them would break importers
 }
 
 // shape is how large a type is.

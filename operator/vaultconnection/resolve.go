@@ -80,12 +80,8 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 // by default. Manifests then keep working when the servers get TLS, or a new CA after a rebuild.
 func (r Resolver) WithServerTLS(ctx context.Context, server vaultclient.Server) (vaultclient.Server, error) {
 	address, err := url.Parse(server.Address)
-	if err != nil || r.ServerTLS.Name == "" {
+	if err != nil || r.ServerTLS.Name == "" || vaultclient.ServiceNamespace(server.Address, "") != r.ServerTLS.Namespace {
 		return server, nil // the client reports a bad address
-	}
-	host, _, _ := strings.Cut(strings.ToLower(address.Hostname())+".", ".svc.")
-	if !strings.HasSuffix(strings.TrimRight(host, "."), "."+r.ServerTLS.Namespace) {
-		return server, nil
 	}
 	if address.Scheme == "http" { // skipTLSVerify had no effect there, so it must not weaken this connection
 		address.Scheme, address.Host = "https", net.JoinHostPort(address.Hostname(), cmp.Or(address.Port(), "80"))

@@ -23,6 +23,7 @@ func TestWithServerTLS(t *testing.T) {
 		{given: server{Address: "https://vault.vault:8200", CACert: "own"}},
 		{given: server{Address: "https://vault.vault:8200", SkipTLSVerify: true}},
 		{given: server{Address: "https://a.vault.example.com"}},
+		{given: server{Address: "https://outside.example.vault"}},
 		{given: server{Address: "http://vault.myvault.svc:8200"}},
 		{given: server{Address: "http://pod.vault.other.svc:8200"}},
 	} {

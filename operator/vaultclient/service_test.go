@@ -1,4 +1,4 @@
-package syncer
+package vaultclient
 
 import "testing"
 
@@ -7,7 +7,7 @@ func TestServiceNamespace(t *testing.T) {
 		"vault": "own", "vault.ns": "ns", "vault.ns.svc": "ns", "vault-0.vault-internal.ns.svc.cluster.local.": "ns",
 		"vault.ns.example.com": "", "127.0.0.1": "", "[::1]": "",
 	} {
-		if got := serviceNamespace("https://"+host+":8200", "own"); got != want {
+		if got := ServiceNamespace("https://"+host+":8200", "own"); got != want {
 			t.Errorf("%s: %q, want %q", host, got, want)
 		}
 	}
