@@ -7,9 +7,8 @@
 #
 # In default names such as NAME-tls, NAME is the StatefulSet's name. If the release is called vault, NAME is vault.
 
-# The recommended set-up of docs/guides/install.md, whose keys are in the Secret NAME-recovery. It turns on server.ha, server.tls, an audit log and
-# restarts after a configuration change. It also supplies server.resources, priorityClassName, updateStrategyType, seals and restore.url, unless
-# you set them.
+# The recommended set-up of docs/guides/install.md, whose keys are in the Secret NAME-recovery. It always turns on server.ha, server.tls, an audit log and
+# restarts after a configuration change. It also supplies server.resources, priorityClassName, updateStrategyType and seals, unless you set them.
 recommended: false
 
 global:

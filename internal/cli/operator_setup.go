@@ -7,6 +7,8 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -27,7 +29,8 @@ Finishes a Helm release that has recommended=true. Run it in the first pod, with
 It initializes an empty cluster, and revokes that root token. In an existing cluster, log in first. It adds what is
 missing of secret/, Kubernetes logins, the user admin and the backup schedule, so you can run it again.
 
-The recovery kit goes to standard output. The command ends with the report and exit code of "operator doctor".`,
+The recovery kit goes to standard output. For an hour, another run in the same pod repeats a new cluster's key shares
+and password. The command ends with the report and exit code of "operator doctor".`,
 		setup: func(f *flag.FlagSet) action {
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
@@ -45,6 +48,8 @@ The recovery kit goes to standard output. The command ends with the report and e
 	}
 }
 
+const startOver = "choose another BACKUP_URL, and delete the pods and their volumes"
+
 // clusterSetup is one run of "operator setup".
 type clusterSetup struct {
 	*call
@@ -55,7 +60,6 @@ type clusterSetup struct {
 	kit      recoveryKit
 }
 
-// run prints the kit as soon as its keys exist, so that no later failure loses them.
 func (s *clusterSetup) run(ctx context.Context) error {
 	status, err := s.awaitServer(ctx)
 	if err != nil {
@@ -64,20 +68,23 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	if s.kit, err = readKit(s.dir, s.env); err != nil {
 		return err
 	}
+	setUp := s.initialize
 	if status.Initialized {
-		err = s.resume(ctx)
-	} else {
-		err = s.initialize(ctx)
+		setUp = s.resume
 	}
-	if err != nil {
+	if err := setUp(ctx); err != nil {
 		return err
 	}
-	if err := s.configure(ctx); err != nil {
-		return fmt.Errorf("%w\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again", err)
-	}
+	return s.printReport(ctx)
+}
+
+// printReport waits for the other servers to join, and for the first rehearsal.
+func (s *clusterSetup) printReport(ctx context.Context) (err error) {
+	replicas, _ := os.ReadFile(filepath.Join(s.dir, "config", "replicas"))
+	few := string(replicas) == "1" || string(replicas) == "2" // the warning about that is permanent
 	var report doctor.Report
 	_ = s.await(ctx, "Checking the cluster", func() error { // the report itself says what is wrong
-		if report, err = fetchReport(ctx, s.client); err != nil {
+		if report, err = fetchReport(ctx, s.client); err != nil || few && report.Status == doctor.Warning {
 			return err
 		}
 		return reportExit(report)
@@ -120,7 +127,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 			s.warnings(status.Warnings)
 		}
 		if status.Restore != nil && status.Restore.State == "restored" {
-			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. To recover that cluster, apply its recovery kit. For a new cluster, choose another BACKUP_URL, and delete the pods and their volumes")
+			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. To recover that cluster, apply its recovery kit. For a new cluster, " + startOver)
 		}
 		return errors.New(`it is still sealed, and "vault status" says why. If you correct the Secret, delete the pods so that they read it`)
 	})
@@ -131,6 +138,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 const keysPath = "cubbyhole/recovery-kit"
 
 // initialize creates the cluster, and exchanges its root token for a login as the administrator.
+// It prints the kit as soon as the keys exist, so that no later failure loses them.
 func (s *clusterSetup) initialize(ctx context.Context) error {
 	keys, err := postInit(ctx, s.client, &initRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
 	if err != nil {
@@ -138,15 +146,18 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	}
 	s.kit.Shares, s.kit.Password = keys.RecoveryKeys, rand.Text() // on paper, base64 confuses l with I
 	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
-	ctx = context.WithoutCancel(ctx) // an interrupt now would leave nobody able to log in
+	shielded := context.WithoutCancel(ctx) // an interrupt now would leave nobody able to log in
 	s.client.SetToken(keys.RootToken)
-	if err := s.await(ctx, "Creating the user admin", func() error { return s.switchToAdmin(ctx) }); err != nil {
+	if err := s.await(shielded, "Creating the user admin", func() error { return s.switchToAdmin(shielded) }); err != nil {
 		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again, and then revoke that token", err, keys.RootToken)
 	}
-	if err := s.client.Auth().Token().RevokeTreeWithContext(ctx, keys.RootToken); err != nil {
-		return apiError("Error revoking the root token. Keep the kit, and run this command again", err)
+	if err := s.client.Auth().Token().RevokeTreeWithContext(shielded, keys.RootToken); err != nil {
+		return apiError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
 	}
-	return apiError("Error writing the kit. Run this command again within an hour", lost)
+	if lost != nil {
+		return apiError("Error writing the kit. Run this command again within an hour", lost)
+	}
+	return s.configure(ctx)
 }
 
 func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
@@ -172,7 +183,8 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	var report struct{ Data doctor.Report }
 	if err := requestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report); err != nil {
-		return apiError("The cluster already exists, so this command needs an administrator's login in this pod", err)
+		return answerf("%v\n\nThe cluster already exists, so this command needs an administrator's login in this pod. "+
+			"If a new cluster's set-up was interrupted before you got its kit, "+startOver, err)
 	}
 	for _, check := range report.Data.Checks {
 		for _, f := range check.Findings {
@@ -184,21 +196,31 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	return nil
 }
 
-// resume prints the kit of an existing cluster, and creates the administrator if there is none.
+// resume completes an existing cluster. Its kit may replace a good one, so the seal and the bucket must work first.
 func (s *clusterSetup) resume(ctx context.Context) error {
 	if err := s.checkSeals(ctx); err != nil {
 		return err
 	}
 	var saved struct{ Data kitKeys }
-	if _, err := s.read(ctx, keysPath, &saved); err != nil {
-		return err
-	}
-	s.kit.kitKeys = saved.Data
-	found, err := s.read(ctx, adminUser, nil)
+	repeated, err := s.read(ctx, keysPath, &saved)
 	if err != nil {
 		return err
 	}
-	if !found {
+	if repeated { // the same pod, and so the same kit
+		s.kit.kitKeys = saved.Data
+		s.println(s.kit.render() + "# These are the cluster's FIRST password and shares, whatever changed since.")
+		return s.configure(ctx)
+	}
+	if err := s.configure(ctx); err != nil {
+		return err
+	}
+	found, err := s.read(ctx, adminUser, nil)
+	switch {
+	case err != nil:
+		return err
+	case found:
+		s.complain(ansiYellow, "The user admin keeps its password and policies. Test its login before you revoke a root token.")
+	default:
 		s.kit.Password = rand.Text()
 	}
 	if _, err := fmt.Fprint(s.Stdout, s.kit.render()); err != nil || found {

@@ -13,7 +13,7 @@ const (
 	adminUser = "auth/userpass/users/admin"
 	// Existing roles might name a policy "admin", and would get full control if it were created.
 	adminPolicy  = "strongroom-admin"
-	schedulePath = "sys/storage/raft/snapshot-auto/config/recommended"
+	schedulePath = snapshotAutoPath + "config/recommended"
 )
 
 // serverObject is something that "operator setup" creates.
@@ -35,7 +35,7 @@ func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
 }
 
 // configure leaves existing settings alone, except that the schedule must write where the kit would restore from.
-// The schedule gets its endpoint and credentials from the servers' environment.
+// The schedule gets its endpoint and credentials from the servers' environment, and a snapshot tests them.
 func (s *clusterSetup) configure(ctx context.Context) error {
 	fmt.Fprintln(s.Stderr, "Setting up secret/, Kubernetes logins and backups...")
 	name, prefix := s.kit.bucket.Bucket, s.kit.bucket.Prefix
@@ -53,10 +53,17 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 	objects = append(objects, serverObject{schedulePath, map[string]any{
 		"storage_type": "aws-s3", "interval": "1h", "on_change": "10s", "aws_s3_bucket": name, "path_prefix": prefix,
 	}})
-	if err := s.createMissing(ctx, objects...); err != nil {
-		return err
+	err := s.createMissing(ctx, objects...)
+	if err == nil {
+		err = s.write(ctx, schedulePath, map[string]any{"aws_s3_bucket": name, "path_prefix": prefix})
 	}
-	return s.write(ctx, schedulePath, map[string]any{"aws_s3_bucket": name, "path_prefix": prefix})
+	if err == nil {
+		err = s.write(ctx, snapshotAutoPath+"run/recommended", nil)
+	}
+	if err != nil {
+		return answerf("%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. After a change to the Secret, restart the pods first", err)
+	}
+	return nil
 }
 
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {

@@ -42,6 +42,9 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 	}
 	kit.secret = map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(dir, "recovery", "[^.]*")) // Kubernetes' own files start with a dot
+	if files == nil {
+		return kit, usagef("The recovery Secret is missing, and no pod can restart without it. Apply your recovery kit, or wait a minute if you just created the Secret")
+	}
 	for _, file := range files {
 		value, err := os.ReadFile(file)
 		if err != nil {
@@ -70,7 +73,7 @@ func (k recoveryKit) render() string {
 	for _, name := range sortedKeys(k.secret) {
 		fmt.Fprintf(&b, "  %s: %+q\n", name, k.secret[name])
 	}
-	fmt.Fprintf(&b, "\n# Written on %s. Update it when you change a key or the password.\n", time.Now().Format(time.DateOnly))
+	fmt.Fprintf(&b, "\n# Written on %s. After a rekey or a new password, edit it by hand.\n", time.Now().Format(time.DateOnly))
 	fmt.Fprintf(&b, "# Password of the user admin: %s\n", cmp.Or(k.Password, "(unchanged: write it here)"))
 	if k.Shares == nil {
 		return b.String() + "# Key shares: (unchanged: write them here)\n"

@@ -58,12 +58,15 @@ func (f Facts) checkBackup(c *Check) {
 		c.add(Warning, "restore_misconfigured", f.commands().configure(f.active(), "--set server.restore.url=<URL> --set server.restore.at=", "ssh -t {node} sudoedit <CONFIG_FILE>  # and restart"),
 			"The restore block would not restore the newest off-site snapshot: %v", best.RestoreBlock)
 	}
-	keys := f.Keys.shares()
-	if !f.Keys.SharesUnseal {
-		seal, ok := f.findSeal(func(s Seal) bool { return s.unseals() && !s.PerNode })
-		if keys = fmt.Sprintf("the key of the seal %q", seal.Name); !ok {
-			c.add(f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
-		}
+	seal, ok := f.findSeal(func(s Seal) bool { return s.unseals() && !s.PerNode })
+	keys := fmt.Sprintf("the key of the seal %q", seal.Name)
+	switch {
+	case f.Keys.SharesUnseal && ok:
+		keys += ", or " + f.Keys.shares()
+	case f.Keys.SharesUnseal:
+		keys = f.Keys.shares()
+	case !ok:
+		c.add(f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = best.describe(f.Now) + " A restore needs " + keys + "."
 }

@@ -9,9 +9,7 @@
 {{- define "vault.recommended.values" -}}
 ha: {enabled: true, raft: {enabled: true}}
 tls: {enabled: true}
-{{- if not .Values.server.resources }}
 resources: {requests: {cpu: 100m, memory: 256Mi}}
-{{- end }}
 priorityClassName: {{ include "vault.recommended.priorityClass" . | quote }}
 updateStrategyType: RollingUpdate
 includeConfigAnnotation: true
@@ -28,7 +26,12 @@ seals:
     {{- fail (printf "recommended=true reads the bucket's settings from the Secret %s, so that the recovery kit has them. Set server.restore.%s to \"\"" (include "vault.recommended.secretName" $) $name) -}}
   {{- end -}}
 {{- end -}}
-{{- $_ := merge $server (include "vault.recommended.values" . | fromYaml) -}}
+{{- if and $server.restore.url (not (hasSuffix ".snap" $server.restore.url)) -}}
+  {{- fail (printf "With recommended=true, server.restore.url may name only a single snapshot. To change the bucket, correct the Secret %s, restart the pods, and run vault operator setup" (include "vault.recommended.secretName" .)) -}}
+{{- end -}}
+{{- $values := include "vault.recommended.values" . | fromYaml -}}
+{{- /* A default request could exceed the user's limit. */ -}}
+{{- $_ := merge $server (empty $server.resources | ternary $values (omit $values "resources")) -}}
 {{- if not (and (include "vault.raft" .) (include "vault.persistent" (dict "storage" "data" "root" .))) -}}
   {{- fail "recommended=true needs servers with data volumes. Remove server.dev.enabled, server.enabled, server.dataStorage.enabled and global.externalVaultAddr from your values" -}}
 {{- end -}}
@@ -71,6 +74,23 @@ enable_unauthenticated_access = ["generate-root"]
 {{- end }}
 {{- end -}}
 
+{{/* The user's values, as flags for the kit. It omits those that select a version or an older snapshot. */}}
+{{- define "vault.recommended.flags" -}}
+{{- $defaults := mergeOverwrite (.Files.Get "files/defaults.yaml" | fromYaml) (dict "server" (include "vault.recommended.values" . | fromYaml)) -}}
+{{- $values := omit .Values "recommended" "defaultsRestored" -}}
+{{- range include "strongroom.values.changed" (dict "values" $values "defaults" $defaults "open" (list "server.resources") "path" "") | splitList "\n" | compact -}}
+{{- $path := (splitn " " 2 .)._1 -}}
+{{- $value := $values -}}
+{{- range splitList "." $path }}{{ if kindIs "map" $value }}{{ $value = index $value . }}{{ end }}{{ end -}}
+{{- if not (or (kindIs "invalid" $value) (regexMatch "mage\\.tag$|^server\\.(takeover|restore\\.(at|url))$" $path)) }} \
+#     --set-json '{{ print $path "=" (toRawJson $value) | replace "'" "'\\''" }}'
+{{- end -}}
+{{- end -}}
+{{- if not (hasKey .Values.server "affinity") }} \
+#     --set server.affinity=
+{{- end -}}
+{{- end -}}
+
 {{/* The start of the recovery kit. "vault operator setup" appends the Secret's data, the key shares and the password. */}}
 {{- define "vault.recommended.kit" -}}
 {{- $namespace := include "vault.namespace" . -}}
@@ -86,14 +106,7 @@ enable_unauthenticated_access = ["generate-root"]
 #
 #   kubectl apply -f recovery-kit.yaml
 #   helm install {{ .Release.Name }} ./dist/helm/vault -n {{ $namespace }} --set recommended=true
-{{- range $name, $value := dict "nameOverride" .Values.nameOverride "fullnameOverride" .Values.fullnameOverride "server.tls.secretName" .Values.server.tls.secretName }}
-{{- with $value }} \
-#     --set {{ $name }}={{ . }}
-{{- end }}
-{{- end }}
-{{- if ne (int .Values.server.ha.replicas) 3 }} \
-#     --set server.ha.replicas={{ .Values.server.ha.replicas }}
-{{- end }}
+{{- include "vault.recommended.flags" . }}
 #   helm install vault-secrets-operator ./dist/helm/vault-secrets-operator \
 #     -n vault-secrets-operator --create-namespace --set recommended=true
 {{- if ne $tls "vault/vault-tls" }} \
@@ -101,14 +114,16 @@ enable_unauthenticated_access = ["generate-root"]
 {{- end }}
 #
 # "make package" writes ./dist/helm; a chart repository works too. Add any
-# other Helm values that you use. With Argo CD or Flux, only apply this file.
+# Helm values that are missing above. With GitOps, only apply this file.
 # The servers restore the newest backup and unseal themselves. Check them:
 #
 #   {{ $exec }} status
 #   {{ $exec }} login -method=userpass username=admin
 #   {{ $exec }} operator doctor
 #
-# If they stay sealed, enter key shares in each pod with "vault operator unseal".
+# If they stay empty or sealed, do not initialize them. Look for a typo below,
+# apply this file again, and delete the pods. Without a working UNSEAL_KEY,
+# enter key shares in each pod with "vault operator unseal".
 # If nobody can log in, use the shares with "vault operator generate-root".
 apiVersion: v1
 kind: Namespace

@@ -8,6 +8,7 @@ data:
   extraconfig-from-values.hcl: |-
     {{- include "vault.config" . | nindent 4 }}
   {{- if .Values.recommended }}
+  replicas: {{ include "vault.replicas" . | quote }}
   recovery-kit.yaml: |
     {{- include "vault.recommended.kit" . | nindent 4 }}
   {{- end }}

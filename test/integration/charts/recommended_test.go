@@ -16,9 +16,16 @@ func TestVaultRecommended(t *testing.T) {
 		statefulSet("an audit volume", with(on, "server.auditStorage.enabled=true"), map[string]string{auditVolume: "audit"}),
 		statefulSet("manual updates", with(on, "server.updateStrategyType=OnDelete"), map[string]string{".spec.updateStrategy.type": "OnDelete"}),
 		{name: "the user's priority class", set: with(on, "server.priorityClassName=high"), file: "server-priorityclass.yaml", none: true},
-		{name: "one server", set: with(on, "server.ha.replicas=1"), file: configFile, want: map[string]string{kit: "*--set server.ha.replicas=1*"}},
+		{name: "the kit repeats the user's values", file: configFile,
+			set: with(on, "server.ha.replicas=1", "server.annotations.a=it's", "server.restore.at=2026-01-02T03:04:05Z", "server.affinity=null"),
+			want: map[string]string{kit: `*recommended=true \
+#     --set-json 'server.annotations={"a":"it'\''s"}' \
+#     --set-json 'server.ha.replicas=1' \
+#     --set server.affinity=
+*`}},
 		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
 		refused("server.restore.secretName=other", "server.restore.secretName"),
+		refused("server.restore.url=s3://other", "only a single snapshot"),
 		refused("server.dev.enabled=true", "needs servers with data volumes"),
 		refused("server.dataStorage.enabled=false", "needs servers with data volumes"),
 		refused("server.seals[0].type=awskms", "needs {type: shamir}"),

@@ -42,6 +42,7 @@ func newPod(t *testing.T, s3 s3test.Access, keyDigit string) *pod {
 		p.env = append(p.env, name+"="+value)
 	}
 	p.write(t, "config/recovery-kit.yaml", "kind: Secret\n")
+	p.write(t, "config/replicas", "1")
 	p.Cluster = cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf(config, p.dir), Env: p.env})
 	return p
 }
@@ -88,7 +89,7 @@ func TestSetup(t *testing.T) {
 		t.Errorf("the kit's Secret is %q: %v", manifest.StringData, err)
 	}
 	_, keys, _ := strings.Cut(kit, "# Password")
-	if again := p.setup(t, "Can I lose every disk?", "0s"); !strings.HasSuffix(again, keys) {
+	if again := p.setup(t, "FIRST password", "1h"); !strings.Contains(again, keys) {
 		t.Errorf("a second run lacks the first one's keys:\n%s", again)
 	}
 	if accessors := p.vault(t, "Keys", "list", "auth/token/accessors"); len(strings.Fields(accessors)) != 3 {
@@ -100,8 +101,18 @@ func TestSetup(t *testing.T) {
 
 	p.vault(t, "Success", "token", "revoke", "-self")
 	output := p.setup(t, "needs an administrator's login", "2m")
+	login := []string{"login", "-method=userpass", "username=admin", "password=" + regexp.MustCompile(`admin: (\w+)`).FindStringSubmatch(keys)[1]}
+	p.vault(t, "Success", login...)
+	p.setup(t, "keeps its password", "2m")
+	readOnly = s3.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
+	output += p.setup(t, "The set-up is incomplete", "2m")
+	readOnly.Release()
 	p.write(t, "recovery/AWS_SECRET_ACCESS_KEY", "untested")
 	output += p.setup(t, "AWS_SECRET_ACCESS_KEY differs", "2m")
+	if err := os.RemoveAll(filepath.Join(p.dir, "recovery")); err != nil {
+		t.Fatal(err)
+	}
+	output += p.setup(t, "Secret is missing", "2m")
 	p.Nodes[0].Kill()
 
 	// The five commands, typed again with the same bucket, must not start a second cluster. The kit's shares still unseal the first.
@@ -113,7 +124,7 @@ func TestSetup(t *testing.T) {
 	for _, share := range regexp.MustCompile(`#   \d: (\S+)`).FindAllStringSubmatch(keys, -1)[2:] {
 		p.vault(t, "Sealed", "operator", "unseal", share[1])
 	}
-	p.vault(t, "Success", "login", "-method=userpass", "username=admin", "password="+regexp.MustCompile(`admin: (\w+)`).FindStringSubmatch(keys)[1])
+	p.vault(t, "Success", login...)
 	p.vault(t, "kept", "kv", "get", "secret/app")
 	if kit := p.setup(t, "No kit was written", "0s"); kit != "" {
 		t.Errorf("it printed a kit whose key decrypts nothing:\n%s", kit)

@@ -130,6 +130,7 @@ data:
     }
     enable_unauthenticated_access = ["generate-root"]
     disable_mlock = true
+  replicas: "3"
   recovery-kit.yaml: |
     # STRONGROOM RECOVERY KIT
     # Anyone who has this file can read all your secrets. Print it, or put it in a
@@ -145,14 +146,16 @@ data:
     #     -n vault-secrets-operator --create-namespace --set recommended=true
     #
     # "make package" writes ./dist/helm; a chart repository works too. Add any
-    # other Helm values that you use. With Argo CD or Flux, only apply this file.
+    # Helm values that are missing above. With GitOps, only apply this file.
     # The servers restore the newest backup and unseal themselves. Check them:
     #
     #   kubectl exec -it -n vault vault-0 -- vault status
     #   kubectl exec -it -n vault vault-0 -- vault login -method=userpass username=admin
     #   kubectl exec -it -n vault vault-0 -- vault operator doctor
     #
-    # If they stay sealed, enter key shares in each pod with "vault operator unseal".
+    # If they stay empty or sealed, do not initialize them. Look for a typo below,
+    # apply this file again, and delete the pods. Without a working UNSEAL_KEY,
+    # enter key shares in each pod with "vault operator unseal".
     # If nobody can log in, use the shares with "vault operator generate-root".
     apiVersion: v1
     kind: Namespace
