@@ -5,6 +5,8 @@
 #   3. kubectl exec -it -n vault vault-0 -- vault operator init
 #   4. For each pod, run this three times, with a different unseal key each time: kubectl exec -it -n vault vault-0 -- vault operator unseal
 #
+# For automatic unsealing and backups, follow docs/guides/k3s.md instead of steps 3 and 4.
+#
 # Each server needs its own node. With fewer than three nodes, the other pods stay Pending until more nodes join.
 #
 # If a Helm release fails, its pods keep running, and K3s does not retry. Correct the cause, then retry with these commands (NAME is vault or

@@ -83,8 +83,8 @@ func (r release) with(valueFiles ...string) release {
 func (k kube) render(t *testing.T, r release, args ...string) string {
 	t.Helper()
 	chart := filepath.Join("../../../charts", r.chart)
-	if major, isRange := strings.CutSuffix(r.version, "x"); !isRange || !strings.Contains(readFile(t, chart+"/Chart.yaml"), "\nappVersion: "+major) {
-		t.Errorf("make package does not write version %s of %s", r.version, r.chart)
+	if !regexp.MustCompile(`^\d+\.\d+\.\d+$`).MatchString(r.version) {
+		t.Errorf("the version %s of %s is not pinned, so a new chart would replace the pods unattended", r.version, r.chart)
 	}
 	var server struct{ ServerVersion struct{ GitVersion string } }
 	if err := json.Unmarshal([]byte(k.kubectl(t, "version", "-o", "json")), &server); err != nil {
