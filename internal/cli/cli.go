@@ -18,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/internal/storage/foreign"
@@ -48,7 +49,9 @@ type IO struct {
 	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
 	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
 
-	statusLine *statusLine // set by showStatus
+	outIsPipe    bool
+	inBackground func() bool // whether another process group has stderr's terminal; may be nil
+	statusLine   *statusLine // set by showStatus
 }
 
 // ProcessIO is the IO of the running process.
@@ -60,6 +63,13 @@ func ProcessIO() IO {
 		LookupEnv:     os.LookupEnv,
 		OutIsTerminal: term.IsTerminal(int(os.Stdout.Fd())),
 		ErrIsTerminal: term.IsTerminal(int(os.Stderr.Fd())),
+		inBackground: func() bool {
+			group, err := unix.IoctlGetInt(unix.Stderr, unix.TIOCGPGRP)
+			return err != nil || group != syscall.Getpgrp()
+		},
+	}
+	if info, err := os.Stdout.Stat(); err == nil {
+		sys.outIsPipe = info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 // ksh builds pipelines from sockets
 	}
 	if fd := int(os.Stdin.Fd()); term.IsTerminal(fd) {
 		sys.ReadPassword = func(ctx context.Context) ([]byte, error) { return readPassword(ctx, fd) }

@@ -38,11 +38,15 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	if p.total == 0 {
 		step = p.shown // a line whenever the size has doubled
 	}
+	interval := logProgressInterval
+	if p.sys.ErrIsTerminal {
+		interval = statusInterval
+	}
 	switch {
 	case p.ended:
 	case p.sys.statusLine != nil:
 		p.sys.statusLine.set(p.text())
-	case time.Since(p.last) >= logProgressInterval && p.done-p.shown >= step && p.done != p.total:
+	case time.Since(p.last) >= interval && p.done-p.shown >= step && p.done != p.total:
 		p.print("")
 	}
 	return len(b), nil

@@ -44,6 +44,12 @@ func TestStatusLine(t *testing.T) {
 		_, _ = io.WriteString(c.statusLine.counter("Sending", 0), "abc")
 		time.Sleep(statusInterval)
 	}
+	send := func(c *call) {
+		p := newProgress(c.IO, "Sending", 0, true)
+		time.Sleep(statusDelay - statusInterval/2)
+		_, _ = io.WriteString(p, "abc")
+		time.Sleep(statusInterval)
+	}
 	ask := func(c *call) { _, _ = c.secretInput(t.Context(), "Key") }
 	for name, tc := range map[string]struct {
 		outIsTTY, errIsTTY bool
@@ -51,13 +57,15 @@ func TestStatusLine(t *testing.T) {
 		body               func(*call)
 		want               string
 	}{
-		"terminal": {true, true, "", work, first + eraseLine + "out\n" + second + eraseLine},
-		"pipeline": {false, true, "", work, first + eraseLine + "out\n"},
-		"script":   {false, false, "", work, "out\n"},
-		"JSON":     {true, true, "-format=json", work, "out\n"},
-		"quick":    {true, true, "", func(*call) {}, ""},
-		"prompt":   {true, true, "", ask, "Key (will be hidden): \n"},
-		"stdin":    {true, true, "", func(c *call) { _, _ = io.ReadAll(c.Stdin) }, ""},
+		"terminal":       {true, true, "", work, first + eraseLine + "out\n" + second + eraseLine},
+		"pipeline":       {false, true, "", work, "out\n"},
+		"piped transfer": {false, true, "", send, "Sending: 3 B\n"},
+		"background":     {true, true, "", work, "out\n"},
+		"script":         {false, false, "", work, "out\n"},
+		"JSON":           {true, true, "-format=json", work, "out\n"},
+		"quick":          {true, true, "", func(*call) {}, ""},
+		"prompt":         {true, true, "", ask, "Key (will be hidden): \n"},
+		"stdin":          {true, true, "", func(c *call) { _, _ = io.ReadAll(c.Stdin) }, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var screen strings.Builder
@@ -65,6 +73,7 @@ func TestStatusLine(t *testing.T) {
 			defer time.AfterFunc(2*statusDelay+statusInterval/2, func() { keyboard.Close() }).Stop()
 			sys := IO{
 				Stdin: stdin, Stdout: &screen, Stderr: &screen, OutIsTerminal: tc.outIsTTY, ErrIsTerminal: tc.errIsTTY,
+				outIsPipe: !tc.outIsTTY, inBackground: func() bool { return name == "background" },
 				LookupEnv:    func(string) (string, bool) { return "", false },
 				ReadPassword: func(context.Context) ([]byte, error) { return io.ReadAll(stdin) },
 			}

@@ -17,13 +17,13 @@ const (
 // statusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
 // so it is erased before any output, and stays hidden during a prompt. A nil statusLine shows nothing.
 type statusLine struct {
-	terminal io.Writer
+	terminal     io.Writer
+	inBackground func() bool
 
 	mu      sync.Mutex
 	detail  string // replaces the command's activity
 	visible bool
 	midLine bool // the last output has no newline yet, as in a prompt
-	piped   bool // stdout has fed another process, which may now be writing to the terminal
 	pauses  int
 }
 
@@ -31,12 +31,15 @@ type statusLine struct {
 func showStatus(c *call, activity string) (stop func()) {
 	// "kubectl exec -t" merges both streams, so a script may be parsing the JSON on a terminal.
 	parsed := c.OutIsTerminal && (c.given("format", "field") || c.env("VAULT_FORMAT") != "")
-	if activity == "" || !c.ErrIsTerminal || c.env("TERM") == "dumb" || parsed {
+	// The next process in a pipeline may prompt on the terminal at any time.
+	if activity == "" || !c.ErrIsTerminal || c.outIsPipe || c.env("TERM") == "dumb" || parsed {
 		return func() {}
 	}
-	s := &statusLine{terminal: c.Stderr}
-	c.statusLine, c.Stdin = s, statusReader{s, c.Stdin}
-	c.Stdout, c.Stderr = statusWriter{s, c.Stdout, c.OutIsTerminal}, statusWriter{s, c.Stderr, true}
+	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground}
+	c.statusLine, c.Stdin, c.Stderr = s, statusReader{s, c.Stdin}, statusWriter{s, c.Stderr}
+	if c.OutIsTerminal {
+		c.Stdout = statusWriter{s, c.Stdout}
+	}
 	start, done := time.Now(), make(chan struct{})
 	go func() {
 		for wait := statusDelay; ; wait = statusInterval {
@@ -63,18 +66,21 @@ func (s *statusLine) update(change func()) {
 	}
 }
 
+// inForeground is checked before each write, because the user can move a running job to the background.
+func (s *statusLine) inForeground() bool { return s.inBackground == nil || !s.inBackground() }
+
 func (s *statusLine) draw(activity string, elapsed time.Duration) {
-	if !s.midLine && !s.piped && s.pauses == 0 {
+	if !s.midLine && s.pauses == 0 && s.inForeground() {
 		fmt.Fprintf(s.terminal, "%s[%s] %s", eraseLine, elapsed.Truncate(time.Second), cmp.Or(s.detail, activity))
 		s.visible = true
 	}
 }
 
 func (s *statusLine) erase() {
-	if s.visible {
+	if s.visible && s.inForeground() {
 		fmt.Fprint(s.terminal, eraseLine)
-		s.visible = false
 	}
+	s.visible = false
 }
 
 // set replaces the line's text. It must be short, because a line that wraps cannot be erased.
@@ -92,16 +98,15 @@ func (s *statusLine) counter(label string, total int64) *transferProgress {
 }
 
 type statusWriter struct {
-	line       *statusLine
-	to         io.Writer
-	isTerminal bool
+	line *statusLine
+	to   io.Writer
 }
 
 func (w statusWriter) Write(p []byte) (n int, err error) {
 	w.line.update(func() {
 		w.line.erase()
 		if n, err = w.to.Write(p); n > 0 {
-			w.line.midLine, w.line.piped = p[n-1] != '\n', w.line.piped || !w.isTerminal
+			w.line.midLine = p[n-1] != '\n'
 		}
 	})
 	return n, err
