@@ -25,6 +25,7 @@ type command struct {
 	usage    string // what follows the name, such as "[options] PATH"
 	help     string // paragraphs and examples; "{cmd}" stands for the full name, "{program}" for the binary
 	activity string // what the status line says, if the command can take long
+	status   statusMode
 	min, max int    // how many positional arguments; max < 0 is any number
 	output   output // which of the standard flags it has
 	setup    func(f *flag.FlagSet) action
@@ -209,7 +210,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, err)
 	}
 	carried := &call{screen: screen{sys, opts}, words: strings.Fields(path), args: flags.Args(), flags: flags}
-	stopStatus := showStatus(carried, c.activity)
+	stopStatus := showStatus(carried, c.activity, c.status)
 	err := describe(ctx, carried, body(ctx, carried))
 	stopStatus()
 	return report(sys, adviseOnDenial(carried, err))

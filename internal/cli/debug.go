@@ -24,7 +24,7 @@ func debugTargets() []string {
 
 func debugCommand() *command {
 	return &command{
-		name: "debug", synopsis: "Collect diagnostics from a server", activity: "Collecting diagnostics",
+		name: "debug", synopsis: "Collect diagnostics from a server", activity: "Collecting diagnostics", status: statusAlways,
 		usage: "[options]", output: plain,
 		help: `
 Collects status, host information, metrics, logs and profiles from the server at -address. The command writes them

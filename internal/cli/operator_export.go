@@ -13,7 +13,7 @@ import (
 
 func exportCommand() *command {
 	return &command{
-		name: "export", synopsis: "Export all data to a file that other tools can read", activity: "Exporting",
+		name: "export", synopsis: "Export all data to a file that other tools can read", activity: "Exporting", status: statusAlways,
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
 Exports all of the cluster's data as JSON lines: every version of every secret, and all policies, users, tokens,

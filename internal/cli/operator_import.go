@@ -62,7 +62,7 @@ sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
-		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster", activity: "Importing",
+		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster", activity: "Importing", status: statusEarly,
 		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
 		help: importHelp,
 		setup: func(f *flag.FlagSet) action {

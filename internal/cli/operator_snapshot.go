@@ -30,7 +30,7 @@ func snapshotGroup() *command {
 
 func snapshotSaveCommand() *command {
 	return &command{
-		name: "save", synopsis: "Save a snapshot of the cluster to a file", activity: "Saving the snapshot",
+		name: "save", synopsis: "Save a snapshot of the cluster to a file", activity: "Saving the snapshot", status: statusAlways,
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all of the cluster's data to a file. The data stays encrypted, exactly as in storage. The file appears only

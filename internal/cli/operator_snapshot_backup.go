@@ -18,7 +18,7 @@ type backupResult struct {
 
 func snapshotBackupCommand() *command {
 	return &command{
-		name: "backup", synopsis: "Take a schedule's snapshot now, and wait for it", activity: "Backing up",
+		name: "backup", synopsis: "Take a schedule's snapshot now, and wait for it", activity: "Backing up", status: statusEarly,
 		usage: "[options] [NAME]", max: 1, output: formatted,
 		help: `
 Has the server take a snapshot for the schedule NAME, or for every schedule, and waits until the snapshot is stored

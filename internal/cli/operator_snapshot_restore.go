@@ -33,7 +33,7 @@ snapshot of another cluster. Every node is then sealed, and needs the keys or th
 
 func snapshotRestoreCommand() *command {
 	return &command{
-		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot", activity: "Restoring the snapshot",
+		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot", activity: "Restoring the snapshot", status: statusAlways,
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: formatted,
 		help: snapshotRestoreHelp,
 		setup: func(f *flag.FlagSet) action {

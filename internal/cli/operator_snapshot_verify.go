@@ -44,7 +44,7 @@ type snapshotKeys struct {
 
 func snapshotVerifyCommand() *command {
 	return &command{
-		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot", activity: "Verifying the snapshot",
+		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot", activity: "Verifying the snapshot", status: statusEarly,
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: snapshotVerifyHelp,
 		setup: func(f *flag.FlagSet) action {

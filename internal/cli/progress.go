@@ -27,6 +27,7 @@ type transferProgress struct {
 }
 
 func newProgress(sys IO, label string, total int64, quiet bool) *transferProgress {
+	sys.statusLine.update(func() { sys.statusLine.late = false }) // a transfer makes any command slow
 	return &transferProgress{sys: sys, label: label, total: total, quiet: quiet, last: time.Now()}
 }
 

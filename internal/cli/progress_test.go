@@ -61,6 +61,10 @@ func TestStatusLine(t *testing.T) {
 		"pipeline":       {false, true, "", work, "out\n"},
 		"piped transfer": {false, true, "", send, "Sending: 3 B\n"},
 		"background":     {true, true, "", work, "out\n"},
+		"scan":           {true, true, "", work, "out\n"},
+		"slow scan":      {true, true, "", func(*call) { time.Sleep(lateStatusDelay + statusInterval/2) }, eraseLine + "[10s] Working" + eraseLine},
+		"download":       {true, true, "", send, second + eraseLine},
+		"save":           {true, true, "-format=json", send, second + eraseLine},
 		"script":         {false, false, "", work, "out\n"},
 		"JSON":           {true, true, "-format=json", work, "out\n"},
 		"quick":          {true, true, "", func(*call) {}, ""},
@@ -80,6 +84,10 @@ func TestStatusLine(t *testing.T) {
 			long := command{activity: "Working", output: formatted, setup: func(*flag.FlagSet) action {
 				return func(_ context.Context, c *call) error { tc.body(c); return nil }
 			}}
+			long.status = statusEarly
+			if like := map[string]*command{"scan": scanCommand(), "slow scan": scanCommand(), "download": snapshotInspectCommand(), "save": snapshotSaveCommand()}[name]; like != nil {
+				long.status = like.status
+			}
 			if long.run(t.Context(), sys, "vault long", strings.Fields(tc.args)); screen.String() != tc.want {
 				t.Errorf("%s: got %q, want %q", name, screen.String(), tc.want)
 			}

@@ -9,9 +9,19 @@ import (
 )
 
 const (
-	statusDelay    = time.Second // a quick command shows no status
-	statusInterval = 200 * time.Millisecond
-	eraseLine      = "\r\x1b[K"
+	statusDelay     = time.Second // a quick command shows no status
+	lateStatusDelay = 10 * time.Second
+	statusInterval  = 200 * time.Millisecond
+	eraseLine       = "\r\x1b[K"
+)
+
+// statusMode says when a command shows its status line. "kubectl exec -t" merges both streams, so a script may be reading the terminal.
+type statusMode int
+
+const (
+	statusLate   statusMode = iota // usually quick: after lateStatusDelay, unless a format is selected
+	statusEarly                    // usually slow: after statusDelay, unless a format is selected
+	statusAlways                   // usually slow, with no formatted output: after statusDelay
 )
 
 // statusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
@@ -22,20 +32,20 @@ type statusLine struct {
 
 	mu      sync.Mutex
 	detail  string // replaces the command's activity
+	late    bool   // wait for lateStatusDelay
 	visible bool
 	midLine bool // the last output has no newline yet, as in a prompt
 	pauses  int
 }
 
 // showStatus runs a status line for c until stop is called.
-func showStatus(c *call, activity string) (stop func()) {
-	// "kubectl exec -t" merges both streams, so a script may be parsing the JSON on a terminal.
-	parsed := c.OutIsTerminal && (c.given("format", "field") || c.env("VAULT_FORMAT") != "")
+func showStatus(c *call, activity string, mode statusMode) (stop func()) {
+	parsed := mode != statusAlways && c.OutIsTerminal && (c.given("format", "field") || cmp.Or(c.env("VAULT_FORMAT"), "table") != "table")
 	// The next process in a pipeline may prompt on the terminal at any time.
 	if activity == "" || !c.ErrIsTerminal || c.outIsPipe || c.env("TERM") == "dumb" || parsed {
 		return func() {}
 	}
-	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground}
+	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground, late: mode == statusLate}
 	c.statusLine, c.Stdin, c.Stderr = s, statusReader{s, c.Stdin}, statusWriter{s, c.Stderr}
 	if c.OutIsTerminal {
 		c.Stdout = statusWriter{s, c.Stdout}
@@ -70,7 +80,7 @@ func (s *statusLine) update(change func()) {
 func (s *statusLine) inForeground() bool { return s.inBackground == nil || !s.inBackground() }
 
 func (s *statusLine) draw(activity string, elapsed time.Duration) {
-	if !s.midLine && s.pauses == 0 && s.inForeground() {
+	if (!s.late || elapsed >= lateStatusDelay) && !s.midLine && s.pauses == 0 && s.inForeground() {
 		fmt.Fprintf(s.terminal, "%s[%s] %s", eraseLine, elapsed.Truncate(time.Second), cmp.Or(s.detail, activity))
 		s.visible = true
 	}
@@ -94,7 +104,7 @@ func (s *statusLine) pause() (resume func()) {
 
 // counter shows the number of bytes that are written to it. Unlike newProgress, it prints nothing to a log.
 func (s *statusLine) counter(label string, total int64) *transferProgress {
-	return newProgress(IO{Stderr: io.Discard, statusLine: s}, label, total, true)
+	return &transferProgress{sys: IO{Stderr: io.Discard, statusLine: s}, label: label, total: total, quiet: true}
 }
 
 type statusWriter struct {

@@ -73,7 +73,7 @@ func TestTerminalProgress(t *testing.T) {
 	}))
 	t.Cleanup(stalled.Close)
 	shown := regexp.MustCompile(`s\] Saving the snapshot: 2 B`)
-	if out, err := openTerminal(t, stalled.URL).RunUntil(t.Context(), "vault operator raft snapshot save x.snap", shown, func() {}); err != nil {
+	if out, err := openTerminal(t, stalled.URL).RunUntil(t.Context(), "VAULT_FORMAT=json vault operator raft snapshot save x.snap", shown, func() {}); err != nil {
 		t.Fatal(err, out)
 	}
 }
