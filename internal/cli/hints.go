@@ -65,7 +65,8 @@ func adviseOnDenial(c *call, err error) error {
 	return withNextCommand(c, err, "To see why, run:", strings.TrimSpace("policy explain "+flags), path)
 }
 
-// requestCapability is the capability that a request needs. A write counts as update: the explanation says if it may need create.
+// requestCapability is the capability to explain for a request. The client cannot tell whether a write needed create, so it asks about update.
+// The server then proposes a rule with both, if the path distinguishes them.
 func requestCapability(method string, query url.Values) string {
 	for _, verb := range []string{"list", "scan"} {
 		if query.Get(verb) == "true" {

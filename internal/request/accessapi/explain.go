@@ -199,6 +199,9 @@ func (e *explainer) suggest(path string) {
 		return
 	}
 	needed := fmt.Sprintf("%q", e.target.Operation)
+	if e.target.Operation == engine.Update && e.target.Route != nil && e.target.Route.Exists != nil {
+		needed = `"create", "update"` // the first write needs create, and the caller must not learn whether the path exists
+	}
 	if e.target.NeedsSudo() {
 		needed += `, "sudo"`
 	}

@@ -63,6 +63,10 @@ VAULT_TOKEN=$(vault token create -policy=team -no-default-policy -field=token)`)
 			t.Errorf("%s:\n%s\n%s\nwant %q", line, out, got, want)
 		}
 	}
+	if out, err := term.Type(t.Context(), `{ vault policy explain -api -capability=update secret/data/new || true; } | sed -n '/^path/,/^}/p' | VAULT_TOKEN=root vault policy write team -
+vault kv put secret/new a=b && vault kv put secret/new a=c`); err != nil {
+		t.Errorf("the proposed rule does not allow the writes: %v\n%s", err, out)
+	}
 }
 
 func TestTerminalProgress(t *testing.T) {
