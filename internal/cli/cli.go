@@ -161,6 +161,8 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 	found, words, rest := root.find(root.rewriteHelp(rest))
 	path := strings.Join(append([]string{program}, words...), " ")
 	switch {
+	case found.program && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && similarNames(rest[0], found.subNames()) != nil:
+		return report(sys, usagef("%s", found.unknownCommand(path, rest)))
 	case found.program:
 		run := programs[found.name]
 		if run == nil {
@@ -170,6 +172,9 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 		return run(ctx, rest)
 	case found.absent:
 		fmt.Fprintf(sys.Stderr, "%q is a Vault command that this release does not have yet.\n", path)
+		if args[1] == "help" {
+			return exitOK
+		}
 		return exitUsage
 	case found.setup == nil:
 		return found.group(sys, path, rest)

@@ -130,11 +130,9 @@ func (c *command) group(sys IO, path string, args []string) int {
 	case top:
 		code = exitUnknown
 	}
-	unknown := len(args) > 0 && !isHelp(args[0]) && args[0] != "help"
-	if code == exitOK || !unknown {
+	if len(args) == 0 || args[0] == "help" || code == exitOK && strings.HasPrefix(args[0], "-") {
 		fmt.Fprintln(out, c.groupHelp(path))
-	}
-	if unknown {
+	} else {
 		sys.complain(ansiRed, c.unknownCommand(path, args))
 	}
 	return code

@@ -89,7 +89,7 @@ func (l *login) authenticate(ctx context.Context, c *call, client *api.Client) (
 		secret, err = l.withMethod(ctx, c, client)
 	}
 	if err != nil {
-		return nil, apiError("Error authenticating", err)
+		return nil, apiError("Error authenticating", suggestMethod(err, l.method))
 	}
 	if secret == nil {
 		return nil, answerf("The server sent no token: check that -method and -path refer to the same auth method")

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/usertext/spelling"
 )
@@ -34,6 +37,9 @@ func (c *command) unknownCommand(path string, args []string) string {
 	text := "Unknown command: " + path + " " + typed + "\n"
 	if !spelling.IsName(typed) {
 		text = "Unknown command (not shown, because it may be a secret).\n"
+	}
+	if name := strings.TrimLeft(typed, "-"); c.name == "" && spelling.Closest(name, []string{"help", "version"}) != nil {
+		typed = name
 	}
 	if strings.HasPrefix(typed, "-") {
 		text += "Flags go after the command's name. "
@@ -95,10 +101,20 @@ const (
 	auditTypes  = "file, http, socket, syslog"
 )
 
+// suggestMethod adds a suggestion to a refused login. The server does not tell an anonymous client whether the method exists.
+func suggestMethod(err error, typed string) error {
+	meant := similarNames(typed, strings.Split(authTypes+", token", ", "))
+	if _, refused := errors.AsType[*api.ResponseError](err); !refused || meant == nil || slices.Contains(meant, typed) {
+		return err
+	}
+	return fmt.Errorf("%w\n\nDid you mean -method=%s?", err, strings.Join(meant, " or "))
+}
+
 // suggestType adds a suggestion to err, if err says that the server does not know the type.
 func suggestType(err error, typed, types string) error {
 	names, text := strings.Split(types, ", "), err.Error()
-	unknown := strings.Contains(text, "not found in the catalog: "+typed+";") || strings.Contains(text, "unknown audit device type")
+	unknown := strings.Contains(text, "not found in the catalog: "+typed+";") ||
+		types == auditTypes && strings.Contains(text, "audit device") && !slices.Contains(names, typed) // a default server refuses all types but file alike
 	if !unknown {
 		return err
 	}

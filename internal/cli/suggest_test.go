@@ -10,10 +10,13 @@ func TestSuggestions(t *testing.T) {
 	unknown := func(name string) answer {
 		return answer{400, `{"errors":["plugin not found in the catalog: ` + name + `; add it"]}`}
 	}
+	denied := answer{403, `{"errors":["permission denied"]}`}
 	term := newTerminal(t, serve(t, map[string]answer{
 		"POST sys/mounts/kv2": unknown("kv2"), "POST sys/auth/k8s": unknown("k8s"), "POST sys/mounts/aws": unknown("aws"),
 		"POST sys/mounts/pkix": {400, `{"errors":["path is in use"]}`},
-		"PUT sys/audit/fiel":   {400, `{"errors":["unknown audit device type"]}`},
+		"PUT sys/audit/sislog": {400, `{"errors":["cannot enable audit device via API"]}`},
+		"PUT auth/k8s/login":   denied, "PUT auth/userpas/login": denied, "PUT auth/jwt/login": denied,
+		"PUT sys/audit/fiel": {400, `{"errors":["unknown audit device type"]}`},
 	}))
 	for _, tc := range []struct {
 		line string
@@ -26,6 +29,14 @@ func TestSuggestions(t *testing.T) {
 		{"snapshot save " + secret, 127, ":\n    vault operator raft snapshot save"},
 		{"put", 127, ":\n    vault kv put\n    vault kv metadata put"},
 		{"hlep", 127, ":\n    vault -h"},
+		{"--verison", 127, ":\n    vault version"},
+		{"help statsu", 0, ":\n    vault status"},
+		{"help transform", 0, "does not have yet."},
+		{"agent generate-confg", 1, ":\n    vault agent generate-config"},
+		{"audit enable sislog", 2, "Did you mean syslog?"},
+		{"login -method=k8s", 2, "-method=kubernetes?"},
+		{"login -method=userpas", 2, "-method=userpass?"},
+		{"login -method=jwt", 2, "permission denied"},
 		{"kv set", 1, ":\n    vault kv put"},
 		{secret, 127, `"vault -h" lists the commands.`},
 		{"-token=" + secret + " status", 127, `name. "vault -h" lists the commands.`},

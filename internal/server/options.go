@@ -50,9 +50,9 @@ Options:
 
 `
 
-// ParseOptions reads the arguments after "server" and the documented VAULT_DEV_… variables. With -h it writes the usage to stderr and
+// ParseOptions reads the arguments after "server" and the documented VAULT_DEV_… variables. With -h it writes the usage to help and
 // returns flag.ErrHelp.
-func ParseOptions(args []string, stderr io.Writer) (Options, error) {
+func ParseOptions(args []string, help io.Writer) (Options, error) {
 	o := Options{DevListenAddress: defaultAddress}
 	if id := os.Getenv("VAULT_DEV_ROOT_TOKEN_ID"); id != "" {
 		o.DevRootTokenID = id
@@ -64,9 +64,9 @@ func ParseOptions(args []string, stderr io.Writer) (Options, error) {
 	o.acceptClientFlags(flags)
 	if err := spelling.ParseFlags(flags, args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
-			fmt.Fprint(stderr, serverUsage)
+			fmt.Fprint(help, serverUsage)
 			flags = o.flags() // without the client flags
-			flags.SetOutput(stderr)
+			flags.SetOutput(help)
 			flags.PrintDefaults()
 			return Options{}, err
 		}

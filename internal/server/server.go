@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP) // first of all: until then SIGHUP ends the process
 	defer signal.Stop(hup)
-	opts, err := ParseOptions(args, stderr)
+	opts, err := ParseOptions(args, stdout)
 	if err != nil {
 		return err
 	}

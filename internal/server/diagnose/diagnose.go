@@ -65,7 +65,7 @@ type options struct {
 	debug       bool
 }
 
-func parseOptions(args []string, stderr io.Writer) (options, error) {
+func parseOptions(args []string, help io.Writer) (options, error) {
 	var o options
 	var names []string
 	for _, g := range groups() {
@@ -94,8 +94,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	flags.BoolVar(&o.debug, "debug", false, "also print the effective configuration, without secrets, to standard error")
 	switch err := spelling.ParseFlags(flags, args); {
 	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(stderr, usage)
-		flags.SetOutput(stderr)
+		fmt.Fprint(help, usage)
+		flags.SetOutput(help)
 		flags.PrintDefaults()
 		return o, err
 	case err != nil:
@@ -108,7 +108,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 
 // Main runs the command and returns its exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	o, err := parseOptions(args, stderr)
+	o, err := parseOptions(args, stdout)
 	if errors.Is(err, flag.ErrHelp) {
 		return exitOK
 	}

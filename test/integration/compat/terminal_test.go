@@ -69,6 +69,12 @@ vault kv put secret/new a=b && vault kv put secret/new a=c`); err != nil {
 	}
 }
 
+func TestTerminalHelpOnStdout(t *testing.T) {
+	if out, err := openTerminal(t, startDev(t).addr).Type(t.Context(), "vault help server | grep Usage: && vault help operator diagnose | grep Usage:"); err != nil {
+		t.Error(err, out)
+	}
+}
+
 func TestTerminalProgress(t *testing.T) {
 	stalled := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte{0x1f, 0x8b})
