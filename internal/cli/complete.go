@@ -84,6 +84,12 @@ func (c *command) candidates(ctx context.Context, sys IO, path, before []string,
 			}
 		}
 	}
+	switch command := strings.Join(path, " "); {
+	case command == "completion":
+		return sortedKeys(completionScripts("", ""))
+	case command == "policy write" && len(before) > 0 && !strings.HasPrefix(before[len(before)-1], "-"):
+		return nil // the shell completes the file name
+	}
 	ctx, cancel := context.WithTimeout(ctx, completePatience)
 	defer cancel()
 	quiet := sys
@@ -185,7 +191,10 @@ Prints a script that completes commands, flags and paths. Load it in your shell'
 				if !ok {
 					return usagef("Unsupported shell: use bash, zsh or fish")
 				}
-				if c.args[0] == "zsh" {
+				switch c.args[0] {
+				case "bash":
+					script = fmt.Sprintf(bashCompletion, program)
+				case "zsh":
 					c.println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
 				}
 				c.println(script)
@@ -195,13 +204,20 @@ Prints a script that completes commands, flags and paths. Load it in your shell'
 	}
 }
 
+// bashCompletion falls back to file names, and adds no space after a folder, which "complete -C" cannot do.
+const bashCompletion = `__complete_%[1]s() {
+    mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} %[1]s "$@")
+    [[ ${COMPREPLY-} != */ ]] || compopt -o nospace
+}
+complete -o default -F __complete_%[1]s %[1]s`
+
 // completionScripts make each shell run binary to complete program. -autocomplete-uninstall must find the lines that earlier releases installed.
 func completionScripts(binary, program string) map[string]string {
 	return map[string]string{
 		"bash": "complete -C " + quote(binary) + " " + program,
 		"zsh":  "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + quote(binary) + " " + program,
 		"fish": "function __complete_" + program + "\n    set -lx COMP_LINE (commandline -cp)\n    test -z (commandline -ct)\n    and set COMP_LINE \"$COMP_LINE \"\n    " +
-			quote(binary) + "\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
+			quote(binary) + " | string match '*'\n    or __fish_complete_path (commandline -ct)\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
 	}
 }
 

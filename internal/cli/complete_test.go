@@ -31,6 +31,8 @@ func TestComplete(t *testing.T) {
 		{"vault kv get secret/a", nil, "secret/app\nsecret/apps/\n"},
 		{"vault read auth/u", nil, "auth/userpass/\n"},
 		{"vault policy read d", nil, "default\ndev\n"},
+		{"vault policy write x d", nil, ""},
+		{"vault completion ", nil, "bash\nfish\nzsh\n"},
 		{"vault auth tune ", nil, "token/\nuserpass/\n"},
 		{"vault operator init ", nil, ""},
 		{"", nil, ""},

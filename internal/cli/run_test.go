@@ -31,7 +31,7 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"help"}, 0, "\nCommon commands:\n    login ", ""},
 		{[]string{"help", "kv"}, 0, "Usage: vault kv <subcommand>", ""},
 		{[]string{"help", "kv", "delete", "secret/x"}, 0, "Usage: vault kv delete ", ""},
-		{[]string{"completion", "bash"}, 0, "complete -C vault vault\n", ""},
+		{[]string{"completion", "bash"}, 0, "-F __complete_vault vault\n", ""},
 		{[]string{"completion", "csh"}, 1, "", "bash, zsh or fish"},
 		{[]string{"bogus"}, 127, "", "Unknown command: vault bogus\n"},
 		{[]string{"nonsense"}, 127, "", "Unknown command: vault nonsense\n"},

@@ -36,7 +36,7 @@ func TestTerminalCompletion(t *testing.T) {
 		}
 		for _, name := range []string{"vault", "strongroom"} {
 			// script gives the shell a terminal of its own, so that its line editor reads the tabs.
-			line := `printf '` + tc.load + `\nNAME secr\t li\t -form\t js\t >out; exit\n' | script -qc '` + tc.start + `' log >/dev/null; cat log out`
+			line := `echo 'path "x" { capabilities = ["read"] }' >p.hcl; printf '` + tc.load + `\nNAME policy write x p.h\t && NAME kv put secr\tx a=b && NAME secr\t li\t -form\t js\t >out; exit\n' | script -qc '` + tc.start + `' log >/dev/null; cat log out`
 			if out, err := openTerminal(t, s.addr).Type(t.Context(), "export -n PS1 PS2; "+strings.ReplaceAll(line, "NAME", name)); err != nil || !strings.Contains(out, `"cubbyhole/": {`) {
 				t.Errorf("%s in %s: %v\n%s", name, shell, err, out)
 			}
