@@ -11,9 +11,10 @@ import (
 	"github.com/kylelemons/godebug/diff"
 )
 
-var namePattern = regexp.MustCompile(`^-{0,2}[A-Za-z][a-z_-]{0,39}$`)
+var namePattern = regexp.MustCompile(`^-*([\w-]{0,16}|[A-Za-z][a-z_-]{0,39})$`)
 
-// IsName reports whether word looks like a command or flag. Anything else may be a misplaced token or key, which an error must not repeat.
+// IsName reports whether word looks like a command or flag, or is too short for a token or key.
+// Anything else may be a misplaced secret, which an error must not repeat.
 func IsName(word string) bool { return namePattern.MatchString(word) }
 
 // Closest returns the names that are most similar to typed, or nil if none is similar.
@@ -46,12 +47,19 @@ func distance(typed, name string) (edits int) {
 
 // ParseFlags is flags.Parse, with a suggestion in the error for an unknown flag.
 func ParseFlags(flags *flag.FlagSet, args []string) error {
+	const notShown = ` (not shown, because it may be a secret): put "--" before an argument that starts with "-"`
 	err := flags.Parse(args)
 	if err == nil {
 		return nil
 	}
+	if arg, bad := strings.CutPrefix(err.Error(), "bad flag syntax: "); bad {
+		if name, _, _ := strings.Cut(arg, "="); IsName(name) {
+			return errors.New("bad flag syntax: " + name) // without its value, which may be a secret
+		}
+		return errors.New("bad flag syntax" + notShown)
+	}
 	typed, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -") // the flag package has no error types
-	if !unknown && !strings.HasPrefix(typed, "bad flag syntax") {
+	if !unknown {
 		return err
 	}
 	var names []string
@@ -64,7 +72,7 @@ func ParseFlags(flags *flag.FlagSet, args []string) error {
 		return fmt.Errorf("%w (did you mean -%s?)", err, strings.Join(closest, " or -"))
 	}
 	if !IsName(typed) {
-		return errors.New(`flag provided but not defined (not shown, because it may be a secret): put "--" before an argument that starts with "-"`)
+		return errors.New("flag provided but not defined" + notShown)
 	}
 	return err
 }
