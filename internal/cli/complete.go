@@ -195,6 +195,7 @@ Prints a script that completes commands, flags and paths. Load it in your shell'
 				case "bash":
 					script = fmt.Sprintf(bashCompletion, program)
 				case "zsh":
+					script = strings.Replace(script, " -C ", " -o default -C ", 1) // falls back to file names
 					c.println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
 				}
 				c.println(script)
