@@ -121,7 +121,7 @@ fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by
 # KUBECONFIG=FILE make e2e: on that cluster, with three nodes or more that have the images (make image), in namespaces that it makes and removes again.
 # What needs the power switches of nodes is left out there, and named.
 e2e: ## the production guide on real pods, typed into a terminal, and the days on which things break; needs root
-	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration -count=1 -timeout 40m -v -run 'TestPods|TestGitOps' ./test/integration/e2e
+	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration -count=1 -timeout 40m -v -run 'TestInstall|TestPods|TestGitOps' ./test/integration/e2e
 
 vet:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }

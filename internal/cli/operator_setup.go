@@ -182,9 +182,13 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 // checkSeals refuses a kit whose key would not decrypt the backups. The report tests each seal.
 func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	var report struct{ Data doctor.Report }
-	if err := requestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report); err != nil {
-		return answerf("%v\n\nThe cluster already exists, so this command needs an administrator's login in this pod. "+
-			"If a new cluster's set-up was interrupted before you got its kit, "+startOver, err)
+	err := requestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report)
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusForbidden {
+		return answerf("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
+			"    vault login -method=userpass username=admin\n\n" +
+			"Only if you never got a kit, and the cluster holds no data: " + startOver)
+	} else if err != nil {
+		return apiError("Error checking the cluster", err)
 	}
 	for _, check := range report.Data.Checks {
 		for _, f := range check.Findings {
@@ -208,7 +212,9 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 	}
 	if repeated { // the same pod, and so the same kit
 		s.kit.kitKeys = saved.Data
-		s.println(s.kit.render() + "# These are the cluster's FIRST password and shares, whatever changed since.")
+		const notice = "This kit has the cluster's FIRST password and shares, even if they changed."
+		s.println(s.kit.render() + "# " + notice)
+		s.complain(ansiYellow, notice)
 		return s.configure(ctx)
 	}
 	if err := s.configure(ctx); err != nil {

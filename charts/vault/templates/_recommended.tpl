@@ -27,7 +27,7 @@ seals:
   {{- end -}}
 {{- end -}}
 {{- if and $server.restore.url (not (hasSuffix ".snap" $server.restore.url)) -}}
-  {{- fail (printf "With recommended=true, server.restore.url may name only a single snapshot. To change the bucket, correct the Secret %s, restart the pods, and run vault operator setup" (include "vault.recommended.secretName" .)) -}}
+  {{- fail (printf "With recommended=true, server.restore.url may name only a single snapshot, so clear it with --set server.restore.url=. To change the bucket, correct the Secret %s, restart the pods, and run vault operator setup" (include "vault.recommended.secretName" .)) -}}
 {{- end -}}
 {{- $values := include "vault.recommended.values" . | fromYaml -}}
 {{- /* A default request could exceed the user's limit. */ -}}
@@ -77,7 +77,10 @@ enable_unauthenticated_access = ["generate-root"]
 {{/* The user's values, as flags for the kit. It omits those that select a version or an older snapshot. */}}
 {{- define "vault.recommended.flags" -}}
 {{- $defaults := mergeOverwrite (.Files.Get "files/defaults.yaml" | fromYaml) (dict "server" (include "vault.recommended.values" . | fromYaml)) -}}
-{{- $values := omit .Values "recommended" "defaultsRestored" -}}
+{{- /* A parent chart adds "enabled" and its own global values, and may rename this chart. */ -}}
+{{- $values := set (omit .Values "recommended" "defaultsRestored" "enabled") "global" dict -}}
+{{- range $name, $_ := $defaults.global }}{{ $_ := set $values.global $name (index $.Values.global $name) }}{{ end -}}
+{{- if ne .Chart.Name "vault" }}{{ $_ := set $values "nameOverride" (include "vault.name" .) }}{{ end -}}
 {{- range include "strongroom.values.changed" (dict "values" $values "defaults" $defaults "open" (list "server.resources") "path" "") | splitList "\n" | compact -}}
 {{- $path := (splitn " " 2 .)._1 -}}
 {{- $value := $values -}}
@@ -86,8 +89,12 @@ enable_unauthenticated_access = ["generate-root"]
 #     --set-json '{{ print $path "=" (toRawJson $value) | replace "'" "'\\''" }}'
 {{- end -}}
 {{- end -}}
-{{- if not (hasKey .Values.server "affinity") }} \
-#     --set server.affinity=
+{{- range $path := include "vault.defaults.removable" . | splitList " " -}}
+{{- $value := $values -}}
+{{- range splitList "." $path }}{{ $value = index $value . }}{{ end -}}
+{{- if kindIs "invalid" $value }} \
+#     --set {{ $path }}=null
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

@@ -8,7 +8,7 @@
 server.restore.at: remove this value after the restore. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
 {{- if and (include "vault.restore.on" .) (regexMatch "\\.snap/*$" (toString .Values.server.restore.url)) }}
-server.restore.url: names a single snapshot. After the restore, set the URL to the prefix that holds the snapshots. Otherwise the next restore ignores all newer snapshots
+server.restore.url: names a single snapshot. After the restore, {{ if .Values.recommended }}remove this value{{ else }}set the URL to the prefix that holds the snapshots{{ end }}. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
 {{- $monitor := .Values.serverTelemetry.serviceMonitor -}}
 {{- if and (include "vault.alerts.groups" .) (or $monitor.enabled .Values.global.serverTelemetry.prometheusOperator) (not $monitor.authorization) -}}

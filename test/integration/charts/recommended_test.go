@@ -17,11 +17,12 @@ func TestVaultRecommended(t *testing.T) {
 		statefulSet("manual updates", with(on, "server.updateStrategyType=OnDelete"), map[string]string{".spec.updateStrategy.type": "OnDelete"}),
 		{name: "the user's priority class", set: with(on, "server.priorityClassName=high"), file: "server-priorityclass.yaml", none: true},
 		{name: "the kit repeats the user's values", file: configFile,
-			set: with(on, "server.ha.replicas=1", "server.annotations.a=it's", "server.restore.at=2026-01-02T03:04:05Z", "server.affinity=null"),
+			set: with(on, "server.ha.replicas=1", "server.annotations.a=it's", "server.restore.at=2026-01-02T03:04:05Z", "server.affinity=null", "server.networkPolicy.ingress=null", "global.parent=x"),
 			want: map[string]string{kit: `*recommended=true \
 #     --set-json 'server.annotations={"a":"it'\''s"}' \
 #     --set-json 'server.ha.replicas=1' \
-#     --set server.affinity=
+#     --set server.affinity=null
+#     --set server.networkPolicy.ingress=null
 *`}},
 		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
 		refused("server.restore.secretName=other", "server.restore.secretName"),
