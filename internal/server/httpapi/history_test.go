@@ -175,6 +175,7 @@ func TestHistoryOutlivesANode(t *testing.T) {
 // awaitMoreLag writes once, and returns the lag of a node when it exceeds before.
 func awaitMoreLag(p *peer, token string, node int, before uint64) (lag uint64) {
 	p.t.Helper()
+	p.want(200, "", "GET", "auth/token/lookup-self", token, "") // waits for a new leader; a write to the lost one is not repeated
 	p.want(200, "", "POST", "auth/token/create", token, "{}")
 	poll.Until(p.t, "the lag grows", func() bool {
 		values := readHistory(p, token).Nodes[node].Lag
