@@ -29,8 +29,8 @@ Finishes a Helm release that has recommended=true. Run it in the first pod, with
 It initializes an empty cluster, and revokes that root token. In an existing cluster, log in first. It adds what is
 missing of secret/, Kubernetes logins, the user admin and the backup schedule, so you can run it again.
 
-The recovery kit goes to standard output. For an hour, another run in the same pod repeats a new cluster's key shares
-and password. The command ends with the report and exit code of "operator doctor".`,
+The recovery kit goes to standard output. For an hour, another run in the same pod repeats a new cluster's key
+shares and password. The command ends with the report and exit code of "operator doctor".`,
 		setup: func(f *flag.FlagSet) action {
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")

@@ -55,6 +55,9 @@ func InPod() Pod {
 
 // Host is the URL of the API server of the cluster that the pod runs in, or "".
 func (p Pod) Host() string {
+	if p.Getenv == nil {
+		return ""
+	}
 	host, port := p.Getenv("KUBERNETES_SERVICE_HOST"), p.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return ""

@@ -21,7 +21,7 @@ func TestVaultRecommended(t *testing.T) {
 			want: map[string]string{kit: `*recommended=true \
 #     --set-json 'server.annotations={"a":"it'\''s"}' \
 #     --set-json 'server.ha.replicas=1' \
-#     --set server.affinity=null
+#     --set server.affinity=null \
 #     --set server.networkPolicy.ingress=null
 *`}},
 		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
