@@ -74,7 +74,7 @@ func TestVaultConfig(t *testing.T) {
 				}
 				for name, value := range map[string]string{
 					"VAULT_API_ADDR": "http://192.0.2.2:8200", "VAULT_CLUSTER_ADDR": "https://vault-0.vault-internal:8201",
-					"VAULT_K8S_POD_NAME": "vault-0", "VAULT_K8S_NAMESPACE": "vault", "VAULT_TOKEN": "t", "HOSTNAME": "vault-0",
+					"VAULT_K8S_POD_NAME": "vault-0", "VAULT_K8S_NAMESPACE": "vault", "VAULT_TOKEN": "t", "HOSTNAME": "vault-0", "BACKUP_URL": "s3://backups/strongroom",
 				} {
 					t.Setenv(name, value)
 				}
