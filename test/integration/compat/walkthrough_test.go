@@ -22,6 +22,8 @@ URL: POST {addr}/v1/sys/mounts/nothing-such
 Code: 400. Errors:
 
 * {any}nothing-such{any}
+
+Built-in types: {any}kv-v2{any}
 `},
 		{run: "vault auth enable kubernetes", stdout: "Success! Enabled kubernetes auth method at: kubernetes/\n"},
 		{run: "vault secrets list", stdout: `Path          Type         Accessor              Description
