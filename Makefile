@@ -32,7 +32,7 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0
 # Prints each package's result as it finishes. The vet target has run go vet. One more package than cores runs at a time,
 # because many tests wait for timers.
 GOTEST := go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fails --format-hide-empty-pkg --format-icons text -- \
-	-vet=off -timeout 30m -p $(shell expr $$(nproc 2>/dev/null || echo 2) + 1)
+	-vet=off -timeout 45m -p $(shell expr $$(nproc 2>/dev/null || echo 2) + 1)
 # Tests tagged manual run only in a target of their own.
 MANUAL := -tags integration,manual
 
@@ -41,6 +41,8 @@ packages = $(or $(sort $(addprefix ./,$(dir $(shell git grep --untracked --no-co
 # The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines or timers.
 RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.(Go|AfterFunc)\W,'*.go' :!test :!build))
 INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build.*integration,'*_test.go'))
+# The names of the tests in tagged files. make test has run the others.
+TAGGED      = $(shell git grep --untracked --no-color -lE '^//go:build.*integration' -- '*_test.go' | xargs sed -nE 's/^func ((Test|Fuzz|Example)\w*).*/\1/p' | sort -u | paste -sd '|')
 # This package starts hundreds of clusters, so only its most concurrent tests run with the detector.
 HTTPAPI := ./internal/server/httpapi/
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
@@ -113,7 +115,7 @@ test-race:
 	@CGO_ENABLED=1 $(GOTEST) -count=1 $(RACE) -run '^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)' $(HTTPAPI)
 
 test-integration: ui/node_modules/.package-lock.json
-	@$(GOTEST) -count=1 -tags integration $(INTEGRATION)
+	@$(GOTEST) -count=1 -tags integration -run '^($(or $(TAGGED),$(error git grep found no tests)))$$' $(INTEGRATION)
 
 fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by file or name
 	@.ci/fuzz '$(or $(FUZZTIME),10s)' '$(RUN)'

@@ -40,7 +40,7 @@ func hostileValue(r *rand.Rand, depth int) any {
 var secretPattern = regexp.MustCompile(`(?i)marker\d|7391482600\d\d\d`)
 
 // The bounds are those of docs/format/audit.md.
-func TestAuditRecordsAreBoundedAndHoldNoValue(t *testing.T) {
+func TestExhaustiveAuditRecordBounds(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	s.Must(s.Root, engine.Update, "sys/mounts/one", `{"type":"kv"}`)
 	c.Take()
