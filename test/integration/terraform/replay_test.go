@@ -30,6 +30,9 @@ const (
 // ldapMapping matches the paths whose lists have another order in the full recording: they are sorted now, as in Vault.
 var ldapMapping = regexp.MustCompile(`^/v1/auth/tf-ldap/(users|groups)/`)
 
+// buildVersion matches the server's own version, which has changed since the recording.
+var buildVersion = regexp.MustCompile(`^\d+\.\d+\.\d+-dev\b`)
+
 // TestRecorded replays the provider's requests, and compares each response with the one that Terraform accepted.
 func TestRecorded(t *testing.T) {
 	for _, recording := range []string{fullRecording, olderRecording} {
@@ -208,6 +211,9 @@ func (k known) match(path string, want, got any) string {
 	switch want := want.(type) {
 	case string:
 		if number, ok := got.(float64); ok && want == "‹number›" && number >= 0 {
+			return ""
+		}
+		if buildVersion.MatchString(want) && buildVersion.MatchString(fmt.Sprint(got)) {
 			return ""
 		}
 		if text, ok := got.(string); !ok || !k.learn(want, text) {
