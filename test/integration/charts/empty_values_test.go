@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -34,7 +35,7 @@ telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts:
 		"controller.manager.resources.*", "hooks.resources.*", "telemetry.dashboard.labels.*")
 }
 
-// testEmptyValues empties, in turn, every value and every section that values.yaml or the schema names, with given
+// testEmptyValues empties every value and every section that values.yaml or the schema names, with given
 // switching the chart's features on. The chart must render as if the value were left out. The paths in removable, where
 // a final * stands for all keys below, are the documented exceptions: emptying them must change the result.
 func testEmptyValues(t *testing.T, c chart, given map[string]any, removable ...string) {
@@ -58,21 +59,32 @@ func testEmptyValues(t *testing.T, c chart, given map[string]any, removable ...s
 	if !strings.Contains(all, "\nkind: ServiceMonitor\n") {
 		t.Fatalf("the given values render:\n%s", all)
 	}
-	for _, path := range valuePaths(t, c) {
-		t.Run(path, func(t *testing.T) {
-			t.Parallel()
-			names, byDefault := strings.Split(path, "."), all
-			if without := withValue(given, names, false); !reflect.DeepEqual(without, given) {
-				byDefault = render(t, without)
-			}
-			line, got, want := firstDifference(render(t, withValue(given, names, true)), byDefault)
-			switch exception := slices.ContainsFunc(removable, func(pattern string) bool { return matches(path, pattern) }); {
+	expect := func(name string, emptied, without map[string]any, exception bool) {
+		t.Run(name, func(t *testing.T) {
+			switch line, got, want := firstDifference(render(t, emptied), render(t, without)); {
 			case exception && line == 0:
 				t.Error("an empty value removes nothing")
 			case !exception && line > 0:
 				t.Errorf("with an empty value, line %d is\n%s\nand with the default\n%s", line, got, want)
 			}
 		})
+	}
+	// Rendering is slow, so values that should change nothing are emptied together. Those of one depth cannot contain each other.
+	byDepth := map[int]map[string]any{}
+	for _, path := range valuePaths(t, c) {
+		names := strings.Split(path, ".")
+		exception := slices.ContainsFunc(removable, func(pattern string) bool { return matches(path, pattern) })
+		if without := withValue(given, names, false); exception || !reflect.DeepEqual(without, given) {
+			expect(path, withValue(given, names, true), without, exception)
+			continue
+		}
+		if byDepth[len(names)] == nil {
+			byDepth[len(names)] = given
+		}
+		byDepth[len(names)] = withValue(byDepth[len(names)], names, true)
+	}
+	for depth, emptied := range byDepth {
+		expect("depth "+strconv.Itoa(depth), emptied, given, false)
 	}
 }
 
