@@ -1,7 +1,7 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
+.PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration test-faults need-root fuzz e2e \
 	vet lint lint-go lint-ui generated fmt generate bench chaos lifecycle soak image package terraform takeover compare plugins kubelogin clean \
 	vulncheck bump need-tag release publish
 
@@ -40,11 +40,13 @@ MANUAL := -tags integration,manual
 packages = $(or $(sort $(addprefix ./,$(dir $(shell git grep --untracked --no-color -lE '$(1)' -- $(2))))),$(error git grep found no packages))
 # The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines or timers.
 RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.(Go|AfterFunc)\W,'*.go' :!test :!build))
-INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build.*integration,'*_test.go'))
+INTEGRATION = $(filter-out $(RACED) $(FAULTS),$(call packages,^//go:build.*integration,'*_test.go'))
 # The names of the tests in tagged files. make test has run the others.
 TAGGED      = $(shell git grep --untracked --no-color -lE '^//go:build.*integration' -- '*_test.go' | xargs sed -nE 's/^func ((Test|Fuzz|Example)\w*).*/\1/p' | sort -u | paste -sd '|')
 # This package starts hundreds of clusters, so only its most concurrent tests run with the detector.
 HTTPAPI := ./internal/server/httpapi/
+# This package runs alone. It keeps dozens of servers busy, which leaves other tests' Kubernetes nodes too little CPU time.
+FAULTS := ./test/integration/faults/
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
 UNRACED := golang.org/x/crypto/blowfish $(addprefix crypto/internal/fips140/,bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem)
 # Kubernetes' clients compile faster without inlining. The tag pebblegozstd selects the zstd of releases, not the C library.
@@ -106,9 +108,9 @@ need-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'The integration tests install Debian packages and start pods: run them as root, or run make test.' >&2; exit 1; }
 
 test-rest: need-root
-	@node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH $(MAKE) --no-print-directory --keep-going lint generated test-race test-integration
+	@node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH $(MAKE) --no-print-directory --keep-going lint generated test-race test-integration test-faults
 
-# Go's test cache does not see services, system packages or what a browser reads, so these two never use it.
+# Go's test cache does not see services, system packages or what a browser reads, so these three never use it.
 # The detector leaves out the tests that repeat one step thousands of times. make test has run them.
 test-race:
 	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=50 $(GOTEST) -count=1 $(RACE) -skip '^Test(ScaleOf|Exhaustive)' $(RACED)
@@ -116,6 +118,9 @@ test-race:
 
 test-integration: ui/node_modules/.package-lock.json
 	@$(GOTEST) -count=1 -tags integration -run '^($(or $(TAGGED),$(error git grep found no tests)))$$' $(INTEGRATION)
+
+test-faults:
+	@$(GOTEST) -count=1 -tags integration $(FAULTS)
 
 fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by file or name
 	@.ci/fuzz '$(or $(FUZZTIME),10s)' '$(RUN)'
