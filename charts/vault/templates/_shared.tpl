@@ -67,12 +67,13 @@ A line is "set PATH", or "unknown PATH" for a name that the defaults lack.
 {{- range $name, $value := .values -}}
   {{- $path := print $.path ($name | replace "\n" " ") -}}
   {{- $default := index $.defaults $name -}}
+  {{- $given := or $value (has (toJson $value) (list "false" "0")) -}}
   {{- if or (kindIs "invalid" $value) (deepEqual $value $default) -}}
   {{- else if not (hasKey $.defaults $name) -}}
-    {{- if or $value (kindIs "bool" $value) }}{{ print "unknown " $path "\n" }}{{ end -}}
+    {{- if $given }}{{ print "unknown " $path "\n" }}{{ end -}}
   {{- else if and $default (kindIs "map" $default) (kindIs "map" $value) (not (has $path $.open)) -}}
     {{- include "strongroom.values.changed" (dict "values" $value "defaults" $default "open" $.open "path" (print $path ".")) -}}
-  {{- else if and (or $value $default) (ne (toJson $value) (toJson $default)) -}}
+  {{- else if and (or $given $default) (ne (toJson $value) (toJson $default)) -}}
     {{- print "set " $path "\n" -}}
   {{- end -}}
 {{- end -}}

@@ -24,6 +24,8 @@ func TestVaultRecommended(t *testing.T) {
 #     --set server.affinity=null \
 #     --set server.networkPolicy.ingress=null
 *`}},
+		{name: "the kit repeats a zero", set: with(on, "server.ha.disruptionBudget.maxUnavailable=0"), file: configFile,
+			want: map[string]string{kit: "*'server.ha.disruptionBudget.maxUnavailable=0'*"}},
 		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
 		refused("server.restore.secretName=other", "server.restore.secretName"),
 		refused("server.restore.url=s3://other", "only a single snapshot"),
