@@ -22,9 +22,9 @@ func auditEnableCommand() *command {
 		name: "enable", synopsis: "Enable an audit device",
 		usage: "[options] TYPE [CONFIG K=V...]", min: 1, max: -1, output: plain,
 		help: `
-Enables an audit device. The default path is the name of the device's type; -path sets a different path. The server
-must have unsafe_allow_api_audit_creation set. Without that setting, declare audit devices in the server's
-configuration.
+Enables an audit device. The default path is the name of the device's type; -path sets a different path.
+By default, the server accepts only file devices in its audit_directories, without log_raw. Declare other devices in
+the server's configuration.
 
     $ {cmd} file file_path=/var/log/strongroom/audit.log`,
 		setup: func(f *flag.FlagSet) action {
