@@ -186,6 +186,7 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusForbidden {
 		return answerf("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
 			"    vault login -method=userpass username=admin\n\n" +
+			"If the cluster has no such user yet, run vault login with a root token.\n" +
 			"Only if you never got a kit, and the cluster holds no data: " + startOver)
 	} else if err != nil {
 		return apiError("Error checking the cluster", err)
