@@ -77,8 +77,8 @@ func (d *days) beginApp(t *testing.T) {
 		manifest, _, _ = strings.Cut(app, "---\n")
 		store = "emptyDir: {}"
 	}
-	d.kubectl(t, "rollout", "status", "daemonset/csi-vault-csi-driver", "-n", driverSpace, "--timeout=2m")
-	d.kubectl(t, "rollout", "status", "deployment/vault-agent-injector", "-n", "vault", "--timeout=2m")
+	d.kubectl(t, "rollout", "status", "daemonset/csi-vault-csi-driver", "-n", driverSpace, "--timeout=60s")
+	d.kubectl(t, "rollout", "status", "deployment/vault-agent-injector", "-n", "vault", "--timeout=60s")
 	d.pipe(t, strings.NewReplacer("VERSION", d.version, "STORE", store).Replace(manifest), "create", "-f", "-")
 }
 

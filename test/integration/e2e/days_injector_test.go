@@ -97,12 +97,12 @@ func podsInjected(t *testing.T, p *pods, server string) {
 		p.pipe(t, job+strings.ReplaceAll(fmt.Sprintf(injected, p.version, is[0], is[1], is[2]), "\n", "\n  "), "create", "-f", "-")
 	}
 	p.pipe(t, fmt.Sprintf(reloading, p.version), "create", "-f", "-")
-	p.kubectl(t, "wait", "--for=condition=Complete", "job/once", "-n", injectedSpace, "--timeout=2m")
+	p.kubectl(t, "wait", "--for=condition=Complete", "job/once", "-n", injectedSpace, "--timeout=60s")
 	if got := p.kubectl(t, "logs", "job/once", "-c", "app", "-n", injectedSpace); got != "first" {
 		t.Errorf("the Job read %q", got)
 	}
-	p.kubectl(t, "wait", "--for=condition=Ready", "pod", "-l=job-name=stays", "-n", injectedSpace, "--timeout=2m")
-	p.kubectl(t, "wait", "--for=condition=Ready", "pod/reloading", "-n", injectedSpace, "--timeout=2m")
+	p.kubectl(t, "wait", "--for=condition=Ready", "pod", "-l=job-name=stays", "-n", injectedSpace, "--timeout=60s")
+	p.kubectl(t, "wait", "--for=condition=Ready", "pod/reloading", "-n", injectedSpace, "--timeout=60s")
 	awaitReloadingLog(t, p, p.kubectl(t, "get", "pod/reloading", "-n", injectedSpace, "-o=jsonpath={.metadata.namespace} {.status.podIP} {.status.hostIP}"))
 	p.vault(t, server, "kv", "put", "kv-injected/app", "word=second")
 	awaitReloadingLog(t, p, `"word":"second"`)

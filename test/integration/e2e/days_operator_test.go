@@ -34,7 +34,7 @@ func operatorRemoved(t *testing.T, d *days) {
 		return nil
 	})
 	d.helm(t, "uninstall", "vault-secrets-operator", "-n", "vault-secrets-operator")
-	d.kubectl(t, "wait", "--for=delete", "pod", "-l", "app.kubernetes.io/name=vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=2m")
+	d.kubectl(t, "wait", "--for=delete", "pod", "-l", "app.kubernetes.io/name=vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=60s")
 	if left := d.logins(t, "days"); left > 0 {
 		t.Errorf("%d logins of the operator live after it was uninstalled", left)
 	}
@@ -95,5 +95,5 @@ func definitionsUpgraded(t *testing.T, d *days) {
 	if got := columns(); got != want {
 		t.Errorf("after the upgrade there are %d columns, want %d", got, want)
 	}
-	d.kubectl(t, "rollout", "status", "deployment/vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=2m")
+	d.kubectl(t, "rollout", "status", "deployment/vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=60s")
 }

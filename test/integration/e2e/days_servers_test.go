@@ -182,7 +182,7 @@ func scaled(t *testing.T, d *days) {
 	d.votersBecome(t, "vault-0", "vault-1", "vault-2", "vault-3", "vault-4")
 	scale("3")
 	d.votersBecome(t, "vault-0", "vault-1", "vault-2")
-	d.kubectl(t, "wait", "--for=delete", "pod/vault-3", "pod/vault-4", "-n", "vault", "--timeout=2m")
+	d.kubectl(t, "wait", "--for=delete", "pod/vault-3", "pod/vault-4", "-n", "vault", "--timeout=60s")
 	d.spared(t)
 }
 

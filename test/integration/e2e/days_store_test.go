@@ -69,7 +69,7 @@ func (p *pods) storeDriver(t *testing.T) {
 	p.kubectl(t, append([]string{"apply"}, files...)...)
 	p.kubectl(t, "wait", "--for=condition=Established", "crd/secretproviderclasses.secrets-store.csi.x-k8s.io")
 	p.pipe(t, p.storeDaemons(t, filepath.Join(manifests, "secrets-store-csi-driver.yaml"), program), "apply", "-f", "-")
-	p.kubectl(t, "rollout", "status", "daemonset/csi-secrets-store", "-n", "kube-system", "--timeout=2m")
+	p.kubectl(t, "rollout", "status", "daemonset/csi-secrets-store", "-n", "kube-system", "--timeout=60s")
 	for _, node := range p.cluster.Nodes {
 		p.registers(t, node)
 	}
@@ -143,7 +143,7 @@ func (p *pods) registers(t *testing.T, node string) {
 // stored looks at what the driver made of the class: the file and the Secret follow a change.
 func (p *pods) stored(t *testing.T, server string) {
 	t.Helper()
-	p.kubectl(t, "wait", "--for=condition=Ready", "pod/stores", "-n", volumesSpace, "--timeout=2m")
+	p.kubectl(t, "wait", "--for=condition=Ready", "pod/stores", "-n", volumesSpace, "--timeout=60s")
 	p.mounted(t, server, "rotated", "stores")
 	poll.Within(t, soonPods, func() error {
 		if got := p.secret(t, volumesSpace, "stored"); len(got) != 1 || got["WORD"] != "rotated" {

@@ -158,7 +158,7 @@ func certificateRenewed(t *testing.T, d *days) {
 	old := shown(addresses[0])
 	d.kubectl(t, "delete", "secret", "open-vault-tls", "-n", tlsSpace)
 	d.kubectl(t, "create", "job", "renew", "--from=cronjob/open-vault-tls", "-n", tlsSpace)
-	d.kubectl(t, "wait", "--for=condition=Complete", "job/renew", "-n", tlsSpace, "--timeout=2m")
+	d.kubectl(t, "wait", "--for=condition=Complete", "job/renew", "-n", tlsSpace, "--timeout=60s")
 	began := time.Now()
 	var renewed []string
 	poll.Within(t, 3*time.Minute, func() error {

@@ -59,7 +59,7 @@ func podsMount(t *testing.T, p *pods, server string) {
 	for name, volume := range pods {
 		p.pipe(t, fmt.Sprintf(mounting, name, p.version, volume), "create", "-f", "-")
 	}
-	p.kubectl(t, "wait", "--for=condition=Ready", "pod/mounts", "-n", volumesSpace, "--timeout=2m")
+	p.kubectl(t, "wait", "--for=condition=Ready", "pod/mounts", "-n", volumesSpace, "--timeout=60s")
 	if got, err := p.inPod(t, volumesSpace, "mounts", "sh", "-c", "cat /secrets/word; stat -Lc ' %a %g' /secrets/word; touch /secrets/x 2>/dev/null || grep -o 'secrets tmpfs ro' /proc/mounts"); err != nil ||
 		!strings.HasPrefix(got, "first 640 2345\n") || !strings.HasSuffix(got, "secrets tmpfs ro\n") {
 		t.Errorf("the volume has %q, %v", got, err)
@@ -76,9 +76,9 @@ func podsMount(t *testing.T, p *pods, server string) {
 		return nil
 	})
 	p.kubectl(t, "delete", "pod", "-n", driverSpace, "--all")
-	p.kubectl(t, "rollout", "status", "daemonset/csi-vault-csi-driver", "-n", driverSpace, "--timeout=2m")
+	p.kubectl(t, "rollout", "status", "daemonset/csi-vault-csi-driver", "-n", driverSpace, "--timeout=60s")
 	p.mounted(t, server, "third", "mounts")
-	p.kubectl(t, "delete", "pod", "-n", volumesSpace, "--all", "--timeout=2m")
+	p.kubectl(t, "delete", "pod", "-n", volumesSpace, "--all", "--timeout=60s")
 }
 
 // mounted changes the secret, and waits until the pod's file has it.

@@ -185,7 +185,7 @@ func (p *pods) restricted(t *testing.T, name string) {
 	p.kubectl(t, "create", "namespace", name)
 	p.made = append(p.made, name)
 	p.kubectl(t, "label", "namespace", name, "pod-security.kubernetes.io/enforce=restricted")
-	p.kubectl(t, "wait", "--for=create", "serviceaccount/default", "-n", name, "--timeout=2m")
+	p.kubectl(t, "wait", "--for=create", "serviceaccount/default", "-n", name, "--timeout=60s")
 }
 
 // tool prepares kubectl or helm for this cluster.
