@@ -24,7 +24,7 @@ export interface Property {
 export interface InputProps {
   label: string
   hint?: string
-  problem?: string
+  field: string
   required: boolean
   value: string
   onChange: (value: string) => void

@@ -1,24 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
-import type { ReactNode } from 'react'
+import type { ComponentProps } from 'react'
 import { list } from '../api/client'
 import { Note, Select, TextArea } from '.'
 
-/** The names of policies, a line each, with those that exist to choose from. Others may be written later, so they are only pointed out. */
-export default function PolicyField({
-  label,
-  hint,
-  value,
-  onChange,
-  required,
-  problem,
-}: {
-  label: string
-  hint?: ReactNode
-  value: string
-  onChange: (value: string) => void
-  required?: boolean
-  problem?: string
-}) {
+/** Policy names, one per line, with a menu of existing policies. An unknown name only gets a warning, because it may be created later. */
+export default function PolicyField(props: ComponentProps<typeof TextArea> & { value: string; onChange: (value: string) => void }) {
+  const { value, onChange } = props
   const { data: known } = useQuery({
     queryKey: ['policies', 'offered'],
     staleTime: 30_000,
@@ -32,7 +19,7 @@ export default function PolicyField({
   const more = known?.filter((n) => n !== 'root' && !given.includes(n)) ?? []
   return (
     <div className="stack-s">
-      <TextArea label={label} hint={hint} value={value} onChange={onChange} required={required} problem={problem} rows={2} code />
+      <TextArea {...props} rows={2} code />
       {more.length > 0 && (
         <Select
           label="Add a policy"

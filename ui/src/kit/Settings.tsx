@@ -1,17 +1,16 @@
 import { useQuery } from '@tanstack/react-query'
-import { type ReactNode, use, useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { writeFields } from '../api/client'
 import { isForbidden } from '../api/errors'
 import { allows, type Capability, capabilities, useNamespace } from '../api/queries'
 import { reread } from '../api/records'
 import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
 import { covers, usable } from '../api/usable'
-import { counted, Note, TextArea, TextField, toast, warn } from '.'
+import { Note, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
-import { current, SchemaForm, type Values, words } from './SchemaForm'
+import { current, Fields, type Values, words } from './SchemaForm'
 import { vaultCommand } from './shell'
 import { useEdits } from './useEdits'
-import { Wrong } from './wrong'
 
 /** Shows `children` to those who may do `what` at `path`; to others what they lack to do it (`to`: "create a root"), and `below` that. */
 export function Allowed({ path, what, to, below, children }: { path: string; what: Capability; to: string; below?: ReactNode; children: ReactNode }) {
@@ -75,59 +74,6 @@ export function Described({
         </p>
       </Note>
       {below}
-    </>
-  )
-}
-
-/** Fields that matter first, and the others behind a fold. Those that are `tall` have lines of their own. */
-export function Fold({
-  schema,
-  values,
-  onChange,
-  first,
-  skip,
-  tall = () => false,
-}: {
-  schema: Schema
-  values: Values
-  onChange: (v: Values) => void
-  first: string[]
-  skip: string[]
-  tall?: (field: string) => boolean
-}) {
-  const wrong = use(Wrong)
-  const rest = current(schema).filter((f) => !skip.includes(f) && !first.includes(f))
-  const some = (names: string[]) => (
-    <>
-      <div className="form-grid">
-        <SchemaForm schema={schema} values={values} onChange={onChange} only={names.filter((n) => !tall(n))} />
-      </div>
-      {names
-        .filter((n) => tall(n) && schema.properties[n])
-        .map((n) => (
-          <TextArea
-            key={n}
-            label={schema.properties[n]?.title ?? words(n)}
-            hint={schema.properties[n]?.description}
-            problem={wrong?.field === n ? wrong.message : undefined}
-            required={schema.required?.includes(n)}
-            rows={Math.min(Math.max((values[n] ?? '').split('\n').length, 3), 12)}
-            code
-            value={values[n] ?? ''}
-            onChange={(v) => onChange({ ...values, [n]: v })}
-          />
-        ))}
-    </>
-  )
-  return (
-    <>
-      {some(first)}
-      {rest.length > 0 && (
-        <details className="fold" open={!!wrong && rest.includes(wrong.field)}>
-          <summary>{counted(rest.length, 'more setting')}</summary>
-          <div className="stack">{some(rest)}</div>
-        </details>
-      )}
     </>
   )
 }
@@ -264,7 +210,7 @@ function Form({
         )}
         {!name && checkName?.(to)}
         {above}
-        <Fold {...form.props} onChange={change} first={first.filter((f) => known.includes(f))} skip={skip} tall={tall} />
+        <Fields {...form.props} onChange={change} first={first.filter((f) => known.includes(f))} rest={known} tall={tall} />
       </ActForm>
     </div>
   )

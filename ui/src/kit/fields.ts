@@ -92,10 +92,10 @@ export function toBody(schema: Schema, values: Values, had: Record<string, unkno
       try {
         body[name] = parse(text.trim() || '{}')
       } catch {
-        throw new FieldError(name, `${words(name)} is not JSON: write it as { "key": "value" }.`)
+        throw new FieldError(name, `${p.title ?? words(name)} is not JSON: write it as { "key": "value" }.`)
       }
     } else if (p.type === 'integer' && text.trim()) {
-      if (!/^-?\d+$/.test(text.trim())) throw new FieldError(name, `${words(name)} must be a whole number.`)
+      if (!/^-?\d+$/.test(text.trim())) throw new FieldError(name, `${p.title ?? words(name)} must be a whole number.`)
       body[name] = Number(text)
     } else body[name] = text
   }

@@ -1,181 +1,133 @@
-import { type ComponentProps, type InputHTMLAttributes, type ReactNode, type SelectHTMLAttributes, type TextareaHTMLAttributes, useId, useState } from 'react'
+import { type ComponentProps, type ReactNode, use, useId, useState } from 'react'
 import { Button } from './Button'
 import { Icon } from './icons'
-
-/** What a field is called, what it is for and what is wrong with it, joined to its control. */
-function Field({
-  label,
-  hint,
-  problem,
-  id,
-  children,
-  hideLabel,
-}: {
-  label: string
-  hint?: ReactNode
-  problem?: string
-  id: string
-  children: ReactNode
-  hideLabel?: boolean
-}) {
-  return (
-    <div className="field">
-      <label htmlFor={id} className={hideLabel ? 'visually-hidden' : undefined}>
-        {label}
-      </label>
-      {children}
-      {hint && (
-        <div className="hint" id={`${id}-hint`}>
-          {hint}
-        </div>
-      )}
-      {problem && (
-        <div className="problem" id={`${id}-problem`} role="alert">
-          {problem}
-        </div>
-      )}
-    </div>
-  )
-}
+import { Wrong } from './wrong'
 
 interface FieldProps {
   label: string
+  /** The name in the API. It appears beside the label, and ActForm shows errors about it at this input. */
+  field?: string
   hint?: ReactNode
   problem?: string
   hideLabel?: boolean
   code?: boolean
 }
 
-function described(id: string, hint: unknown, problem: unknown) {
-  return [hint && `${id}-hint`, problem && `${id}-problem`].filter(Boolean).join(' ') || undefined
+type Props<Tag extends 'input' | 'textarea' | 'select'> = FieldProps & Omit<ComponentProps<Tag>, 'onChange'> & { onChange?: (value: string) => void }
+
+/** The parts of a field: attributes for its wrapper and its control, its API name, and its error and hint. */
+export function useField({ label, field, hint, problem: ownProblem }: FieldProps) {
+  const id = useId()
+  const wrong = use(Wrong)
+  const problem = ownProblem ?? (wrong?.field === field ? wrong?.message : undefined)
+  return {
+    wrapper: { className: 'field', 'data-field': field, 'data-label': label },
+    control: { id, 'aria-invalid': !!problem, 'aria-describedby': [problem && `${id}-problem`, hint && `${id}-hint`].filter(Boolean).join(' ') || undefined },
+    // A record's name is usually part of the path, not a parameter.
+    apiName: field && field !== 'name' && <code className="api-name">{field}</code>,
+    notes: (
+      <>
+        {problem && (
+          <div className="problem" id={`${id}-problem`} role="alert">
+            {problem}
+          </div>
+        )}
+        {hint && (
+          <div className="hint" id={`${id}-hint`}>
+            {hint}
+          </div>
+        )}
+      </>
+    ),
+  }
 }
 
-// No browser is to remember, correct or send away what is typed here.
+/** Returns the attributes of a control, and a function that adds its label, error and hint. */
+function useControl<P extends FieldProps & { onChange?: (value: string) => void }>({ label, field, hint, problem, hideLabel, code, onChange, ...rest }: P) {
+  const { wrapper, control, apiName, notes } = useField({ label, field, hint, problem })
+  const attributes = {
+    ...rest,
+    ...control,
+    className: code ? 'input code' : 'input',
+    onChange: (e: { target: { value: string } }) => onChange?.(e.target.value),
+  }
+  const labelled = (input: ReactNode) => (
+    <div {...wrapper}>
+      <div className={hideLabel ? 'visually-hidden' : 'field-head'}>
+        <label className="label" htmlFor={control.id}>
+          {label}
+        </label>
+        {apiName}
+      </div>
+      {input}
+      {notes}
+    </div>
+  )
+  return [attributes, labelled] as const
+}
+
+// Browsers must not store or correct the input, or send it to a spell checker.
 export const discreet = { autoCapitalize: 'none', autoComplete: 'off', autoCorrect: 'off', spellCheck: false } as const
 
-export function TextField({
-  label,
-  hint,
-  problem,
-  hideLabel,
-  code,
-  onChange,
-  ...rest
-}: FieldProps & Omit<InputHTMLAttributes<HTMLInputElement>, 'onChange'> & { onChange?: (value: string) => void }) {
-  const id = useId()
-  return (
-    <Field {...{ label, hint, problem, id, hideLabel }}>
-      <input
-        {...discreet}
-        {...rest}
-        id={id}
-        className={code ? 'input code' : 'input'}
-        aria-invalid={!!problem}
-        aria-describedby={described(id, hint, problem)}
-        onChange={(e) => onChange?.(e.target.value)}
-      />
-    </Field>
-  )
+export function TextField(props: Props<'input'>) {
+  const [attributes, labelled] = useControl(props)
+  return labelled(<input {...discreet} {...attributes} />)
 }
 
-/** A field for what is secret: dots, until its owner wants to see it. */
-export function SecretField({
-  label,
-  hint,
-  problem,
-  hideLabel,
-  onChange,
-  ...rest
-}: FieldProps & Omit<InputHTMLAttributes<HTMLInputElement>, 'onChange'> & { onChange?: (value: string) => void }) {
-  const id = useId()
+/** A masked input, with a button that reveals it. */
+export function SecretField(props: Props<'input'>) {
+  const [attributes, labelled] = useControl({ ...props, code: true })
   const [shown, show] = useState(false)
-  return (
-    <Field {...{ label, hint, problem, id, hideLabel }}>
-      <div className="input-group">
-        <input
-          {...discreet}
-          {...rest}
-          id={id}
-          type={shown ? 'text' : 'password'}
-          className="input code"
-          aria-invalid={!!problem}
-          aria-describedby={described(id, hint, problem)}
-          onChange={(e) => onChange?.(e.target.value)}
-        />
-        <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={(shown ? 'Hide ' : 'Show ') + label} onPress={() => show(!shown)} />
-      </div>
-    </Field>
+  return labelled(
+    <div className="input-group">
+      <input {...discreet} {...attributes} type={shown ? 'text' : 'password'} />
+      <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={(shown ? 'Hide ' : 'Show ') + props.label} onPress={() => show(!shown)} />
+    </div>,
   )
 }
 
-export function TextArea({
-  label,
-  hint,
-  problem,
-  hideLabel,
-  code,
-  onChange,
-  ...rest
-}: FieldProps & Omit<TextareaHTMLAttributes<HTMLTextAreaElement>, 'onChange'> & { onChange?: (value: string) => void }) {
-  const id = useId()
-  return (
-    <Field {...{ label, hint, problem, id, hideLabel }}>
-      <textarea
-        {...discreet}
-        {...rest}
-        id={id}
-        className={code ? 'input code' : 'input'}
-        aria-invalid={!!problem}
-        aria-describedby={described(id, hint, problem)}
-        onChange={(e) => onChange?.(e.target.value)}
-      />
-    </Field>
+export function TextArea(props: Props<'textarea'>) {
+  const [attributes, labelled] = useControl(props)
+  return labelled(<textarea {...discreet} {...attributes} />)
+}
+
+export function Select({ options, ...props }: Props<'select'> & { options: { value: string; label: string }[] }) {
+  const [attributes, labelled] = useControl(props)
+  return labelled(
+    <select {...attributes}>
+      {options.map((o) => (
+        <option key={o.value} value={o.value}>
+          {o.label}
+        </option>
+      ))}
+    </select>,
   )
 }
 
-export function Select({
-  label,
-  hint,
-  problem,
-  hideLabel,
-  options,
-  onChange,
-  ...rest
-}: FieldProps &
-  Omit<SelectHTMLAttributes<HTMLSelectElement>, 'onChange'> & {
-    options: { value: string; label: string }[]
-    onChange?: (value: string) => void
-  }) {
-  const id = useId()
-  return (
-    <Field {...{ label, hint, problem, id, hideLabel }}>
-      <select {...rest} id={id} className="input" aria-describedby={described(id, hint, problem)} onChange={(e) => onChange?.(e.target.value)}>
-        {options.map((o) => (
-          <option key={o.value} value={o.value}>
-            {o.label}
-          </option>
-        ))}
-      </select>
-    </Field>
-  )
-}
+type CheckProps = { checked: boolean; onChange: (on: boolean) => void }
 
-export function Check({
-  children,
-  checked,
-  onChange,
-  ...rest
-}: {
-  children: ReactNode
-  checked: boolean
-  onChange: (on: boolean) => void
-  'aria-label'?: string
-}) {
+export function Check({ children, onChange, ...rest }: CheckProps & { children: ReactNode; 'aria-label'?: string }) {
   return (
     <label className="check">
-      <input {...rest} type="checkbox" checked={checked} onChange={(e) => onChange(e.target.checked)} />
+      <input {...rest} type="checkbox" onChange={(e) => onChange(e.target.checked)} />
       <span>{children}</span>
     </label>
+  )
+}
+
+/** A checkbox with an API name, an error and a hint. */
+export function CheckField({ checked, onChange, ...props }: FieldProps & CheckProps) {
+  const { wrapper, control, apiName, notes } = useField(props)
+  return (
+    <div {...wrapper} className="field check-field">
+      <div className="field-head">
+        <Check {...control} checked={checked} onChange={onChange}>
+          {props.label}
+        </Check>
+        {apiName}
+      </div>
+      {notes}
+    </div>
   )
 }
 

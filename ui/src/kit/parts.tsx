@@ -1,13 +1,15 @@
 import './parts.css'
 import { Link, type LinkProps, useBlocker } from '@tanstack/react-router'
-import { Activity, type FormEvent, type ReactNode, useEffect, useRef } from 'react'
+import { Activity, type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from 'react-aria-components'
 import { isForbidden } from '../api/errors'
 import { Button, Confirm, CopyButton, Icon, Loading, Problem } from '.'
+import { focusField, formFields, validate } from './formFields'
 import { type Guard, useGuard } from './guard'
+import { words } from './text'
 import { useAct } from './useAct'
 import { useLinkedTab } from './useLinkedTab'
-import { Wrong, wrongField } from './wrong'
+import { type FieldError, Wrong, wrongField } from './wrong'
 
 /** The way back up, above a page's heading. */
 export function Trail({ steps }: { steps: { label: string; link: LinkProps }[] }) {
@@ -142,7 +144,10 @@ export function Unsaved({ when, children = 'Your changes are not saved.' }: { wh
   )
 }
 
-/** A form with its button and, below the fields, why it was refused; what is wrong with one of its `fields` stands there. `onSubmit` does the work, with permits from its guard. While `unsaved`, leaving the page asks first. */
+/**
+ * A form with its submit button. An error appears at the input whose `field` caused it, or else below the inputs.
+ * `onSubmit` gets its permits from the guard. While `unsaved`, leaving the page asks first.
+ */
 export function ActForm({
   action,
   onSubmit,
@@ -161,23 +166,36 @@ export function ActForm({
   label?: string
   cancel?: () => void
   unsaved?: boolean
+  /** Only for inputs without `field` that read the Wrong context. The caller then validates the input. */
   fields?: string[]
   look?: 'primary' | 'danger'
 }) {
   const act = useAct()
   const [guard, dialog] = useGuard()
-  const wrong = wrongField(act.problem, fields)
+  const [wrong, setWrong] = useState<FieldError>()
   const form = useRef<HTMLFormElement>(null)
   useEffect(() => {
     // In a long form, the error may be far from where the user submitted it.
     if (act.problem !== undefined) form.current?.querySelector('[role="alert"]')?.scrollIntoView({ block: 'nearest' })
   }, [act.problem])
-  const submit = (e: FormEvent) => {
+  const submit = (e: FormEvent<HTMLFormElement>) => {
     e.preventDefault()
-    void act.run(() => onSubmit(guard))
+    const element = e.currentTarget
+    setWrong(undefined)
+    void act.run(async () => {
+      try {
+        if (fields.length === 0) validate(element)
+        await onSubmit(guard)
+      } catch (error) {
+        const found = wrongField(error, [...formFields(element), ...fields.map((name) => ({ name, label: words(name) }))])
+        setWrong(found)
+        if (found) focusField(element, found.field)
+        throw error
+      }
+    })
   }
   return (
-    <form ref={form} className="stack" onSubmit={submit} aria-label={label ?? action} noValidate={fields.length > 0}>
+    <form ref={form} className="form-grid" onSubmit={submit} aria-label={label ?? action} noValidate>
       <Wrong value={wrong}>{children}</Wrong>
       {act.problem !== undefined && !wrong && <Problem error={act.problem} />}
       <div className="row">

@@ -17,7 +17,7 @@ export function useEdits() {
       const before = initial(schema, stored)
       const values = { ...before, ...edits }
       return {
-        /** For SchemaForm, Fields and Fold. */
+        /** For SchemaForm and Fields. */
         props: { schema, values, onChange: (next: Values) => setEdits(differing(next, before)) },
         /** The body that creates a record: all of `fields` that have a value. */
         all: (fields: readonly string[]) => toBody(schema, Object.fromEntries(Object.entries(values).filter(([f]) => fields.includes(f)))),

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { ApiError } from '../api/errors'
 import { toBody } from './fields'
+import { words } from './text'
 import { FieldError, wrongField } from './wrong'
 
-const fields = ['name', 'password', 'rate', 'token_ttl', 'token_max_ttl', 'db_name']
+const fields = ['name', 'password', 'rate', 'token_ttl', 'token_max_ttl', 'db_name'].map((name) => ({ name, label: words(name) }))
 const of = (text: string) => {
   const found = wrongField(new ApiError(400, [text], 'x'), fields)
   return found && [found.field, found.message]

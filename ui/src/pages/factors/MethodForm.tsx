@@ -5,8 +5,8 @@ import type { MfaapiMethodInfo } from '../../api/generated'
 import { reread } from '../../api/records'
 import { Dialog, Select, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
-import { current } from '../../kit/SchemaForm'
-import { Described, Fold } from '../../kit/Settings'
+import { current, Fields } from '../../kit/SchemaForm'
+import { Described } from '../../kit/Settings'
 import { useEdits } from '../../kit/useEdits'
 import { called, kinds } from './factors'
 
@@ -54,7 +54,7 @@ export function MethodForm({ method, onClose }: { method?: MfaapiMethodInfo; onC
                 onClose()
               }}
             >
-              <Fold {...form.props} first={first[type] ?? []} skip={skip} />
+              <Fields {...form.props} first={first[type] ?? []} rest={known} />
             </ActForm>
           )
         }}

@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
-import { type ReactNode, useId } from 'react'
+import type { ReactNode } from 'react'
 import type { InputProps } from '../../api/schema'
 import { Check, Loading, Select, TextArea, TextField } from '../../kit'
+import { useField } from '../../kit/inputs'
 import { recordNames } from '../engines/records'
 import { named, type Of } from '../identity/identity'
 import { Pick } from '../identity/Pick'
@@ -22,19 +23,18 @@ const linesOf = (text: string) => text.split('\n').filter(Boolean)
 const Lines = ({ hint, unit, ...props }: InputProps & { unit: string }) => <TextArea {...props} hint={`${hint} One ${unit} per line.`} rows={2} code />
 
 /** The hint and error of an input that consists of several controls. */
-function Group({ label, hint, problem, children }: InputProps & { children: ReactNode }) {
-  const id = useId()
+function Group({ children, ownLabel, ...props }: InputProps & { children: ReactNode; ownLabel?: boolean }) {
+  const { wrapper, control, apiName, notes } = useField(props)
   return (
-    <div className="field" role="group" aria-label={label} aria-describedby={id}>
-      {children}
-      <div className="hint" id={id}>
-        {hint}
-      </div>
-      {problem && (
-        <div className="problem" role="alert">
-          {problem}
+    <div {...wrapper} role="group" aria-label={props.label} aria-describedby={control['aria-describedby']}>
+      {!ownLabel && (
+        <div className={props.required ? 'field-head required' : 'field-head'}>
+          <span className="label">{props.label}</span>
+          {apiName}
         </div>
       )}
+      {children}
+      {notes}
     </div>
   )
 }
@@ -47,7 +47,6 @@ function Checkboxes({ options, none, ...props }: InputProps & { options: Option[
   const toggle = (value: string, on: boolean) => props.onChange((on ? [...chosen, value].sort() : chosen.filter((v) => v !== value)).join('\n'))
   return (
     <Group {...props}>
-      <span className={props.required ? 'label checkboxes-required' : 'label'}>{props.label}</span>
       <div className="checkboxes">
         {!all && <Loading />}
         {all?.length === 0 && <span className="muted">{none}</span>}
@@ -87,7 +86,7 @@ function Members({ of, ...props }: InputProps & { of: Of }) {
   const { error } = useQuery(named(of))
   if (error) return <Lines {...props} unit="ID" />
   return (
-    <Group {...props}>
+    <Group {...props} ownLabel>
       <Pick label={props.label} of={of} value={linesOf(props.value)} onChange={(ids) => props.onChange(ids.join('\n'))} />
     </Group>
   )
