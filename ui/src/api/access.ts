@@ -1,10 +1,8 @@
 import { queryOptions } from '@tanstack/react-query'
 import { read, write } from './client'
+import type { Operation } from './operations'
 
 // The reports of sys/access/.
-
-export const operations = ['read', 'list', 'scan', 'create', 'update', 'patch', 'delete', 'recover', 'subscribe'] as const
-export type Operation = (typeof operations)[number]
 
 /** The request that a report is about. Without path_type, the server adds data/ or metadata/ where KV version 2 needs it. */
 export type AccessQuery = { path: string; capability?: Operation; path_type?: 'kv' | 'api' }

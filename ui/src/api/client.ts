@@ -1,9 +1,9 @@
-import type { Operation } from './access'
 import type { Answer, Engine, Formed, Known, Sent, Written } from './answers'
 import { hear } from './clock'
 import { ApiError } from './errors'
 import type { Envelope as Around, Keys } from './generated'
 import { parse, stringify } from './json'
+import type { Operation } from './operations'
 import type { Checked, Confirmed } from './permits'
 import { session } from './session'
 

@@ -1,4 +1,4 @@
-import type { Operation } from './access'
+import type { Operation } from './operations'
 
 /** The server refused, or could not be asked: `status` is HTTP's, 0 when no answer came. */
 export class ApiError extends Error {

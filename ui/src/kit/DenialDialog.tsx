@@ -1,6 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import type { Operation } from '../api/access'
+import type { Operation } from '../api/operations'
 import { Dialog, Segments } from '.'
 import { Explanation } from './Explanation'
 

@@ -1,6 +1,6 @@
 import { type ComponentType, createContext, Suspense, use, useState } from 'react'
-import type { Operation } from '../api/access'
 import { ApiError, isForbidden } from '../api/errors'
+import type { Operation } from '../api/operations'
 
 /** The dialog that explains a denial. It shows errors itself, so importing it here would be a cycle. */
 export const DenialDialogContext = createContext<ComponentType<{ path: string; operation: Operation; onClose: () => void }>>(() => null)

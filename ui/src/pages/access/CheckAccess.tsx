@@ -1,6 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { type AccessQuery, type Operation, operations } from '../../api/access'
+import type { AccessQuery } from '../../api/access'
+import { type Operation, operations } from '../../api/operations'
 import { useMay } from '../../api/queries'
 import { Check, Select, TextField } from '../../kit'
 import { Explanation } from '../../kit/Explanation'

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { AccessQuery, Operation } from '../../api/access'
+import type { AccessQuery } from '../../api/access'
+import type { Operation } from '../../api/operations'
 import { allows, capabilities } from '../../api/queries'
 import { Loading, Select } from '../../kit'
 import { Explanation } from '../../kit/Explanation'
