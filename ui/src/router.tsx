@@ -67,6 +67,7 @@ const home = page('/', () => import('./pages/start/Start'))
 const unwrap = createRoute({ getParentRoute: () => root, path: '/unwrap', component: lazyRouteComponent(() => import('./pages/secrets/Unwrap')) })
 
 const pages = [
+  page('/administrator', () => import('./pages/setup/Administrator')),
   page('/secrets', () => import('./pages/secrets/Engines')),
   page('/secrets/enable', () => import('./pages/secrets/Enable')),
   page('/secrets/stale', () => import('./pages/stale/StalePage')),

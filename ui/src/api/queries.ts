@@ -95,6 +95,10 @@ export const allows = (have: Capability[] | undefined, ...what: Capability[]) =>
 export function useSession() {
   return useSyncExternalStore(session.subscribe, session.now)
 }
+export function useIsRootToken() {
+  const state = useSession()
+  return state.kind !== 'out' && state.who.policies.includes('root')
+}
 export function useNamespace() {
   return useSyncExternalStore(session.subscribe, session.namespace)
 }

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
-import { enrol, type Needs, validate, withoutMfaPrefix } from '../../api/mfa'
+import { type FormEvent, type ReactNode, useState } from 'react'
+import { enrol, type Needs, type Prove, validate, withoutMfaPrefix } from '../../api/mfa'
 import { passkey } from '../../api/passkey'
 import { Button, Problem, Select, TextField } from '../../kit'
 import { Loaded } from '../../kit/parts'
@@ -16,8 +16,18 @@ const useEnrolment = (needs: Needs, namespace: string, method?: string) =>
     gcTime: 0,
   })
 
-/** Asks for the codes that a login needs besides; `done` gets its token. */
-export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }) {
+/** Returns the function that completes a login with MFA, and the form to show while it waits. */
+export function useSecondFactor(): [Prove, ReactNode] {
+  const [form, setForm] = useState<ReactNode>()
+  const prove: Prove = (needs, namespace) =>
+    new Promise<string>((done, fail) =>
+      setForm(<SecondFactor {...{ needs, namespace, done }} cancel={() => fail(new Error('Multi-factor authentication was not completed.'))} />),
+    ).finally(() => setForm(undefined))
+  return [prove, form]
+}
+
+/** Asks for a login's second factors, and passes its token to `done`. */
+function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }) {
   const constraints = Object.entries(needs.mfa_constraints)
   const [method, setMethod] = useState<Record<string, string>>(() => Object.fromEntries(constraints.map(([name, c]) => [name, c.any[0]?.id ?? ''])))
   const [codes, setCodes] = useState<Record<string, string>>({})

@@ -3,7 +3,6 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { adopt, signIn } from '../../api/auth'
 import { ApiError } from '../../api/errors'
-import type { Needs, Prove } from '../../api/mfa'
 import { parentsOf } from '../../api/namespace'
 import { useNamespace } from '../../api/queries'
 import { type Identity, session } from '../../api/session'
@@ -11,7 +10,7 @@ import { Button, Check, Note, Problem, SecretField, Select, TextArea, TextField 
 import { idleChoices, idleMinutes, setIdleMinutes } from '../../shell/idle'
 import { type Kind, other, shown, token, usual, type Way } from './methods'
 import { oidcLogin } from './oidc'
-import { SecondFactor } from './SecondFactor'
+import { useSecondFactor } from './SecondFactor'
 
 const lastMethod = 'strongroom.method'
 const trim = (path: string) => path.trim().replace(/^\/+|\/+$/g, '')
@@ -34,11 +33,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
   const stop = useRef<AbortController>(undefined)
-  const [factor, setFactor] = useState<{ needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }>()
-  const prove: Prove = (needs, namespace) =>
-    new Promise<string>((done, fail) =>
-      setFactor({ needs, namespace, done, cancel: () => fail(new Error('Multi-factor authentication was not completed.')) }),
-    ).finally(() => setFactor(undefined))
+  const [prove, secondFactor] = useSecondFactor()
 
   const ways = offered?.length
     ? [...offered, token, { value: other, label: 'Another method', kind, mount: usual.find((w) => w.kind === kind)?.mount ?? kind }]
@@ -96,7 +91,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
     }
   }
 
-  if (factor) return <SecondFactor {...factor} />
+  if (secondFactor) return secondFactor
   return (
     <form className="front-card stack" onSubmit={submit} aria-labelledby="sign-in" aria-busy={isPending}>
       <div className="stack-s">
