@@ -26,8 +26,9 @@ export function NamespacePicker() {
   return (
     <Menu label="Namespace" look="quiet" entries={entries}>
       <Icon name="folder" />
-      <span className="visually-hidden">Namespace </span>
-      <span className="account-name">{here || 'root'}</span>
+      {/* The root namespace's name is hidden, because the root token beside it has the same name. */}
+      <span className={here ? 'visually-hidden' : 'account-name user-name'}>Namespace </span>
+      <span className={here ? 'account-name' : 'visually-hidden'}>{here || 'root'}</span>
     </Menu>
   )
 }

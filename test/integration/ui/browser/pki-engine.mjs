@@ -218,14 +218,13 @@ export const expiring = () => withCa('soon', async () => {
   const want = ['day.example.com', 'week.example.com', 'Old Root']
   const lists = (page) => until(`the page lists ${want}`, async () => String(await rows(page).allInnerTexts()) === String(want))
   const home = await enter(keys.root, '/')
-  await lists(home)
-  equal(await home.getByText('may be incomplete').count(), 0, 'notes about a complete list')
+  await home.getByText('Expiring: day.example.com, week.example.com, the issuer Old Root.', { exact: true }).waitFor()
 
   await Promise.all(Array.from({ length: 40 }, async () => { for (let i = 0; i < 25; i++) await issue('soon', 'bulk', '60d') }))
   await home.reload()
-  await home.getByText('This list may be incomplete').getByRole('link', { name: 'soon/' }).scrollIntoViewIfNeeded()
+  await home.getByRole('link', { name: /^Certificates in soon.*Not all were checked/ }).scrollIntoViewIfNeeded()
   await both(home, 'pki-start')
-  await home.getByText('This list may be incomplete').getByRole('link', { name: 'soon/' }).click()
+  await home.getByRole('link', { name: /^Certificates in soon.*Not all were checked/ }).click()
   await home.getByText('Only 1,000 certificates were checked').scrollIntoViewIfNeeded()
   await both(home, 'pki-expiring')
   await press(home, 'Check up to 10,000 more')

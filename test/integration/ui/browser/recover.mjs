@@ -168,7 +168,7 @@ async function inNamespace(page) {
   equal((await api('GET', 'branch/flat/one')).data, { a: 'branch' }, 'the secret in the namespace')
   const missing = watchStatus(page, 404)
   await click(page, 'link', 'Strongroom')
-  await page.getByRole('heading', { name: 'Recent secrets' }).waitFor()
+  await page.getByRole('heading', { name: 'Start', level: 1 }).waitFor()
   await page.goto(`${nodes[0]}/ui/cluster/snapshots?namespace=branch`)
   await page.getByText('This page is in the root namespace').waitFor()
   equal(missing.filter((path) => path.includes('snapshot')), [], 'snapshot routes that were asked in a namespace')

@@ -59,7 +59,7 @@ const results = (page) => page.getByRole('listbox', { name: 'Results' }).getByRo
 /** Ctrl+K, typing, the arrows and Enter are enough. A phone has the field too. */
 export const header = inWorld(async () => {
   const page = await enter(keys.root, '/')
-  await page.getByRole('heading', { name: 'Recent secrets' }).waitFor()
+  await page.getByRole('heading', { name: 'Start', level: 1 }).waitFor()
   await page.getByRole('link', { name: 'Quotas' }).waitFor() // the shortcuts listen, and the menu knows its pages
   const search = async (text, expected) => {
     await page.keyboard.press('Control+k')

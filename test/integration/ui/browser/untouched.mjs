@@ -215,7 +215,7 @@ export async function started() {
   await page.getByRole('button', { name: 'Show a', exact: true }).waitFor()
   await page.getByRole('link', { name: 'Strongroom' }).click()
   await page.getByRole('heading', { name: 'Start', level: 1 }).waitFor()
-  await page.getByText('Sign in as someone other than root').waitFor()
+  await page.getByText('Create an administrator').waitFor()
   await both(page, 'start')
   await page.getByRole('link', { name: 'secret/seen' }).click()
   await page.getByRole('button', { name: 'More about this secret' }).click()

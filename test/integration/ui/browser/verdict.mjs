@@ -27,6 +27,7 @@ export async function deadNode() {
   const findings = card(page).getByRole('region', { name: 'Can I lose a node?' })
   await findings.getByText(new RegExp(`${dead.node_id}.*unreachable`)).waitFor()
   await wideAndNarrow(page, 'verdict-dead-node')
+  await findings.getByText('Show the fix').first().click()
   await findings.getByRole('button', { name: /^Copy/ }).first().click()
   const { fix } = (await api('GET', 'sys/doctor')).data.checks.find((c) => c.id === 'nodes').findings[0]
   await eventually(() => page.evaluate(() => navigator.clipboard.readText()), fix, 'the copied fix')
@@ -78,7 +79,7 @@ export async function permissions() {
   const plain = await enter(await tokenWith({ 'secret/*': ['read'] }, 'plain'))
   const forbidden = watchStatus(plain, 403)
   await plain.goto(`${nodes[0]}/ui/`, { waitUntil: 'networkidle' })
-  await plain.getByRole('heading', { name: 'Recent secrets' }).waitFor()
+  await plain.getByRole('heading', { name: 'What you can use' }).waitFor()
   equal([forbidden, await card(plain).count()], [[], 0], 'refused requests and verdicts without the grant')
 
   const operator = await enter(await tokenWith({ 'sys/ha-status': ['read'] }, 'nodes'), '/')

@@ -1,5 +1,4 @@
 import { useQuery } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { accessReview } from '../../api/access'
 import type { Finding, Review as Report } from '../../api/generated'
@@ -14,8 +13,8 @@ export const useMayReview = () => useMay('sys/access/review', 'read', 'sudo')
 
 const total = (report: Report) => Object.values(report.counts).reduce((sum, count) => sum + count, 0)
 
-/** Policies, roles and tokens that need attention. With `top`, it shows only that many, and links to the rest. */
-export function Review({ top }: { top?: number }) {
+/** Policies, roles and tokens that need attention. */
+export function Review() {
   const [limit, setLimit] = useState(firstLimit)
   const report = useQuery(accessReview(limit))
   return (
@@ -25,16 +24,9 @@ export function Review({ top }: { top?: number }) {
           <>
             <Warnings of={warnings} />
             {total(data) === 0 && <p className="muted">No findings.</p>}
-            <ReportRows label="Findings" rows={data.findings.slice(0, top)} name={({ holder }) => <HolderName holder={holder} />} details={describeFinding} />
-            {top !== undefined && total(data) > top && (
-              <p>
-                <Link to="/policies" search={{ tab: 'review' }}>
-                  See all {total(data).toLocaleString('en')} findings
-                </Link>
-              </p>
-            )}
-            {top === undefined && total(data) > data.findings.length && <RaiseLimit limit={limit} onChange={setLimit} />}
-            {(top === undefined || total(data) === 0) && <Omissions of={data.omissions} warnings={warnings} />}
+            <ReportRows label="Findings" rows={data.findings} name={({ holder }) => <HolderName holder={holder} />} details={describeFinding} />
+            {total(data) > data.findings.length && <RaiseLimit limit={limit} onChange={setLimit} />}
+            <Omissions of={data.omissions} warnings={warnings} />
           </>
         )}
       </Loaded>

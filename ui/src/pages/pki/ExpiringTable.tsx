@@ -14,12 +14,11 @@ const name: Column<Expiring> = {
     </span>
   ),
 }
-const engine: Column<Expiring> = { head: 'Engine', cell: (row) => <span className="break">{row.mount}</span> }
 const expiry: Column<Expiring>[] = [
   { head: 'Expires', cell: (row) => <When at={row.expires} /> },
   { head: 'Date', cell: (row) => <Moment at={row.expires} /> },
 ]
 
-export function ExpiringTable({ rows, showEngine }: { rows: Expiring[]; showEngine?: boolean }) {
-  return <Table label="Expires soon" rows={rows} id={(row) => row.mount + row.page} columns={[name, ...(showEngine ? [engine] : []), ...expiry]} />
+export function ExpiringTable({ rows }: { rows: Expiring[] }) {
+  return <Table label="Expires soon" rows={rows} id={(row) => row.mount + row.page} columns={[name, ...expiry]} />
 }

@@ -5,6 +5,7 @@ import { remove } from '../../api/client'
 import { mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
+import { useMayListStale } from '../stale/stale'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
@@ -20,6 +21,7 @@ export default function Engines() {
   const [ask, setAsk] = useState<{ what: 'tune' | 'disable'; path: string }>()
   const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that a disabled engine has left
   const mayEnable = useMay('sys/mounts/new', 'update')
+  const mayListStale = useMayListStale()
   const mayTune = useMay('sys/mounts/any/tune', 'read', 'update')
   const mayDisable = useMay('sys/mounts/any', 'delete')
   if (error) return <Problem error={error} retry={() => void refetch()} />
@@ -41,6 +43,11 @@ export default function Engines() {
   return (
     <div>
       <PageHead title="Secrets" about="Secrets engines store or generate secrets.">
+        {mayListStale && (
+          <Link className="button" to="/secrets/stale">
+            Stale secrets
+          </Link>
+        )}
         {mayEnable && (
           <Link className="button primary" to="/secrets/enable" data-create>
             <Icon name="plus" />

@@ -35,7 +35,7 @@ export default function StalePage() {
             </div>
           </ActForm>
         </div>
-        <StaleSecrets title="Results" filter={filter} />
+        <StaleSecrets filter={filter} />
       </div>
     </div>
   )

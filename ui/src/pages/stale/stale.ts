@@ -3,6 +3,7 @@ import { reportOptions } from '../../api/access'
 import type { Answer } from '../../api/answers'
 import { read } from '../../api/client'
 import { useMay } from '../../api/queries'
+import { capital } from '../../kit'
 
 export type StaleSecret = Answer<'sys/kv/stale'>['data']['secrets'][number]
 export type StaleFilter = { path?: string; unread_days?: string; expires_within?: string }
@@ -19,3 +20,10 @@ export const staleSecrets = (filter: StaleFilter, limit: number) =>
 const urgency = ['expired', 'certificate_expired', 'certificate_expiring', 'rotation_due', 'invalid_setting', 'unread']
 
 export const mostUrgentFirst = (secrets: StaleSecret[]) => [...secrets].sort((a, b) => urgency.indexOf(a.reason) - urgency.indexOf(b.reason))
+
+export const reasonLabel = (reason: string) => reason.replaceAll('_', ' ')
+
+export const describeCounts = (counts: Record<string, number>) =>
+  Object.entries(counts)
+    .map(([reason, count]) => `${capital(reasonLabel(reason))}: ${count.toLocaleString('en')}`)
+    .join(' · ')

@@ -1,95 +1,68 @@
+import './home.css'
 import { useQuery } from '@tanstack/react-query'
-import { Link, type LinkProps } from '@tanstack/react-router'
-import { mounts, useMay, useNamespace, useSession } from '../../api/queries'
-import { Badge, PageHead } from '../../kit'
-import { Card } from '../../kit/parts'
-import { Review, useMayReview } from '../access/Review'
+import { allows, capabilities, mounts, useIsRootToken, useNamespace } from '../../api/queries'
+import { Loading, PageHead } from '../../kit'
 import { recent } from '../secrets/recent'
-import { StaleSecrets } from '../stale/StaleSecrets'
-import { useMayListStale } from '../stale/stale'
 import { YourAccess } from '../usable/YourAccess'
-import { ExpiringSoon } from './ExpiringSoon'
+import { Attention } from './Attention'
+import { LinkList, type LinkRow } from './LinkList'
 import { Verdict } from './Verdict'
 
-/** The home page: the cluster’s health, next steps for a new cluster, what the token can use, recent secrets, and what needs attention. */
+const adminPaths = ['sys/mounts/new', 'sys/policies/acl/new']
+const operatorPaths = ['sys/ha-status', 'sys/storage/raft/snapshot-auto/summary']
+const maxRows = 4
+
+/** The home page. It is meant to fit one screen, so its lists are short, and hidden while they are empty. */
 export default function Start() {
   const inRoot = useNamespace() === ''
-  const mayCheck = useMay(inRoot ? 'sys/doctor' : '', 'read')
-  const maySeeNodes = useMay(inRoot ? 'sys/ha-status' : '', 'read')
-  const maySeeBackups = useMay(inRoot ? 'sys/storage/raft/snapshot-auto/summary' : '', 'read')
-  const mayReview = useMayReview()
-  const mayListStale = useMayListStale()
+  const { data: granted, isPending } = useQuery(capabilities(['sys/doctor', ...operatorPaths, ...adminPaths]))
+  const mayRead = (path: string) => inRoot && allows(granted?.[path], 'read')
+  const isAdmin = adminPaths.every((path) => allows(granted?.[path], 'update'))
+  const [steps, engines] = [useNextSteps(), useEngines()]
+  const secrets = recent().map(
+    ({ mount, path }): LinkRow => ({ icon: 'clock', title: mount + path, link: { to: '/secrets/$mount/show/$', params: { mount, _splat: path } } }),
+  )
+  if (isPending) return <Loading />
   return (
     <div>
-      <PageHead title="Start" about="An overview of what your token can access, and of any problems that need attention." />
-      <div className="stack">
-        {mayCheck && <Verdict />}
-        {!mayCheck && (maySeeNodes || maySeeBackups) && <p className="muted">To see the cluster’s health here, your token needs read on sys/doctor.</p>}
-        {inRoot && <Steps />}
-        <YourAccess />
-        <Recently />
-        {mayReview && <Review top={3} />}
-        {mayListStale && <StaleSecrets title="Stale secrets" top={3} />}
-        <ExpiringSoon />
+      <PageHead title="Start" />
+      <div className="home">
+        <div className="stack">
+          {mayRead('sys/doctor') ? (
+            <Verdict />
+          ) : (
+            operatorPaths.some(mayRead) && <p className="muted">To see the cluster’s health here, your token needs read on sys/doctor.</p>
+          )}
+          <Attention />
+          {!isAdmin && <YourAccess />}
+        </div>
+        <div className="stack-l">
+          {isAdmin && <LinkList title="Next steps" rows={steps} look="accent" />}
+          <LinkList title="Recent secrets" rows={secrets.slice(0, maxRows)} />
+          {isAdmin && <LinkList title="Secrets engines" rows={engines.length > maxRows ? [...engines.slice(0, maxRows - 1), allEngines] : engines} />}
+        </div>
       </div>
     </div>
   )
 }
 
-interface Step {
-  done: boolean
-  label: string
-  link: LinkProps
+const allEngines: LinkRow = { icon: 'more', title: 'All engines', link: { to: '/secrets' } }
+
+function useEngines(): LinkRow[] {
+  return Object.entries(useQuery(mounts).data?.secret ?? {})
+    .filter(([, { type }]) => !/^(ns_)?(system|identity|cubbyhole)$/.test(type))
+    .sort(([, a], [, b]) => Number(b.type === 'kv') - Number(a.type === 'kv'))
+    .map(([mount]) => ({ icon: 'key', title: mount, link: { to: '/secrets/$mount/list/$', params: { mount, _splat: '' } } }))
 }
 
-function Steps() {
-  const state = useSession()
-  const { data } = useQuery(mounts)
-  const isAdmin = useMay('sys/audit', 'read', 'sudo')
-  if (!data || !isAdmin || state.kind !== 'in') return null
-  const types = (of: typeof data.secret) => Object.values(of).map((m) => m.type)
-  const steps: Step[] = [
-    {
-      done: types(data.secret).some((t) => !['system', 'identity', 'cubbyhole'].includes(t)),
-      label: 'Enable a secrets engine',
-      link: { to: '/secrets/enable' },
-    },
-    { done: types(data.auth).some((t) => t !== 'token'), label: 'Let people and programs sign in', link: { to: '/auth' } },
-    { done: !state.who.policies.includes('root'), label: 'Sign in as someone other than root, and revoke the root token', link: { to: '/tokens' } },
-  ]
-  if (steps.every((s) => s.done)) return null
-  return (
-    <Card title="Next steps">
-      <ul className="steps">
-        {steps.map((s) => (
-          <li key={s.label}>
-            <Badge kind={s.done ? 'good' : 'warn'}>{s.done ? 'done' : 'open'}</Badge> {s.done ? s.label : <Link {...s.link}>{s.label}</Link>}
-          </li>
-        ))}
-      </ul>
-    </Card>
-  )
-}
-
-function Recently() {
-  const all = recent()
-  return (
-    <Card title="Recent secrets">
-      {all.length === 0 && (
-        <p className="muted">
-          Secrets that you open in this browser tab are listed here. <Link to="/secrets">Browse the secrets</Link>
-        </p>
-      )}
-      <ul className="steps" hidden={all.length === 0}>
-        {all.map((r) => (
-          <li key={r.mount + r.path}>
-            <Link className="break" to="/secrets/$mount/show/$" params={{ mount: r.mount, _splat: r.path }}>
-              {r.mount}
-              {r.path}
-            </Link>
-          </li>
-        ))}
-      </ul>
-    </Card>
-  )
+/** The steps that a new cluster or namespace still needs. */
+function useNextSteps(): LinkRow[] {
+  const { isSuccess } = useQuery(mounts)
+  const [engines, isRootToken, namespace] = [useEngines(), useIsRootToken(), useNamespace()]
+  const steps: LinkRow[] = []
+  if (isRootToken && !namespace)
+    steps.push({ icon: 'user', title: 'Create an administrator', detail: 'Then revoke the root token.', link: { to: '/administrator' } })
+  if (isSuccess && engines.length === 0)
+    steps.push({ icon: 'key', title: 'Enable a secrets engine', detail: 'Then store your first secret.', link: { to: '/secrets/enable' } })
+  return steps
 }

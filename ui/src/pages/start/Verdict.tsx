@@ -1,12 +1,11 @@
-import './verdict.css'
 import { queryOptions, useQuery } from '@tanstack/react-query'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { read } from '../../api/client'
 import { explain, isMissing } from '../../api/errors'
 import type { DoctorCheck, DoctorReport } from '../../api/generated'
 import { useMay } from '../../api/queries'
-import { Badge, Loading } from '../../kit'
-import { Card, Snippet } from '../../kit/parts'
+import { Badge, counted, Loading } from '../../kit'
+import { Snippet } from '../../kit/parts'
 import { Moment } from '../../kit/When'
 
 /** Each read makes the server test its bucket, seals and audit devices. */
@@ -43,44 +42,48 @@ export function Verdict() {
   const { data, dataUpdatedAt, isFetching } = useQuery(doctor)
   // Polling stops while the page is hidden, so the cached report can be hours old.
   const report = isFetching && Date.now() - dataUpdatedAt > 2 * interval ? undefined : data
+  const rated = !!report && report.status !== 'development'
+  const checks = rated ? [...report.checks].sort((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical')) : []
+  const passed = checks.filter((check) => check.status === 'ok')
   return (
-    <Card
-      title="Health"
-      actions={
-        report?.checks?.length ? (
-          <span className="small muted">
-            Checked <Moment at={report.checked_at} />
-          </span>
-        ) : undefined
-      }
-    >
-      {!report ? <Loading what="Checking" /> : report.status === 'development' ? <p className="muted">{report.summary}</p> : <Report report={report} />}
-    </Card>
-  )
-}
-
-function Report({ report }: { report: DoctorReport }) {
-  const passed = report.checks.filter((check) => check.status === 'ok')
-  return (
-    <div className="verdict">
-      <p className="verdict-line" role="status">
-        <Status of={report.status} /> <strong>{report.summary}</strong>
-      </p>
-      {report.checks.map((check) => check.status !== 'ok' && <Findings key={check.id} check={check} />)}
+    <section className="card verdict">
+      <header className={rated ? look(report.status) : undefined}>
+        <div className="spread">
+          <h2>Health</h2>
+          {report && checks.length > 0 && (
+            <span className="small muted">
+              Checked <Moment at={report.checked_at} />
+            </span>
+          )}
+        </div>
+        {rated ? (
+          <p className="verdict-line" role="status">
+            <Status of={report.status} /> <strong>{report.summary}</strong>
+          </p>
+        ) : report ? (
+          <p>{report.summary}</p>
+        ) : (
+          <Loading what="Checking" />
+        )}
+      </header>
+      {checks.map((check) => check.status !== 'ok' && <Findings key={check.id} check={check} />)}
       {passed.length > 0 && (
-        <ul className="verdict-passed" aria-label="Passed checks">
-          {passed.map((check) => (
-            <li key={check.id} className="verdict-line">
-              <Status of={check.status} />
-              <div>
-                {check.question}
-                <p className="small muted">{check.summary}</p>
-              </div>
-            </li>
-          ))}
-        </ul>
+        <details open={passed.length === checks.length}>
+          <summary className="muted">{counted(passed.length, 'check')} passed</summary>
+          <ul className="verdict-passed" aria-label="Passed checks">
+            {passed.map((check) => (
+              <li key={check.id} className="verdict-line">
+                <Status of={check.status} />
+                <div>
+                  {check.question}
+                  <p className="small muted">{check.summary}</p>
+                </div>
+              </li>
+            ))}
+          </ul>
+        </details>
       )}
-    </div>
+    </section>
   )
 }
 
@@ -95,13 +98,17 @@ function Findings({ check }: { check: DoctorCheck }) {
   const page = pages[check.id]
   const mayOpen = useMay(...(page?.needs ?? ['']))
   return (
-    <section className="stack-s" aria-label={check.question}>
-      <div className="row verdict-head">
+    <section aria-label={check.question}>
+      <div className="spread">
         <h3>{check.question}</h3>
-        {page && mayOpen && <Link {...page.link}>{page.label}</Link>}
+        {page && mayOpen && (
+          <Link className="small" {...page.link}>
+            {page.label}
+          </Link>
+        )}
       </div>
       {check.findings.map(({ severity, message, fix }) => (
-        <details key={message} open={severity === 'critical'}>
+        <details key={message}>
           <summary className="verdict-line">
             <Status of={severity} />
             <span>
@@ -115,4 +122,6 @@ function Findings({ check }: { check: DoctorCheck }) {
   )
 }
 
-const Status = ({ of }: { of: string }) => <Badge kind={of === 'ok' ? 'good' : of === 'critical' ? 'bad' : 'warn'}>{of}</Badge>
+const look = (status: string) => (status === 'ok' ? 'good' : status === 'critical' ? 'bad' : 'warn')
+
+const Status = ({ of }: { of: string }) => <Badge kind={look(of)}>{of}</Badge>

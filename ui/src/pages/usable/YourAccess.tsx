@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { mounts, useSession } from '../../api/queries'
+import { mounts } from '../../api/queries'
 import { usable } from '../../api/usable'
 import { Badge, Button } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
@@ -11,12 +11,10 @@ import type { UsableItem } from './usable'
 /** Items of one mount that show before "Show all". */
 const preview = 9
 
-/** What the token's own rules let it use, by mount. A root token has no rules, and gets nothing. */
+/** What the token's own rules let it use, by mount. */
 export function YourAccess() {
-  const state = useSession()
-  const isRoot = state.kind !== 'out' && state.who.policies.includes('root')
-  const found = useQuery({ ...usable, enabled: !isRoot })
-  if (isRoot || isForbidden(found.error)) return null
+  const found = useQuery(usable)
+  if (isForbidden(found.error)) return null
   return (
     <Card title="What you can use">
       <Loaded of={found}>
