@@ -65,8 +65,8 @@ func TestUI(t *testing.T) {
 	s3 := newBuckets(t)
 	env := append(tools.env, "CHROMIUM="+tools.chromium, "SHELL_OF_CHROMIUM="+tools.shell, "VAULT_BIN="+filepath.Join(binDir, "vault"),
 		"SHOTS="+os.Getenv("STRONGROOM_UI_SHOTS"), "ONLY="+os.Getenv("STRONGROOM_UI_ONLY"), "SETTING="+setting(t, s3, modules(t, filepath.Join(binDir, "strongroom"))))
-	// These are set up by steps of their own: one whose shares are encrypted, one that joins it, one that unseals itself, and one that is restored.
-	for name, config := range map[string]string{"PGP_NODE": "", "JOINING_NODE": "", "EMPTY_NODE": "", "AUTO_NODE": staticSeal()} {
+	// Each of these is initialized, joined or restored by a step of its own.
+	for name, config := range map[string]string{"PGP_NODE": "", "JOINING_NODE": "", "EMPTY_NODE": "", "NEW_NODE": "", "AUTO_NODE": staticSeal()} {
 		one := cluster.NewWith(t, cluster.Options{Config: "ui = true\n" + config, Env: []string{"VAULT_RAFT_NODE_ID=" + name}})
 		env = append(env, name+"="+one.Nodes[0].Addr)
 	}
@@ -149,6 +149,7 @@ func setting(t *testing.T, s3 buckets, modules map[string]string) string {
 		"buckets":    s3,
 		"owners":     newOwners(t, 5),
 		"reporter":   reporter(t, tokens[1]),
+		"operator":   operatorURL(t),
 		"jwt":        signedToken(t),
 		"moving":     moving(t),
 		"multiseal":  map[string]any{"withShares": multiseal(t, `seal "shamir" {}`), "withoutShares": multiseal(t, "")},

@@ -28,6 +28,7 @@ export const shared = inWorld(async () => {
   await page.getByRole('tab', { name: 'Use it' }).click()
   const snippet = (name) => page.getByRole('group', { name, exact: true }).innerText()
   for (const name of ['Command line', 'HTTP API']) check((await run(await snippet(name))).includes('of-team-a'), `the snippet "${name}" reads another secret`)
+  await page.getByLabel('Kubernetes namespace').fill('shop')
   check((await snippet('VaultSecret manifest')).includes("\n    namespace: 'team-a'\n"), 'the manifest lacks the namespace')
   await both(page, 'use-in-a-namespace')
 

@@ -18,6 +18,7 @@ import * as kubernetes from './kubernetes.mjs'
 import * as links from './links.mjs'
 import * as lists from './lists.mjs'
 import * as methods from './methods.mjs'
+import * as newcomer from './newcomer.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as operate from './operate.mjs'
 import * as ordinary from './ordinary.mjs'
@@ -177,6 +178,9 @@ const parts = {
     ['first day: a database role', firstDay.databaseRole],
     ['first day: leases of a disabled engine', firstDay.leftLeases],
     ['first day: hints and focus', firstDay.hints],
+    ['newcomer: from the root token to an application', newcomer.firstApplication],
+    ['newcomer: no lockout', newcomer.noLockout],
+    ['newcomer: no wider access', newcomer.noWiderAccess],
     ['few rights: each by clicking', ordinary.everyRight],
     ['few rights: only writing', ordinary.writeOnly],
     ['account: password', account.password],

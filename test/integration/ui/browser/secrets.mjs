@@ -197,10 +197,11 @@ export async function share() {
 export async function manifest() {
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('tab', { name: 'Use it' }).click()
-  await page.getByLabel('Role', { exact: true }).fill('longhorn-role')
+  await page.getByLabel('Role', { exact: true }).selectOption('other')
+  await page.getByLabel('Name of the role').fill('longhorn-role')
   await page.getByLabel('Kubernetes namespace', { exact: true }).fill('longhorn-system')
-  const text = await page.getByLabel('VaultSecret manifest').innerText()
-  for (const want of ['kind: VaultSecret', 'namespace: longhorn-system', "role: 'longhorn-role'", "AWS_ACCESS_KEY_ID: '{{ .AWS_ACCESS_KEY_ID }}'", "path: 'secret/storage/longhorn-r2'", "version: '2'"]) {
+  const text = await page.getByLabel('VaultSecret manifest', { exact: true }).innerText()
+  for (const want of ['kind: VaultSecret', "namespace: 'longhorn-system'", "role: 'longhorn-role'", "path: 'secret/storage/longhorn-r2'", "version: '2'"]) {
     check(text.includes(want), `the manifest lacks ${want}:\n${text}`)
   }
   check(!text.includes('AKIA'), 'the manifest holds a value')

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
-import { useEffect, useState } from 'react'
+import { lazy, Suspense, useEffect, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { allows, capabilities, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Note, PageHead, Problem, toast } from '../../kit'
@@ -18,11 +18,12 @@ import { OtherEngine } from './OtherEngine'
 import { seen } from './recent'
 import { Share } from './Share'
 import { Transfer } from './Transfer'
-import { Use } from './Use'
 import { useSecretPage } from './useSecretPage'
 import { Values } from './Values'
 import { Versions } from './Versions'
 import './secrets.css'
+
+const Use = lazy(() => import('../connect/Use'))
 
 /** One secret. */
 export default function Secret() {
@@ -191,7 +192,15 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
             meta && { id: 'metadata', label: 'Metadata', show: () => <MetadataTab kv={kv} path={path} meta={meta} /> },
             !kv.own && { id: 'access', label: 'Access', show: () => <AccessTab kv={kv} path={path} /> },
             readers && readers.total > 0 && { id: 'readers', label: 'Kubernetes', show: () => <ReadBy of={readers} version={meta?.current_version} /> },
-            !kv.own && { id: 'use', label: 'Use it', show: () => <Use kv={kv} path={path} keys={Object.keys(data?.data ?? {})} /> },
+            !kv.own && {
+              id: 'use',
+              label: 'Use it',
+              show: () => (
+                <Suspense fallback={<Loading />}>
+                  <Use kv={kv} path={path} keys={Object.keys(data?.data ?? {})} />
+                </Suspense>
+              ),
+            },
           ]}
         />
       )}

@@ -1,0 +1,178 @@
+// From a freshly initialized cluster to an application that reads a secret, with a real Kubernetes and the real operator.
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { get } from 'node:http'
+import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
+import { click, fill, look, snippet } from './forms.mjs'
+import { api, check, enter, equal, eventually, keys, open, setting, signIn, tokenWith, until } from './lib.mjs'
+import { inWorld, password } from './world.mjs'
+
+const node = process.env.NEW_NODE
+const succeeds = (request) => request.then(() => true, (e) => /: 40[34] /.test(e.message) ? false : Promise.reject(e))
+const alert = (page, hasText) => page.getByRole('alert').filter({ hasText }).waitFor()
+
+async function startKubernetes() {
+  const [response] = await once(get(`${setting.operator}?address=${new URL(node).host}`, { agent: false }), 'response')
+  const [line] = await once(createInterface(response).on('error', () => {}), 'line')
+  check(response.statusCode === 200, line)
+  const { host, ca, kubectl, kubeconfig } = JSON.parse(line)
+  const run = async (args, input = '') => {
+    const result = promisify(execFile)(kubectl, ['--kubeconfig', kubeconfig, ...args.split(' ')])
+    result.child.stdin.end(input)
+    return (await result).stdout.trim()
+  }
+  return { host, ca, run, stop: () => response.destroy() }
+}
+
+/** Downloads manifests with `button`, applies them, and returns the data of the Secret. */
+async function sync(page, button, kube, namespace, name) {
+  const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'button', button)])
+  await kube.run(`apply -f ${await download.path()}`)
+  await kube.run(`wait vaultsecret/${name} -n ${namespace} --for=condition=Ready --timeout=90s`).catch(async () => check(false, await kube.run('get vault -A -o yaml')))
+  const { data } = JSON.parse(await kube.run(`get secret ${name} -n ${namespace} -o json`))
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]))
+}
+
+async function submitAdmin(page, Username, secret, repeated = secret) {
+  await fill(page, { Username, Password: secret, 'Repeat the password': repeated })
+  await click(page, 'button', 'Create and test the login')
+}
+
+async function replaceRoot(page, root) {
+  const child = (await api('POST', 'auth/token/create', { policies: ['default'] }, root, node)).auth.client_token
+  await signIn(page, root)
+  await page.getByRole('link', { name: /^Access review/ }).waitFor()
+  await look(page, 'newcomer-start')
+  equal(await page.evaluate(() => document.documentElement.scrollHeight - innerHeight), 0, 'pixels of the start page below the screen')
+  await page.getByRole('link', { name: /^Create an administrator/ }).click()
+  await submitAdmin(page, 'mira', password, 'a typo')
+  await alert(page, 'differ')
+  await look(page, 'newcomer-admin')
+  await submitAdmin(page, 'mira', password)
+  await page.getByText('The login works').waitFor()
+  await look(page, 'newcomer-tested')
+  await click(page, 'button', 'Revoke the root token…')
+  await click(page, 'button', 'Revoke')
+  await page.getByRole('link', { name: /^Enable a secrets engine/ }).waitFor()
+  equal(await page.getByRole('link', { name: /^Create an administrator/ }).count(), 0, 'finished steps')
+  equal(await Promise.all([root, child].map((token) => succeeds(api('GET', 'auth/token/lookup-self', undefined, token, node)))), [false, true], 'the root token and its child')
+}
+
+async function storeSecret(page) {
+  await page.getByRole('link', { name: /^Enable a secrets engine/ }).click()
+  await click(page, 'button', 'Enable')
+  await click(page, 'link', 'Create secret')
+  await fill(page, { Path: 'shop/database', 'Key 1': 'password', 'Value 1': 'first-secret' })
+  await click(page, 'button', 'Review and save')
+  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
+}
+
+async function connect(page, kube) {
+  await click(page, 'tab', 'Use it')
+  await page.getByText('Pods cannot log in yet').waitFor()
+  await look(page, 'newcomer-connect-empty')
+  await click(page, 'button', 'Set up Kubernetes logins')
+  // A server in a pod needs none of these.
+  const config = { kubernetes_host: kube.host, kubernetes_ca_cert: kube.ca, token_reviewer_jwt: await kube.run('create token reviewer -n strongroom-operator') }
+  for (const [name, value] of Object.entries(config)) await page.locator(`[data-field="${name}"] .input`).fill(value)
+  await look(page, 'newcomer-kubernetes')
+  await click(page, 'button', 'Save configuration')
+  await click(page, 'button', 'Continue')
+  await fill(page, { 'Kubernetes namespace': 'shop', 'Service account': 'web' })
+  await look(page, 'newcomer-connect')
+  await click(page, 'button', 'Create policy and role')
+  await page.getByText('The policy and the role are created').waitFor()
+  equal(await sync(page, 'Download the manifest', kube, 'shop', 'database'), { password: 'first-secret' }, 'the Secret')
+
+  const manifest = await snippet(page, 'VaultSecret manifest')
+  await page.reload()
+  await eventually(() => snippet(page, 'VaultSecret manifest'), manifest, 'the manifest for the existing role')
+  await look(page, 'newcomer-connected')
+  const login = async (account) => api('POST', 'auth/kubernetes/login', { role: 'shop-database', jwt: await kube.run(`create token ${account} -n shop --audience strongroom`) }, '', node)
+  equal(await succeeds(login('default')), false, 'the login of another service account')
+  const granted = await api('POST', 'sys/capabilities-self', { paths: ['kv/data/shop/database', 'kv/data/shop/database2'] }, (await login('web')).auth.client_token, node)
+  equal(Object.values(granted.data), [['read'], ['deny']], 'the rights of the application')
+}
+
+/** The names are ones that YAML, HCL, a template or a Secret would misread. */
+async function connectFromGit(page, kube) {
+  const admin = (await api('POST', 'auth/userpass/login/mira', { password }, '', node)).auth.client_token
+  await api('POST', 'auth/kubernetes/role/platform', { bound_service_account_names: 'vault-config', bound_service_account_namespaces: 'vault', audience: 'strongroom', token_policies: 'strongroom-admin' }, admin, node)
+  await kube.run('apply -f -', readFileSync(new URL('../../../../examples/gitops/manifests/platform-login.yaml', import.meta.url)))
+  const path = encodeURIComponent(`it's: "$\{no`)
+  await api('POST', `kv/data/${path}`, { data: { 'a b': '1', a_b: '2', no: '3', Metadata: '4', "o'k": '5' } }, admin, node)
+  await page.goto(`${node}/ui/secrets/kv%2F/show/${path}?tab=use`)
+  await fill(page, { 'Kubernetes namespace': '123' })
+  await click(page, 'button', 'Keep them in Git')
+  await look(page, 'newcomer-git')
+  equal(await sync(page, 'Download all three', kube, '123', 'it-s-no'), { a_b_2: '1', a_b: '2', no: '3', Metadata: '4', o_k: '5' }, 'the Secret from Git')
+}
+
+export async function firstApplication() {
+  const { keys: [key], root_token: root } = await api('POST', 'sys/init', { secret_shares: 1, secret_threshold: 1 }, '', node)
+  await api('POST', 'sys/unseal', { key }, '', node)
+  await until('the node is active', () => api('GET', 'sys/mounts', undefined, root, node).catch(() => false))
+  const page = await open(`${node}/ui/`)
+  await replaceRoot(page, root)
+  await storeSecret(page)
+  const kube = await startKubernetes()
+  try {
+    for (const object of ['namespace shop', 'namespace vault', 'namespace 123', 'serviceaccount web -n shop']) await kube.run(`create ${object}`)
+    await connect(page, kube)
+    await connectFromGit(page, kube)
+  } finally {
+    kube.stop()
+  }
+}
+
+/** The page changes no existing user, and offers no revocation without a working administrator. */
+export const noLockout = inWorld(async () => {
+  const page = await enter(keys.root, '/administrator')
+  for (const [name, secret, error] of [['ada', 'another password', 'already exists'], ['Ada', password, 'do not allow'], ['ada/password', password, 'Use letters'], ['mira', 'short', 'at least 12']]) {
+    await submitAdmin(page, name, secret)
+    await alert(page, error)
+  }
+  equal((await api('GET', 'auth/userpass/users?list=true')).data.keys, ['ada'], 'the users')
+  for (const interrupted of [true, false]) {
+    await submitAdmin(page, 'mira', password)
+    await page.getByText('The login works').waitFor()
+    if (interrupted) await page.reload()
+  }
+  await click(page, 'button', 'Keep it for now')
+  await page.getByRole('heading', { name: 'Start' }).waitFor()
+  await api('DELETE', 'sys/policies/acl/strongroom-admin')
+})
+
+/** Connecting an application overwrites nothing, and gives nobody else the secret. */
+export const noWiderAccess = inWorld(async () => {
+  const post = (path, body) => api('POST', `apps/${path}`, body)
+  const tab = (name) => `/secrets/secret%2F/show/teams/payments/${name}?tab=use&namespace=apps`
+  await post('sys/auth/k3s/prod', { type: 'kubernetes' })
+  await post('auth/k3s/prod/role/old', { bound_service_account_names: 'web', bound_service_account_namespaces: 'team-*', token_policies: 'payments' })
+  await post('identity/group', { name: 'others', policies: ['planned'] })
+  const page = await enter(keys.root, tab('stripe'))
+  await page.getByText('Lets team-*/web read').waitFor()
+  await page.getByLabel('Role', { exact: true }).selectOption('new')
+  for (const [name, error] of [['old', 'role old already exists'], ['payments', 'policy payments already exists'], ['planned', 'group others already names']]) {
+    await fill(page, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': name })
+    await click(page, 'button', 'Create policy and role')
+    await alert(page, error)
+  }
+  equal((await api('GET', 'apps/sys/policies/acl?list=true')).data.keys.filter((name) => ['old', 'planned'].includes(name)), [], 'policies of refused attempts')
+
+  await fill(page, { 'Name of the role and policy': 'shop' })
+  await page.route('**/role/shop', (route) => route.request().method() === 'POST' ? route.fulfill({ status: 503, json: { errors: ['interrupted'] } }) : route.continue())
+  await click(page, 'button', 'Create policy and role')
+  await alert(page, 'interrupted')
+  await page.unrouteAll()
+  await click(page, 'button', 'Create policy and role')
+  await page.getByText('Lets shop/default read').waitFor()
+
+  await post('secret/data/teams/payments/*', { data: { a: 'b' } })
+  const limited = await enter(await tokenWith({ 'apps/secret/data/*': ['read'] }), tab('*'))
+  await fill(limited, { 'Kubernetes namespace': 'shop' })
+  await limited.getByText('would read this path as a pattern').waitFor()
+  equal(await limited.getByRole('group', { name: 'Policy', exact: true }).count(), 0, 'policies with a wildcard')
+}, ['apps'])

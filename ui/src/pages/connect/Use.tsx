@@ -1,0 +1,22 @@
+import './connect.css'
+import { useNamespace } from '../../api/queries'
+import { Card, Snippet } from '../../kit/parts'
+import type { Source } from './application'
+import { Connect } from './Connect'
+import { cli, curl } from './manifests'
+
+/** The tab "Use it" of a KV secret. */
+export default function Use(secret: Omit<Source, 'namespace'>) {
+  const source = { ...secret, namespace: useNamespace() }
+  return (
+    <div className="stack">
+      <Card title="Connect an application">
+        <Connect source={source} />
+      </Card>
+      <Card title="From a terminal">
+        <Snippet title="Command line" text={cli(source)} />
+        <Snippet title="HTTP API" text={curl(source, location.origin)} />
+      </Card>
+    </div>
+  )
+}

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest'
+import { type Application, isPattern, kubeName, type Source, validate } from './application'
+import { cli, curl, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
+
+const source: Source = { kv: { mount: 'secret/', v2: true }, path: 'a', keys: [], namespace: '' }
+const app: Application = {
+  namespace: 'shop',
+  serviceAccount: 'web',
+  role: 'r',
+  mount: 'kubernetes',
+  audience: '',
+  name: 'a',
+  address: 'https://v',
+  vaultAuth: 'vault/platform',
+}
+
+test('shell quoting', () => {
+  expect(cli({ ...source, path: 'a/b' })).toBe('vault kv get -mount=secret a/b')
+  expect(cli({ ...source, kv: { mount: 'se cret/', v2: true }, path: "it's; rm $X" })).toBe(`vault kv get -mount='se cret' 'it'\\''s; rm $X'`)
+})
+
+test('commands and manifests name the namespace', () => {
+  const tenant = { ...source, namespace: 'team-a' }
+  expect(cli({ ...tenant, path: '-a' })).toBe('vault kv get -namespace=team-a -mount=secret -- -a')
+  expect(curl(tenant, 'https://v')).toContain(` -H 'X-Vault-Namespace: team-a' https://v/v1/secret/data/a`)
+  expect(vaultSecret(tenant, app)).toContain("    address: 'https://v'\n    namespace: 'team-a'\n")
+  for (const manifest of [vaultPolicy, vaultAuthRole]) expect(manifest(tenant, app)).toContain("  vaultAuthRef: 'platform'\n  namespace: 'team-a'\n")
+})
+
+test('names for Kubernetes', () => {
+  expect(['Longhorn_R2', '<b>', '///', 'a._b'].map(kubeName)).toEqual(['longhorn-r2', 'b', 'secret', 'a-b'])
+})
+
+test('a role admits one service account', () => {
+  expect(validate(app, true)).toEqual({})
+  for (const name of ['*', 'a*', 'a,b', 'a b', 'A', ''])
+    expect(Object.keys(validate({ ...app, namespace: name, serviceAccount: name }, true))).toEqual(['namespace', 'serviceAccount'])
+})
+
+test('paths that a policy cannot name', () => {
+  const paths = ['a*', '+', 'a/+/b', '{{identity.entity.name}}', 'c++', 'a*b']
+  expect(paths.filter((path) => isPattern({ ...source, path }))).toEqual(paths.slice(0, 4))
+})

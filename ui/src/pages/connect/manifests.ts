@@ -1,0 +1,89 @@
+import { encodePath } from '../../api/client'
+import { shellQuote, vaultCommand } from '../../kit/shell'
+import { at } from '../secrets/kv'
+import { type Application, roleFields, rolePath, type Source } from './application'
+
+// Manifests and commands for a secret. None contains its values.
+
+const unicodeEscape = (char: string) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+
+/** A YAML string. It is always quoted, because "no" and "123" are valid names. */
+const yaml = (text: string) =>
+  /[\p{Cc}\u2028\u2029]/u.test(text) ? JSON.stringify(text).replace(/[\p{Cc}\u2028\u2029]/gu, unicodeEscape) : `'${text.replaceAll("'", "''")}'`
+
+export const cli = ({ kv, path, namespace }: Source) =>
+  `${vaultCommand('kv get', namespace)} -mount=${shellQuote(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${shellQuote(path)}`
+
+export const curl = ({ kv, path, namespace }: Source, address: string) =>
+  `curl -H "X-Vault-Token: $VAULT_TOKEN"${namespace && ` -H ${shellQuote(`X-Vault-Namespace: ${namespace}`)}`} ${shellQuote(`${address}/v1/${encodePath(at.data(kv, path))}`)}`
+
+/** Allows reading this secret and nothing else. HCL would read "${" as the start of an expression. */
+export const policy = ({ kv, path }: Source) =>
+  `path ${JSON.stringify(at.data(kv, path)).replace(/\$(?=\{)/g, unicodeEscape)} {\n  capabilities = ["read"]\n}\n`
+
+export const roleCommand = (source: Source, app: Application) =>
+  [
+    `${vaultCommand('write', source.namespace)} ${shellQuote(rolePath(app))}`,
+    ...Object.entries(roleFields(app)).map(([name, value]) => shellQuote(`${name}=${value}`)),
+  ].join(' \\\n  ')
+
+const resource = (kind: string, name: string, namespace: string, spec: string[]) => `apiVersion: secrets.hashicorp.com/v1beta1
+kind: ${kind}
+metadata:
+  name: ${yaml(name)}
+  namespace: ${yaml(namespace)}
+spec:
+  ${spec.filter(Boolean).join('\n  ')}
+`
+
+/** Renames the keys that a Secret cannot have. If there are none, the operator needs no template, and also syncs keys that are added later. */
+function template(keys: string[]): string[] {
+  const validKey = (key: string) => key.slice(0, 240).replace(/[^\w.-]|^\.(?=\.|$)|^$/g, '_')
+  const taken = new Set(keys.filter((key) => validKey(key) === key))
+  if (taken.size === keys.length) return []
+  const lines = keys.map((key) => {
+    let name = validKey(key)
+    for (let n = 2; name !== key && taken.has(name); n++) name = `${validKey(key)}_${n}`
+    taken.add(name)
+    return `      ${yaml(name)}: ${yaml(`{{ index .Secrets ${JSON.stringify(key)} }}`)}`
+  })
+  return ['  template:', '    stringData:', ...lines]
+}
+
+export const vaultSecret = ({ kv, path, keys, namespace }: Source, app: Application) =>
+  resource('VaultSecret', app.name, app.namespace, [
+    'vault:',
+    `  address: ${yaml(app.address)}`,
+    namespace && `  namespace: ${yaml(namespace)}`,
+    '  auth:',
+    '    kubernetes:',
+    `      mountPath: ${yaml(app.mount)}`,
+    `      role: ${yaml(app.role)}`,
+    `      serviceAccount: ${yaml(app.serviceAccount)}`,
+    app.audience && `      audiences: [${yaml(app.audience)}]`,
+    'source:',
+    '  kv:',
+    `    path: ${yaml(kv.mount + path)}`,
+    `    version: '${kv.v2 ? 2 : 1}'`,
+    'target:',
+    `  name: ${yaml(app.name)}`,
+    ...template(keys),
+  ])
+
+function configResource(kind: string, source: Source, app: Application, spec: string[]) {
+  const [namespace = '', vaultAuth = ''] = app.vaultAuth.split('/')
+  return resource(kind, app.role, namespace, [`vaultAuthRef: ${yaml(vaultAuth)}`, source.namespace && `namespace: ${yaml(source.namespace)}`, ...spec])
+}
+
+export const vaultPolicy = (source: Source, app: Application) =>
+  configResource('VaultPolicy', source, app, ['rules:', `  - path: ${yaml(at.data(source.kv, source.path))}`, '    capabilities: [read]'])
+
+export const vaultAuthRole = (source: Source, app: Application) =>
+  configResource('VaultAuthRole', source, app, [
+    `mount: ${yaml(app.mount)}`,
+    `serviceAccountNamespaces: [${yaml(app.namespace)}]`,
+    `serviceAccounts: [${yaml(app.serviceAccount)}]`,
+    `policies: [${yaml(app.role)}]`,
+    `ttl: ${roleFields(app).token_ttl}`,
+    app.audience && `data: {audience: ${yaml(app.audience)}}`,
+  ])

@@ -1,0 +1,69 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { whoHasAccess } from '../../api/access'
+import { allows, capabilities, mounts, useMay } from '../../api/queries'
+import { settings } from '../auth/methods'
+import { at } from '../secrets/kv'
+import { type Application, kubeName, rolePath, type Source, validate } from './application'
+
+const whoPath = 'sys/access/who'
+
+/** The Kubernetes auth methods, and those of their roles that can read the secret. */
+function useRoles({ kv, path, namespace }: Source) {
+  const granted = useQuery(capabilities([whoPath]))
+  const report = useQuery({
+    ...whoHasAccess({ path: at.data(kv, path), capability: 'read', path_type: 'api' }, 1000),
+    enabled: allows(granted.data?.[whoPath], 'read', 'sudo'),
+  })
+  const methods = Object.entries(useQuery(mounts).data?.auth ?? {}).flatMap(([mount, { type }]) => (type === 'kubernetes' ? mount.slice(0, -1) : []))
+  const grants = report.data?.data.grants.filter((grant) => grant.kind === 'role' && (grant.namespace ?? '').replace(/\/$/, '') === namespace) ?? []
+  const roles = methods.flatMap((mount) =>
+    grants
+      .filter((grant) => grant.path === rolePath({ mount, role: grant.name }))
+      .map(({ name, subjects = [], rules }) => ({ mount, role: name, subjects, rule: rules[0]?.path ?? '' })),
+  )
+  roles.sort((a, b) => b.rule.length - a.rule.length) // the narrowest first
+  return { methods, roles, loading: granted.isPending || report.isLoading, error: report.error }
+}
+
+/** The state of the form. Fields that the user has not edited follow the chosen role. */
+export function useApplication(source: Source) {
+  const found = useRoles(source)
+  const { methods, roles } = found
+  const [chosen, choose] = useState<string>()
+  const [edits, setEdits] = useState<Partial<Application>>({})
+  /** 'new', 'other', or the path of a role. A role for all paths belongs to an administrator, so it is not proposed. */
+  const choice = chosen ?? (roles[0] && roles[0].rule.length > 1 ? rolePath(roles[0]) : 'new')
+  const isNew = choice === 'new'
+  const listed = roles.find((role) => rolePath(role) === choice)
+  const subject = listed?.subjects.find((text) => !text.includes('*')) ?? listed?.subjects[0]
+  const [namespace = '', serviceAccount = 'default'] = subject?.split(/\/(?=[^/]*$)/).map((part) => (/^[\w.-]+$/.test(part) ? part : '')) ?? []
+  const name = kubeName(source.path.split('/').at(-1) ?? '')
+  const mount = edits.mount ?? listed?.mount ?? (methods.includes('kubernetes') ? undefined : methods[0]) ?? 'kubernetes'
+  const role = edits.role ?? listed?.role ?? (isNew ? kubeName(`${edits.namespace ?? ''}-${name}`) : '')
+  const path = rolePath({ mount, role })
+  const stored = useQuery({ ...settings(path), enabled: useMay(!isNew && role ? path : '', 'read') })
+  const audience = isNew ? 'strongroom' : String(stored.data?.audience ?? '')
+  const app: Application = { namespace, serviceAccount, role, mount, audience, name, address: 'http://vault.vault:8200', vaultAuth: 'vault/platform', ...edits }
+  return {
+    ...found,
+    app,
+    isNew,
+    listed,
+    choice: isNew || listed ? choice : 'other',
+    /** The existing role could not be read, so its audience is unknown. */
+    unread: !isNew && !stored.data && edits.audience === undefined,
+    problems: validate(app, isNew),
+    edit: (field: keyof Application, value: string) => {
+      choose(choice)
+      setEdits({ ...edits, [field]: value.trim() })
+    },
+    /** Starts again from the role's own values, or from `values`. */
+    choose: (choice: string, values: Partial<Application> = { name: app.name, address: app.address }) => {
+      choose(choice)
+      setEdits(values)
+    },
+  }
+}
+
+export type ApplicationForm = ReturnType<typeof useApplication>
