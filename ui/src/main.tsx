@@ -26,7 +26,7 @@ session.subscribe(() => {
   const own = { predicate: (q: { queryKey: readonly unknown[] }) => q.queryKey[0] !== 'seal-status' }
   if (state.kind === 'out') {
     client.removeQueries(own)
-    forget()
+    if (!session.isKept()) forget() // a reload also starts signed out
   }
   const name = state.kind === 'out' ? '' : `${state.who.path} ${state.who.name} ${state.who.policies.join()}`
   if (state.kind === 'in' && reader && reader !== name) {

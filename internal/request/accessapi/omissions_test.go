@@ -97,11 +97,11 @@ func TestExplainRecoverAndSubscribe(t *testing.T) {
 }
 
 func TestTheWebUIOffersEveryCapability(t *testing.T) {
-	_, list, _ := strings.Cut(string(must(os.ReadFile("../../../ui/src/api/access.ts"))), "export const operations = ")
+	_, list, _ := strings.Cut(string(must(os.ReadFile("../../../ui/src/api/operations.ts"))), "export const operations = ")
 	list, _, _ = strings.Cut(list, "]")
 	for _, op := range policy.Operations() {
 		if !strings.Contains(list, "'"+string(op)+"'") {
-			t.Errorf("the operations in access.ts lack %s", op)
+			t.Errorf("the operations in operations.ts lack %s", op)
 		}
 	}
 }

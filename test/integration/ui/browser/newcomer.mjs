@@ -56,7 +56,7 @@ async function replaceRoot(page, root) {
   await click(page, 'button', 'Revoke the root token…')
   await click(page, 'button', 'Revoke')
   await page.getByRole('link', { name: /^Enable a secrets engine/ }).waitFor()
-  equal(await page.getByRole('link', { name: /^Create an administrator/ }).count(), 0, 'finished steps')
+  equal(await page.getByRole('link', { name: /administrator/ }).count(), 0, 'finished steps')
   equal(await Promise.all([root, child].map((token) => succeeds(api('GET', 'auth/token/lookup-self', undefined, token, node)))), [false, true], 'the root token and its child')
 }
 
@@ -84,13 +84,13 @@ async function connect(page, kube) {
   await look(page, 'newcomer-connect')
   await click(page, 'button', 'Create policy and role')
   await page.getByText('The policy and the role are created').waitFor()
-  equal(await sync(page, 'Download the manifest', kube, 'shop', 'database'), { password: 'first-secret' }, 'the Secret')
+  equal(await sync(page, 'Download the manifest', kube, 'shop', 'shop-database'), { password: 'first-secret' }, 'the Secret')
 
   const manifest = await snippet(page, 'VaultSecret manifest')
   await page.reload()
   await eventually(() => snippet(page, 'VaultSecret manifest'), manifest, 'the manifest for the existing role')
   await look(page, 'newcomer-connected')
-  const login = async (account) => api('POST', 'auth/kubernetes/login', { role: 'shop-database', jwt: await kube.run(`create token ${account} -n shop --audience strongroom`) }, '', node)
+  const login = async (account) => api('POST', 'auth/kubernetes/login', { role: 'shop-shop-database', jwt: await kube.run(`create token ${account} -n shop --audience strongroom`) }, '', node)
   equal(await succeeds(login('default')), false, 'the login of another service account')
   const granted = await api('POST', 'sys/capabilities-self', { paths: ['kv/data/shop/database', 'kv/data/shop/database2'] }, (await login('web')).auth.client_token, node)
   equal(Object.values(granted.data), [['read'], ['deny']], 'the rights of the application')
@@ -107,7 +107,7 @@ async function connectFromGit(page, kube) {
   await fill(page, { 'Kubernetes namespace': '123' })
   await click(page, 'button', 'Keep them in Git')
   await look(page, 'newcomer-git')
-  equal(await sync(page, 'Download all three', kube, '123', 'it-s-no'), { a_b_2: '1', a_b: '2', no: '3', Metadata: '4', o_k: '5' }, 'the Secret from Git')
+  equal(await sync(page, 'Download the manifests', kube, '123', 'it-s-no'), { a_b_2: '1', a_b: '2', no: '3', Metadata: '4', o_k: '5' }, 'the Secret from Git')
 }
 
 export async function firstApplication() {
@@ -129,17 +129,28 @@ export async function firstApplication() {
 
 /** The page changes no existing user, and offers no revocation without a working administrator. */
 export const noLockout = inWorld(async () => {
-  const page = await enter(keys.root, '/administrator')
+  const page = await enter(keys.root, '/administrator', { ahead: 0 })
   for (const [name, secret, error] of [['ada', 'another password', 'already exists'], ['Ada', password, 'do not allow'], ['ada/password', password, 'Use letters'], ['mira', 'short', 'at least 12']]) {
     await submitAdmin(page, name, secret)
     await alert(page, error)
   }
   equal((await api('GET', 'auth/userpass/users?list=true')).data.keys, ['ada'], 'the users')
-  for (const interrupted of [true, false]) {
+  const test = async () => {
     await submitAdmin(page, 'mira', password)
     await page.getByText('The login works').waitFor()
-    if (interrupted) await page.reload()
   }
+  await test()
+  await api('DELETE', 'auth/userpass/users/mira')
+  await click(page, 'button', 'Keep it for now')
+  await page.getByText('The login no longer works').waitFor()
+
+  await test()
+  await page.clock.fastForward(16 * 60_000)
+  await signIn(page, await tokenWith({ 'secret/*': ['read'] }))
+  await page.getByText('This page needs a root token').waitFor() // the next person does not get the tested login
+  await page.clock.fastForward(16 * 60_000)
+  await signIn(page, keys.root)
+  await test()
   await click(page, 'button', 'Keep it for now')
   await page.getByRole('heading', { name: 'Start' }).waitFor()
   await api('DELETE', 'sys/policies/acl/strongroom-admin')
@@ -153,9 +164,16 @@ export const noWiderAccess = inWorld(async () => {
   await post('auth/k3s/prod/role/old', { bound_service_account_names: 'web', bound_service_account_namespaces: 'team-*', token_policies: 'payments' })
   await post('identity/group', { name: 'others', policies: ['planned'] })
   const page = await enter(keys.root, tab('stripe'))
-  await page.getByText('Lets team-*/web read').waitFor()
-  await page.getByLabel('Role', { exact: true }).selectOption('new')
-  for (const [name, error] of [['old', 'role old already exists'], ['payments', 'policy payments already exists'], ['planned', 'group others already names']]) {
+  const role = page.getByLabel('Role', { exact: true })
+  equal(await role.inputValue(), 'new', 'the proposed role, while only a broad one exists')
+  await role.selectOption({ label: 'old' })
+  const refusal = page.getByText('does not admit this service account')
+  for (const [namespace, state] of [['shop', 'visible'], ['team-a', 'detached']]) {
+    await fill(page, { 'Kubernetes namespace': namespace })
+    await refusal.waitFor({ state })
+  }
+  await role.selectOption('new')
+  for (const [name, error] of [['old', 'role old already exists'], ['payments', 'policy payments already exists'], ['planned', 'the group “others”']]) {
     await fill(page, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': name })
     await click(page, 'button', 'Create policy and role')
     await alert(page, error)
@@ -168,7 +186,13 @@ export const noWiderAccess = inWorld(async () => {
   await alert(page, 'interrupted')
   await page.unrouteAll()
   await click(page, 'button', 'Create policy and role')
-  await page.getByText('Lets shop/default read').waitFor()
+  await page.getByText('Service accounts: shop/default').waitFor()
+
+  const write = ['create', 'read', 'update']
+  const blind = await enter(await tokenWith({ 'apps/secret/*': ['read'], 'apps/auth/k3s/*': write, 'apps/sys/policies/*': write }), tab('stripe'))
+  await fill(blind, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': 'planned' })
+  await click(blind, 'button', 'Create policy and role')
+  await blind.getByRole('alertdialog').getByText('could not be checked').waitFor()
 
   await post('secret/data/teams/payments/*', { data: { a: 'b' } })
   const limited = await enter(await tokenWith({ 'apps/secret/data/*': ['read'] }), tab('*'))

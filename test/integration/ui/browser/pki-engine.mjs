@@ -218,7 +218,7 @@ export const expiring = () => withCa('soon', async () => {
   const want = ['day.example.com', 'week.example.com', 'Old Root']
   const lists = (page) => until(`the page lists ${want}`, async () => String(await rows(page).allInnerTexts()) === String(want))
   const home = await enter(keys.root, '/')
-  await home.getByText('Expiring: day.example.com, week.example.com, the issuer Old Root.', { exact: true }).waitFor()
+  await home.getByText(/^The issuer Old Root expires in \d+ days, day.example.com expires [^,]+, week.example.com expires in \d days\.$/).waitFor()
 
   await Promise.all(Array.from({ length: 40 }, async () => { for (let i = 0; i < 25; i++) await issue('soon', 'bulk', '60d') }))
   await home.reload()

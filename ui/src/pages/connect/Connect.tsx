@@ -2,22 +2,24 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
-import { Empty, Loading, Note, Problem, Segments, Select, save, TextField } from '../../kit'
+import { Badge, Empty, Loading, Note, Problem, Segments, Select, save, TextField } from '../../kit'
+import type { Guard } from '../../kit/guard'
 import { ActForm, Snippet } from '../../kit/parts'
-import { type Application, isPattern, rolePath, type Source } from './application'
+import { type Application, isPattern, mayAdmit, rolePath, type Source } from './application'
 import { checkName, grantAccess } from './grant'
 import { KubernetesLogin } from './KubernetesLogin'
 import { policy, roleCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
 import { type ApplicationForm, useApplication } from './useApplication'
 
 /** What the form's button does: create a new role, download it for Git, or download only the manifest for an existing role. */
-const actions = { create: 'Create policy and role', git: 'Download all three', existing: 'Download the manifest' }
+const actions = { create: 'Create policy and role', git: 'Download the manifests', existing: 'Download the manifest', other: 'Download the manifest' }
 type Mode = keyof typeof actions
 
 function previews(mode: Mode, source: Source, app: Application): Record<string, string> {
   return {
     ...(mode === 'create' && { Policy: policy(source), 'Role settings': roleCommand(source, app) }),
     ...(mode === 'git' && { 'VaultPolicy manifest': vaultPolicy(source, app), 'VaultAuthRole manifest': vaultAuthRole(source, app) }),
+    ...(mode === 'other' && { 'Rule that the role’s policy needs': policy(source) }),
     'VaultSecret manifest': vaultSecret(source, app),
   }
 }
@@ -31,22 +33,23 @@ export function Connect({ source }: { source: Source }) {
   const [created, setCreated] = useState<string>()
   const mayWrite = [useMay(`sys/policies/acl/${app.role}`, 'read', 'update'), useMay(rolePath(app), 'read', 'create')].every(Boolean)
   if (form.loading) return <Loading />
-  const mode = isNew ? newMode : 'existing'
+  const mode = isNew ? newMode : form.listed || isPattern(source) ? 'existing' : 'other'
   const refused = isNew && isPattern(source)
   const valid = !refused && Object.keys(form.problems).length === 0
   const enabled = form.methods.includes(app.mount)
   const texts = previews(mode, source, app)
-  const submit = async () => {
+  const submit = async (guard: Guard) => {
     if (mode === 'git') await checkName(source, app).catch((e) => isForbidden(e) || Promise.reject(e))
-    if (mode !== 'create') return save(`${app.name}.yaml`, Object.values(texts).join('---\n'), 'application/yaml')
-    await grantAccess(source, app)
+    if (mode !== 'create')
+      return save(`${app.namespace}-${app.name}.yaml`, isNew ? Object.values(texts).join('---\n') : vaultSecret(source, app), 'application/yaml')
+    await grantAccess(source, app, guard)
     await Promise.all(['access', 'auth', 'policies'].map((key) => client.invalidateQueries({ queryKey: [key] })))
     form.choose(rolePath(app), app)
-    setCreated(rolePath(app))
+    setCreated(roleCommand(source, app))
   }
   return (
     <>
-      <KubernetesLogin mount={app.mount} enabled={enabled} />
+      {!form.problems.mount && <KubernetesLogin mount={app.mount} enabled={enabled} />}
       {form.error && <Problem error={form.error} />}
       <div className="connect">
         <ActForm action={actions[mode]} disabled={!valid || (mode === 'create' && !(mayWrite && enabled))} onSubmit={submit}>
@@ -55,9 +58,13 @@ export function Connect({ source }: { source: Source }) {
           {refused && (
             <Note kind="warn">A policy would read this path as a pattern, and allow other secrets too. Rename the secret without *, + or {'{{'}.</Note>
           )}
-          {mode === 'git' && <p className="small muted">The operator creates the policy and the role, if its chart has configResources.enabled=true.</p>}
+          {mode === 'git' && (
+            <p className="small muted">
+              The operator needs configResources.enabled=true in its chart, and the VaultAuth {app.vaultAuth} with permission to write policies and roles.
+            </p>
+          )}
           {mode === 'create' && valid && !mayWrite && <p className="small muted">This needs permission to read and write the policy and the role.</p>}
-          {!isNew && created === rolePath(app) && (
+          {!isNew && created === roleCommand(source, app) && (
             <Note kind="good">The policy and the role are created. Apply the manifest, and the operator creates the Secret {app.name}.</Note>
           )}
         </ActForm>
@@ -94,18 +101,25 @@ function ApplicationFields({ form, mode }: { form: ApplicationForm; mode: Mode }
     <>
       <Select
         label="Role"
-        hint={listed && `Lets ${listed.subjects.slice(0, 5).join(', ')}${listed.subjects.length > 5 ? ' and others' : ''} read this secret.`}
+        hint={
+          listed &&
+          `Service accounts: ${listed.subjects.slice(0, 5).join(', ')}${listed.subjects.length > 5 ? ' and others' : ''}. Allows ${listed.capabilities.join(', ')} on ${listed.rule}`
+        }
         value={form.choice}
         onChange={form.choose}
         options={options}
       />
       <TextField label="Kubernetes namespace" required {...bind('namespace')} />
-      <TextField label="Service account" hint="It must exist in that namespace." required {...bind('serviceAccount')} />
+      <TextField label="Service account" hint="It must exist. All pods that name none share “default”." required {...bind('serviceAccount')} />
+      {listed && app.namespace && app.serviceAccount && !listed.subjects.some((subject) => mayAdmit(subject, app)) && (
+        <Note kind="warn">The role {app.role} does not admit this service account. Choose “A new role”.</Note>
+      )}
+      <TextField label="Name of the Secret" hint="The manifest replaces a VaultSecret of this name." required {...bind('name')} />
       {!listed && <TextField label={form.isNew ? 'Name of the role and policy' : 'Name of the role'} field="role" required {...bind('role')} />}
+      {form.missing && <Note kind="warn">There is no role {rolePath(app)}.</Note>}
       <details className="fold">
-        <summary>More settings</summary>
+        <summary>More settings {(problems.address || problems.mount || problems.vaultAuth) && <Badge kind="bad">invalid</Badge>}</summary>
         <div className="stack">
-          <TextField label="Name of the Secret" required {...bind('name')} />
           <TextField label="Server address" hint="As the operator reaches it." required {...bind('address')} />
           {!listed && <TextField label="Path of the auth method" required {...bind('mount')} />}
           <TextField label="Audience" hint="Must match the role’s. Leave it empty for a role without one." {...bind('audience')} />

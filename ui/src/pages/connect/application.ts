@@ -30,7 +30,7 @@ export const kubeName = (text: string) =>
   text
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')
-    .slice(0, 63)
+    .slice(-63)
     .replace(/^-|-$/g, '') || 'secret'
 
 const isLabel = (text: string) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(text)
@@ -47,7 +47,7 @@ export function validate(app: Application, isNew: boolean): Problems {
     ...(!isName(app.serviceAccount) && { serviceAccount: nameRule }),
     ...(!(isNew ? isName(app.role) : app.role) && { role: nameRule }),
     ...(!isName(app.name) && { name: nameRule }),
-    ...(!app.mount && { mount: 'Enter a path, such as kubernetes.' }),
+    ...(app.mount.split('/').includes('') && { mount: 'Enter a path without outer slashes, such as kubernetes.' }),
     ...(!/^https?:\/\/\S+$/.test(app.address) && { address: 'Enter a URL that starts with http:// or https://.' }),
     ...(!(isLabel(authNamespace) && isName(authName)) && { vaultAuth: 'Enter NAMESPACE/NAME.' }),
   }
@@ -55,6 +55,10 @@ export function validate(app: Application, isNew: boolean): Problems {
 
 /** Whether a policy would read the secret's path as a wildcard or a template. Policies cannot escape those. */
 export const isPattern = ({ kv, path }: Source) => /\*$|\+\*|(^|\/)\+(\/|$)|\{\{/.test(at.data(kv, path))
+
+/** Whether a role's subject, such as "team-*", can include the service account. A selector or an abbreviated list can include any. */
+export const mayAdmit = (subject: string, app: Application) =>
+  /[^\w./*-]/.test(subject) || new RegExp(`^${subject.replaceAll('.', '\\.').replace(/\*+/g, '.*')}$`).test(`${app.namespace}/${app.serviceAccount}`)
 
 export const rolePath = (app: Pick<Application, 'mount' | 'role'>) => `auth/${app.mount}/role/${app.role}`
 

@@ -2,6 +2,7 @@ import { dryRunPolicy } from '../../api/access'
 import { write, writeIn } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import { find, ifFree } from '../../api/records'
+import type { Guard } from '../../kit/guard'
 import { FieldError } from '../../kit/wrong'
 import { type Application, roleFields, rolePath, type Source } from './application'
 import { policy } from './manifests'
@@ -16,13 +17,23 @@ export async function checkName(source: Source, app: Application) {
   if (!freePolicy && (await find(policyPath))?.policy !== policy(source)) throw taken(`The policy ${app.role} already exists.`)
   const preview = await dryRunPolicy(app.role, policy(source)).catch((e) => (isForbidden(e) ? undefined : Promise.reject(e)))
   const holder = preview?.data.effects.find(({ kind }) => kind !== 'policy')
-  if (holder) throw taken(`The ${holder.kind} ${holder.name} already names a policy ${app.role}, and would get this secret too.`)
-  return { freeRole, freePolicy }
+  if (holder) throw taken(`A policy of this name is already assigned to the ${holder.kind} “${holder.name}”, which would get this secret too.`)
+  return { freeRole, freePolicy, holdersChecked: preview?.data.incomplete === false }
 }
 
 /** Creates the policy and the role. */
-export async function grantAccess(source: Source, app: Application) {
-  const { freeRole, freePolicy } = await checkName(source, app)
+export async function grantAccess(source: Source, app: Application, guard: Guard) {
+  let checked = await checkName(source, app)
+  if (!checked.holdersChecked) {
+    await guard.confirm({
+      title: `Create the policy ${app.role}?`,
+      text: 'Anyone who already has a policy of this name assigned gets the secret too. That could not be checked: it needs update and sudo on sys/access/dry-run/*.',
+      action: 'Create',
+      look: 'primary',
+    })
+    checked = await checkName(source, app) // the dialog may have been open for long
+  }
+  const { freeRole, freePolicy } = checked
   if (freePolicy) await write(`sys/policies/acl/${app.role}`, { policy: policy(source) }, freePolicy)
   await writeIn('auth/kubernetes', `auth/${app.mount}/`, `role/${app.role}`, roleFields(app), freeRole)
 }

@@ -20,7 +20,13 @@ function useRoles({ kv, path, namespace }: Source) {
   const roles = methods.flatMap((mount) =>
     grants
       .filter((grant) => grant.path === rolePath({ mount, role: grant.name }))
-      .map(({ name, subjects = [], rules }) => ({ mount, role: name, subjects, rule: rules[0]?.path ?? '' })),
+      .map(({ name, subjects = [], rules }) => ({
+        mount,
+        role: name,
+        subjects,
+        rule: rules[0]?.path ?? '',
+        capabilities: [...new Set(rules.flatMap((rule) => rule.capabilities))],
+      })),
   )
   roles.sort((a, b) => b.rule.length - a.rule.length) // the narrowest first
   return { methods, roles, loading: granted.isPending || report.isLoading, error: report.error }
@@ -32,15 +38,16 @@ export function useApplication(source: Source) {
   const { methods, roles } = found
   const [chosen, choose] = useState<string>()
   const [edits, setEdits] = useState<Partial<Application>>({})
-  /** 'new', 'other', or the path of a role. A role for all paths belongs to an administrator, so it is not proposed. */
-  const choice = chosen ?? (roles[0] && roles[0].rule.length > 1 ? rolePath(roles[0]) : 'new')
+  const proposed = roles.find(({ rule, capabilities }) => rule === at.data(source.kv, source.path) && capabilities.join() === 'read')
+  /** 'new', 'other', or the path of a role. Only a role whose rule allows just reading this secret is proposed. */
+  const choice = chosen ?? (proposed ? rolePath(proposed) : 'new')
   const isNew = choice === 'new'
   const listed = roles.find((role) => rolePath(role) === choice)
   const subject = listed?.subjects.find((text) => !text.includes('*')) ?? listed?.subjects[0]
   const [namespace = '', serviceAccount = 'default'] = subject?.split(/\/(?=[^/]*$)/).map((part) => (/^[\w.-]+$/.test(part) ? part : '')) ?? []
-  const name = kubeName(source.path.split('/').at(-1) ?? '')
+  const name = kubeName(source.path)
   const mount = edits.mount ?? listed?.mount ?? (methods.includes('kubernetes') ? undefined : methods[0]) ?? 'kubernetes'
-  const role = edits.role ?? listed?.role ?? (isNew ? kubeName(`${edits.namespace ?? ''}-${name}`) : '')
+  const role = edits.role ?? listed?.role ?? (isNew ? [edits.namespace, edits.name ?? name].filter(Boolean).join('-') : '')
   const path = rolePath({ mount, role })
   const stored = useQuery({ ...settings(path), enabled: useMay(!isNew && role ? path : '', 'read') })
   const audience = isNew ? 'strongroom' : String(stored.data?.audience ?? '')
@@ -51,17 +58,19 @@ export function useApplication(source: Source) {
     isNew,
     listed,
     choice: isNew || listed ? choice : 'other',
+    missing: !isNew && stored.data === null,
     /** The existing role could not be read, so its audience is unknown. */
-    unread: !isNew && !stored.data && edits.audience === undefined,
+    unread: !isNew && stored.data === undefined && edits.audience === undefined,
     problems: validate(app, isNew),
     edit: (field: keyof Application, value: string) => {
       choose(choice)
       setEdits({ ...edits, [field]: value.trim() })
     },
-    /** Starts again from the role's own values, or from `values`. */
-    choose: (choice: string, values: Partial<Application> = { name: app.name, address: app.address }) => {
+    /** Keeps `values`, or else the edits that do not describe the previous role. */
+    choose: (choice: string, values?: Application) => {
+      const { role, mount, audience, ...kept } = edits
       choose(choice)
-      setEdits(values)
+      setEdits(values ?? kept)
     },
   }
 }

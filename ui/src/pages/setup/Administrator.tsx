@@ -1,17 +1,17 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
-import { useState } from 'react'
+import { useEffect, useState } from 'react'
 import { adopt } from '../../api/auth'
 import { write } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
-import { mountsChanged, useIsRootToken, useNamespace } from '../../api/queries'
+import { mountsChanged, useIsRootToken, useNamespace, useSession } from '../../api/queries'
 import { session } from '../../api/session'
 import { Button, Confirm, Note, PageHead, Problem, SecretField, TextField, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 import { FieldError } from '../../kit/wrong'
 import { useSecondFactor } from '../start/SecondFactor'
-import { adminPolicy, ensureAdmin, loginFailure, minPasswordLength, testLogin } from './admin'
+import { adminPolicy, ensureAdmin, loginFailure, minPasswordLength, retestLogin, revokeLogin, testLogin } from './admin'
 
 interface TestedLogin {
   username: string
@@ -23,11 +23,15 @@ interface TestedLogin {
 export default function Administrator() {
   const [tested, setTested] = useState<TestedLogin>()
   const [isRootToken, namespace] = [useIsRootToken(), useNamespace()]
+  useSession()
+  // The page outlasts an idle session, and the next person to sign in must not get these tokens.
+  if (tested && ![tested.rootToken, tested.token].includes(session.token())) setTested(undefined)
+  useEffect(() => () => void (tested && session.token() !== tested.token && revokeLogin(tested.token)), [tested])
   return (
     <div>
       <PageHead title="Create an administrator" about="Replace the root token with a login that has a name and a password." />
       {tested ? (
-        <RevokeRoot {...tested} />
+        <RevokeRoot {...tested} onFailed={() => setTested(undefined)} />
       ) : isRootToken && !namespace ? (
         <CreateUser onTested={setTested} />
       ) : (
@@ -86,11 +90,17 @@ function CreateUser({ onTested }: { onTested: (login: TestedLogin) => void }) {
   )
 }
 
-function RevokeRoot({ username, token, rootToken }: TestedLogin) {
+function RevokeRoot({ username, token, rootToken, onFailed }: TestedLogin & { onFailed: () => void }) {
   const navigate = useNavigate()
   const act = useAct()
   const [asking, setAsking] = useState(false)
   const finish = async (revoke?: Confirmed) => {
+    try {
+      await retestLogin(token)
+    } catch {
+      toast('The login no longer works, so the root token was not revoked. Test the login again.', 'bad')
+      return onFailed()
+    }
     await adopt(token, { namespace: '', page: '', keep: session.isKept() })
     // Applications may use tokens that the root token created, so those must survive.
     if (revoke) await write('auth/token/revoke-orphan', { token: rootToken }, revoke)
@@ -114,8 +124,13 @@ function RevokeRoot({ username, token, rootToken }: TestedLogin) {
       </div>
       {asking && (
         <Confirm title="Revoke the root token?" action="Revoke" run={finish} onClose={() => setAsking(false)}>
-          Scripts that use it will fail, and its leases and cubbyhole are deleted. Tokens that it created stay valid. If you lose the password, you need the key
-          shares to generate a new root token.
+          <div className="stack-s">
+            <p>Scripts that use it will fail. Its leases, batch tokens and cubbyhole are revoked too. Other tokens that it created stay valid.</p>
+            <p>
+              Add a second administrator soon, because wrong passwords lock a user out for a while. If nobody can sign in, a new root token needs the key
+              shares, and <code className="break">enable_unauthenticated_access</code> in every node’s configuration.
+            </p>
+          </div>
         </Confirm>
       )}
     </div>

@@ -46,12 +46,24 @@ export async function testLogin(username: string, password: string, prove: Prove
   const { auth } = await write(`auth/userpass/login/${username}`, { password }, { token: '' })
   if (!auth) throw new Error('The server returned no token.')
   const token = await tokenOf(auth, '', prove)
+  await checkRights(token).catch((e) => revokeLogin(token).then(() => Promise.reject(e)))
+  return token
+}
+
+async function checkRights(token: string) {
   const granted = (await write('sys/capabilities-self', { paths: Object.keys(required) }, { token })).data as Record<string, Capability[]>
   const missing = Object.entries(required).find(([path, needs]) => !allows(granted[path], ...needs))
-  if (!missing) return token
-  await write('auth/token/revoke-self', {}, { token })
-  throw new Error(`Its policies do not allow ${missing[1].join(' and ')} on ${missing[0]}.`)
+  if (missing) throw new Error(`Its policies do not allow ${missing[1].join(' and ')} on ${missing[0]}.`)
 }
+
+/** Throws if the token, its user or its rights are gone. A renewal fails if the user was deleted, or got other policies. */
+export async function retestLogin(token: string) {
+  if ((await read('auth/token/lookup-self', { token })).data.renewable) await write('auth/token/renew-self', {}, { token })
+  await checkRights(token)
+}
+
+/** A failure is ignored, because nobody else has the token, and it expires. */
+export const revokeLogin = (token: string) => write('auth/token/revoke-self', {}, { token, namespace: '' }).catch(() => {})
 
 export const loginFailure = (username: string, isNew: boolean, cause: unknown) =>
   new Error(`The user ${username} ${isNew ? 'was created' : 'already exists, and was not changed'}. The test of its login failed: ${explain(cause).what}`)

@@ -3,7 +3,6 @@ import { reportOptions } from '../../api/access'
 import type { Answer } from '../../api/answers'
 import { read } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { capital } from '../../kit'
 
 export type StaleSecret = Answer<'sys/kv/stale'>['data']['secrets'][number]
 export type StaleFilter = { path?: string; unread_days?: string; expires_within?: string }
@@ -23,7 +22,8 @@ export const mostUrgentFirst = (secrets: StaleSecret[]) => [...secrets].sort((a,
 
 export const reasonLabel = (reason: string) => reason.replaceAll('_', ' ')
 
+/** Such as "2 expired, 1 unread". */
 export const describeCounts = (counts: Record<string, number>) =>
   Object.entries(counts)
-    .map(([reason, count]) => `${capital(reasonLabel(reason))}: ${count.toLocaleString('en')}`)
-    .join(' · ')
+    .map(([reason, count]) => `${count.toLocaleString('en')} ${reasonLabel(count === 1 ? reason : reason.replace(/certificate|setting|rotation/, '$&s'))}`)
+    .join(', ')

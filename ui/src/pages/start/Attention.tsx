@@ -1,8 +1,10 @@
 import { useQueries, useQuery } from '@tanstack/react-query'
 import { accessReview } from '../../api/access'
+import { now } from '../../api/clock'
 import { explain } from '../../api/errors'
 import { mounts } from '../../api/queries'
 import { counted } from '../../kit'
+import { ending } from '../../kit/When'
 import { useMayReview } from '../access/Review'
 import { overviewLink } from '../engines/records'
 import { expiringPreview } from '../pki/expiry'
@@ -41,8 +43,11 @@ function useExpiringCertificates(): LinkRow[] {
   const mounted = useQuery(mounts).data?.secret ?? {}
   const engines = Object.keys(mounted).filter((mount) => mounted[mount]?.type === 'pki')
   const rows = useQueries({ queries: engines.slice(0, maxPkiEngines).map(expiringPreview) }).map(({ data, error }, i): LinkRow => {
-    const names = data?.rows.map((row) => (row.kind === 'issuer' ? `the issuer ${row.name}` : row.name)) ?? []
-    const expiring = names.length > 0 ? `Expiring: ${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''}.` : ''
+    const found = ['issuer', 'certificate'].flatMap((kind) => data?.rows.filter((row) => row.kind === kind) ?? [])
+    const first = found
+      .slice(0, 3)
+      .map(({ kind, name, expires }) => `${kind === 'issuer' ? 'the issuer ' : ''}${name} ${ending(0, Date.parse(expires), now()).text}`)
+    const expiring = found.length > 0 ? `${first.join(', ').replace(/^the /, 'The ')}${found.length > 3 ? `, and ${found.length - 3} more soon` : ''}.` : ''
     const detail = error ? failure(error) : `${expiring}${data?.complete === false ? ' Not all were checked.' : ''}`
     return { icon: 'clock', title: `Certificates in ${engines[i]}`, detail, link: overviewLink(engines[i] ?? '') }
   })

@@ -40,7 +40,10 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
     : [token, ...usual]
   const way = ways.find((w) => w.value === chosen) ?? ways[0] ?? token
   const anywhere = way.value === other || (!offered?.length && way !== token) // its path is the reader's to say
-  const set = (name: string) => (value: string) => setValues((v) => ({ ...v, [name]: value }))
+  const set = (name: string) => (value: string) => {
+    choose(way.value) // a list of methods that loads late must not replace the field
+    setValues((v) => ({ ...v, [name]: value }))
+  }
   const value = (name: string) => (values[name] ?? '').trim()
   const field = (name: string, props: { label: string; hint?: string; autoComplete?: string }) => ({
     ...props,

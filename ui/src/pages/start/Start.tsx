@@ -57,11 +57,17 @@ function useEngines(): LinkRow[] {
 
 /** The steps that a new cluster or namespace still needs. */
 function useNextSteps(): LinkRow[] {
-  const { isSuccess } = useQuery(mounts)
+  const { data, isSuccess } = useQuery(mounts)
   const [engines, isRootToken, namespace] = [useEngines(), useIsRootToken(), useNamespace()]
   const steps: LinkRow[] = []
   if (isRootToken && !namespace)
-    steps.push({ icon: 'user', title: 'Create an administrator', detail: 'Then revoke the root token.', link: { to: '/administrator' } })
+    steps.push({
+      icon: 'user',
+      ...(data?.auth['userpass/']
+        ? { title: 'Replace the root token', detail: 'Test or create an administrator.' }
+        : { title: 'Create an administrator', detail: 'Then revoke the root token.' }),
+      link: { to: '/administrator' },
+    })
   if (isSuccess && engines.length === 0)
     steps.push({ icon: 'key', title: 'Enable a secrets engine', detail: 'Then store your first secret.', link: { to: '/secrets/enable' } })
   return steps
