@@ -142,6 +142,9 @@ func camel(pkg, name string) string {
 	if path == "identityapi/" || path == "tokenapi/" {
 		path = "sys/" // where clients know their types from
 	}
+	if path == "loadedsnapshot/" {
+		path = "loaded/" // generated clients depend on the name LoadedStatus
+	}
 	for _, outer := range []string{"engine/", "openapi/"} {
 		path = strings.TrimPrefix(path, outer)
 	}

@@ -22,7 +22,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Exit codes. `status` and `operator init -status` give 2 a meaning of their own.
@@ -46,7 +46,7 @@ type IO struct {
 	// OutIsTerminal and ErrIsTerminal allow a closing newline after -field, and colours.
 	OutIsTerminal, ErrIsTerminal bool
 	// UnwrapOldSeal decrypts a root key with the seal in a server's configuration file. It is passed in because only the server reads such files.
-	UnwrapOldSeal func(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error)
+	UnwrapOldSeal func(ctx context.Context, configPath string, root vaultstorage.Wrapped) ([]byte, error)
 	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
 	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
 	// DryRunTakeover tests an in-place import of a snapshot with a server's configuration.

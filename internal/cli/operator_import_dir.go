@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // openDataDir opens Vault's data directory, a tar archive of it, or a vault.db file. It returns nil for anything else.
@@ -35,11 +35,11 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	return &importFile{ReadSeeker: records, closer: records, dir: dir}, nil
 }
 
-func readDataDir(name string) (*foreign.Dir, error) {
+func readDataDir(name string) (*vaultstorage.Dir, error) {
 	stat, err := os.Stat(name)
 	switch {
 	case err == nil && stat.IsDir():
-		return foreign.ReadDir(name)
+		return vaultstorage.ReadDir(name)
 	case err != nil || !stat.Mode().IsRegular():
 		return nil, nil
 	}
@@ -52,9 +52,9 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file too short to fill the buffer cannot be a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
-		return foreign.ReadDir(name)
-	case foreign.IsDirArchive(io.NewSectionReader(file, 0, stat.Size())):
-		return foreign.ReadDirArchive(file, "")
+		return vaultstorage.ReadDir(name)
+	case vaultstorage.IsDirArchive(io.NewSectionReader(file, 0, stat.Size())):
+		return vaultstorage.ReadDirArchive(file, "")
 	}
 	return nil, nil
 }
@@ -63,8 +63,8 @@ func readDataDir(name string) (*foreign.Dir, error) {
 const boltMagic = "\xed\xda\x0c\xed"
 
 // dirWarnings returns warnings if the data directory may lack some of the cluster's committed writes.
-func dirWarnings(info foreign.Info) (warnings []string) {
-	if info.Kind == foreign.Raft && !info.HasLog {
+func dirWarnings(info vaultstorage.Info) (warnings []string) {
+	if info.Kind == vaultstorage.Raft && !info.HasLog {
 		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
@@ -76,7 +76,7 @@ func dirWarnings(info foreign.Info) (warnings []string) {
 
 // dirSnapshot streams the contents of a data directory in the format of a snapshot.
 type dirSnapshot struct {
-	dir     *foreign.Dir
+	dir     *vaultstorage.Dir
 	stream  io.ReadCloser
 	started bool
 }

@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // These headers identify encrypted files.
@@ -24,9 +24,9 @@ const (
 // importFile is the input of an import: a file, a data directory, or stdin.
 type importFile struct {
 	io.ReadSeeker
-	head       []byte       // the first bytes of the input
-	closer     io.Closer    // nil for stdin
-	dir        *foreign.Dir // nil unless the input is a data directory
+	head       []byte            // the first bytes of the input
+	closer     io.Closer         // nil for stdin
+	dir        *vaultstorage.Dir // nil unless the input is a data directory
 	identities []age.Identity
 }
 
@@ -87,11 +87,11 @@ func (f *importFile) isExport() bool {
 }
 
 // readSealing reads the seal configuration of a snapshot or data directory.
-func (f *importFile) readSealing() (foreign.Sealing, error) {
+func (f *importFile) readSealing() (vaultstorage.Sealing, error) {
 	if f.dir != nil {
 		return f.dir.Sealing()
 	}
-	return foreign.ReadSeal(f)
+	return vaultstorage.ReadSeal(f)
 }
 
 func (f *importFile) Close() error {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // kmsCommand builds a shell command from unauthenticated values in the old data, and users paste that command into a shell. To
@@ -19,7 +19,7 @@ var (
 )
 
 // unwrapHelp returns instructions for unwrapping a key that an auto seal has encrypted.
-func unwrapHelp(root foreign.Wrapped) string {
+func unwrapHelp(root vaultstorage.Wrapped) string {
 	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
@@ -48,7 +48,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 
 // kmsCommand returns a shell command that prints the unwrapped key in base64. It also returns the placeholders that the user must
 // replace in that command. It returns "" if it cannot build a command for this seal.
-func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
+func kmsCommand(root vaultstorage.Wrapped) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "
 	switch root.SealType {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 func TestUnwrapCommands(t *testing.T) {
@@ -18,7 +18,7 @@ func TestUnwrapCommands(t *testing.T) {
 			`--body '{"alg":"RSA-OAEP-256","value":"a-b_"}' --query value --output tsv`},
 		{"ocikms", "ocid1.key", "YS1iXw=="},
 	} {
-		if help := unwrapHelp(foreign.Wrapped{SealType: c.seal, KeyID: c.keyID, Ciphertext: []byte("x"), DataKey: []byte("a-b_")}); !strings.Contains(help, "\n    "+c.want+"\n") {
+		if help := unwrapHelp(vaultstorage.Wrapped{SealType: c.seal, KeyID: c.keyID, Ciphertext: []byte("x"), DataKey: []byte("a-b_")}); !strings.Contains(help, "\n    "+c.want+"\n") {
 			t.Errorf("%s:\n%s", c.seal, help)
 		}
 	}
@@ -38,7 +38,7 @@ func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 				for at := range len(text) + 1 {
 					altered := valid
 					altered[field] = text[:at] + code + text[at:]
-					root := foreign.Wrapped{SealType: seal, KeyID: altered[0], Ciphertext: []byte(altered[1])}
+					root := vaultstorage.Wrapped{SealType: seal, KeyID: altered[0], Ciphertext: []byte(altered[1])}
 					if command, _ := kmsCommand(root); strings.Contains(command, "evil") || strings.Contains(unwrapHelp(root), "\x1b") {
 						t.Errorf("%s: %q", seal, unwrapHelp(root))
 					}
@@ -70,15 +70,15 @@ func TestPipedKeyFormats(t *testing.T) {
 }
 
 func TestDirectoriesThatMayBeStaleWarn(t *testing.T) {
-	one, three := make([]foreign.Server, 1), make([]foreign.Server, 3)
+	one, three := make([]vaultstorage.Server, 1), make([]vaultstorage.Server, 3)
 	for _, c := range []struct {
-		info foreign.Info
+		info vaultstorage.Info
 		want string
 	}{
-		{foreign.Info{Kind: foreign.File}, ""},
-		{foreign.Info{Kind: foreign.Raft, HasLog: true, Servers: one}, ""},
-		{foreign.Info{Kind: foreign.Raft, Servers: one}, "last writes may be missing"},
-		{foreign.Info{Kind: foreign.Raft, HasLog: true, Servers: three, Last: foreign.Position{Index: 9, Term: 2}}, "one of 3 nodes, and its data ends at Raft term 2, index 9"},
+		{vaultstorage.Info{Kind: vaultstorage.File}, ""},
+		{vaultstorage.Info{Kind: vaultstorage.Raft, HasLog: true, Servers: one}, ""},
+		{vaultstorage.Info{Kind: vaultstorage.Raft, Servers: one}, "last writes may be missing"},
+		{vaultstorage.Info{Kind: vaultstorage.Raft, HasLog: true, Servers: three, Last: vaultstorage.Position{Index: 9, Term: 2}}, "one of 3 nodes, and its data ends at Raft term 2, index 9"},
 	} {
 		if got := strings.Join(dirWarnings(c.info), "\n"); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: %q", c.info, got)

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
@@ -178,7 +178,7 @@ func (p *Pool) ping(w *worker, c Command) {
 		select {
 		case <-w.ctx.Done():
 			return
-		case <-beat.Next(p.timeouts.Ping):
+		case <-clocktick.Next(p.timeouts.Ping):
 		}
 		ctx, cancel := context.WithTimeout(w.ctx, p.timeouts.Hung)
 		err := w.process.Conn.Invoke(ctx, "/grpc.health.v1.Health/Check", &pluginwire.Text{Value: "plugin"}, &pluginwire.Empty{})

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // DryRunImport imports a snapshot of Vault as a server with config would import Vault's data in place. It is safe next to a running
@@ -73,11 +73,11 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 }
 
 // checkMembers dials Vault's other Raft members, because the import needs each of them. self is "" if this node's ID is unknown.
-func checkMembers(ctx context.Context, members []foreign.Server, self string) error {
+func checkMembers(ctx context.Context, members []vaultstorage.Server, self string) error {
 	if len(members) == 0 || len(members) == 1 && self == "" {
 		return nil
 	}
-	if self != "" && !slices.ContainsFunc(members, func(m foreign.Server) bool { return m.ID == self }) {
+	if self != "" && !slices.ContainsFunc(members, func(m vaultstorage.Server) bool { return m.ID == self }) {
 		return fmt.Errorf("the snapshot's cluster has no node %q: save a snapshot of this node's cluster", self)
 	}
 	var errs []error

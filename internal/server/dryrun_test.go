@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
@@ -16,7 +16,7 @@ func TestDryRunNeedsEveryOtherMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer up.Close()
-	members := []foreign.Server{{ID: "up", Address: up.Addr().String()}, {ID: "down", Address: freeport.Addr(t)}}
+	members := []vaultstorage.Server{{ID: "up", Address: up.Addr().String()}, {ID: "down", Address: freeport.Addr(t)}}
 	if checkMembers(t.Context(), members[:1], "down") == nil {
 		t.Error("a removed node passes")
 	}

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/cluster/restore"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 	"github.com/strongroom/strongroom/settings"
 )
 
@@ -21,7 +21,7 @@ const oldSealToken = "VAULT_FROM_SEAL_TOKEN"
 // UnwrapOldSeal decrypts root.Sealed with the seal in the configuration of a Vault or OpenBao server, for 'operator import -seal-config'.
 // It tries disabled stanzas too: until a seal migration has finished, the data is under the old seal.
 // The error is errors.ErrUnsupported if this release lacks that type of seal, and no plugin is configured for it.
-func UnwrapOldSeal(ctx context.Context, configPath string, root foreign.Wrapped) ([]byte, error) {
+func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.Wrapped) ([]byte, error) {
 	if _, ok := sealKinds[root.SealType]; !ok && !hasSealPlugin(configPath, root.SealType) {
 		return nil, errors.ErrUnsupported
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 	"github.com/strongroom/strongroom/test/helpers/mototest"
 )
 
@@ -52,7 +52,7 @@ func TestAWSKMSVariables(t *testing.T) {
 func TestImportUnderASealThatIsNotBuiltIn(t *testing.T) {
 	const stanza = "seal \"ocikms\" {}\n"
 	write(t, map[string]string{"plain.hcl": stanza, "plugin.hcl": stanza + `plugin "kms" "ocikms" {}`})
-	root := foreign.Wrapped{SealType: "ocikms"}
+	root := vaultstorage.Wrapped{SealType: "ocikms"}
 	if _, err := UnwrapOldSeal(t.Context(), "plain.hcl", root); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("without a plugin: %v", err)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/atomicfile"
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
@@ -226,7 +226,7 @@ func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
 			return err
 		case err := <-s.node.Failed():
 			return err
-		case <-beat.Next(certificatesEvery):
+		case <-clocktick.Next(certificatesEvery):
 			for _, c := range s.certs {
 				s.reloaded(c.Follow())
 			}

@@ -30,7 +30,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -52,7 +52,7 @@ type Config struct {
 	Lockout            lockout.Defaults
 	Scratch            func() (Scratch, error) // opens the temporary store of an import
 	Host               schedule.Host           // for scheduled snapshots
-	Loading            loaded.Config
+	Loading            loadedsnapshot.Config
 	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
 	APIAddr            string // URL at which clients reach this node; "" if unknown
@@ -79,7 +79,7 @@ type Session struct {
 
 	browsers *browser.Store
 	importer importer
-	loaded   *loaded.Slot
+	loaded   *loadedsnapshot.Slot
 
 	leaseCounter leaseCounter // active node only
 	requeued     atomic.Bool  // lease.RequeuePostponed has run since the last import
@@ -91,7 +91,7 @@ func (s *Session) Browser(ctx context.Context) (browser.Settings, error) {
 }
 
 // LoadSnapshot loads the snapshot in r beside the live data, until it is unloaded or the Session is closed.
-func (s *Session) LoadSnapshot(r io.Reader) (loaded.Status, error) { return s.loaded.Load(r) }
+func (s *Session) LoadSnapshot(r io.Reader) (loadedsnapshot.Status, error) { return s.loaded.Load(r) }
 
 // Open builds a Session. It loads nothing whose size grows with the data.
 func Open(ctx context.Context, c Config) (*Session, error) {
@@ -106,7 +106,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, History: c.History, Inspect: c.Inspect, Browser: browser.Open(),
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
 	deps.Schedules = newScheduler(c)
-	deps.Loaded = loaded.NewSlot(c.Loading, c.Logger)
+	deps.Loaded = loadedsnapshot.NewSlot(c.Loading, c.Logger)
 	deps.Stale = newStaleMonitor(c)
 	types := deps.Types()
 	maps.Copy(types, c.Types)

@@ -5,12 +5,12 @@ import (
 
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // ImportFounding imports a snapshot directly into c.Store, which must be fresh from Fill and unused. After an
 // error, the caller must discard the store.
-func ImportFounding(ctx context.Context, c Config, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
+func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
 	c.Standby = true // no background work: it must not revoke leases for a cluster that may be discarded
 	s, err := Open(ctx, c)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Scratch is a temporary store that holds an import until it is committed.
@@ -32,7 +32,7 @@ type importer struct {
 }
 
 // Import imports a Vault or OpenBao snapshot that is already open.
-func (s *Session) Import(ctx context.Context, snapshot *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
+func (s *Session) Import(ctx context.Context, snapshot *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
 	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, snapshot, o) })
 	if err == nil && !o.DryRun {
 		s.importer.loadLockouts(context.WithoutCancel(ctx), s.store)

@@ -10,16 +10,16 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // vaultData describes Vault's data as it was when this server started.
 type vaultData struct {
 	root        string
-	storage     foreign.Kind
+	storage     vaultstorage.Kind
 	seal        seal.Config // without keys
-	sealRecords foreign.SealRecords
+	sealRecords vaultstorage.SealRecords
 	checkpoint  checkpoint
 	raft        raftState
 	peerKey     ed25519.PrivateKey
@@ -62,7 +62,7 @@ func (s raftState) hasMember(id string) bool {
 
 // readVaultData inspects Vault's data in root. It returns nil if Vault was never initialized there.
 func readVaultData(root string) (*vaultData, error) {
-	dir, err := foreign.ReadDir(root)
+	dir, err := vaultstorage.ReadDir(root)
 	if err != nil {
 		return nil, err
 	}
@@ -95,19 +95,19 @@ func readVaultData(root string) (*vaultData, error) {
 
 // hasOnlyLog reports whether root has Vault's Raft log but no vault.db. This happens if the operator deletes only vault.db.
 func hasOnlyLog(root string) bool {
-	return !exists(filepath.Join(root, "vault.db")) && foreign.Detect(root) == foreign.Raft
+	return !exists(filepath.Join(root, "vault.db")) && vaultstorage.Detect(root) == vaultstorage.Raft
 }
 
-func sealConfig(barrier, recovery foreign.Seal) seal.Config {
+func sealConfig(barrier, recovery vaultstorage.Seal) seal.Config {
 	if barrier.Shamir() {
 		return seal.Config{Type: seal.Shamir, Shares: barrier.Shares, Threshold: barrier.Threshold}
 	}
 	return seal.Config{Type: barrier.Type, Shares: recovery.Shares, Threshold: recovery.Threshold}
 }
 
-func readCheckpoint(dir *foreign.Dir) (checkpoint, error) {
+func readCheckpoint(dir *vaultstorage.Dir) (checkpoint, error) {
 	m := checkpoint{Source: dir.Fingerprint, position: position{dir.Applied.Term, dir.Applied.Index}}
-	if dir.Kind == foreign.Raft {
+	if dir.Kind == vaultstorage.Raft {
 		return m, nil
 	}
 	sum, err := dir.Digest()
@@ -127,7 +127,7 @@ var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed
 
 // stream passes Vault's encrypted records to consume, in the format of a Vault snapshot.
 func (d *vaultData) stream(consume func(io.Reader) error) error {
-	dir, err := foreign.ReadDir(d.root)
+	dir, err := vaultstorage.ReadDir(d.root)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Until a node is in the new cluster, it serves the in-place import protocol on its cluster port. Peers connect to the address
@@ -86,7 +86,7 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 // Listen serves peers at address until stop is called. When a peer announces that it has created the new cluster, the listener calls
 // join with that peer's API address.
 func (v *Volume) Listen(address string, self Self, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
-	if address == "" || v == nil || v.data == nil || v.data.storage != foreign.Raft {
+	if address == "" || v == nil || v.data == nil || v.data.storage != vaultstorage.Raft {
 		return func() {}, nil
 	}
 	config, err := v.data.tlsConfig()

@@ -12,9 +12,9 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Keys unseal Vault's data and authorize its import.
@@ -25,7 +25,7 @@ type Keys struct {
 
 // Source is an unsealed copy of Vault's data, taken from the most up-to-date node.
 type Source struct {
-	Snapshot *foreign.Snapshot
+	Snapshot *vaultstorage.Snapshot
 	Seal     seal.Config // without keys
 	Key      seal.Key    // the key reconstructed from the shares
 	Name     member.Name // zero if Vault was never unsealed
@@ -56,7 +56,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	key, err := v.data.unseal(ctx, records, keys)
 	secret.Bytes(key).Zero()
 	if err == nil {
-		_, err = foreign.Inspect(v.root) // fails if a running Vault has the Raft data open
+		_, err = vaultstorage.Inspect(v.root) // fails if a running Vault has the Raft data open
 	}
 	return err
 }
@@ -76,7 +76,7 @@ func checkSeal(vault seal.Config, auto seal.Auto) error {
 }
 
 // unseal unseals the snapshot, and returns the key reconstructed from the shares.
-func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys Keys) (key seal.Key, err error) {
+func (d *vaultData) unseal(ctx context.Context, snapshot *vaultstorage.Snapshot, keys Keys) (key seal.Key, err error) {
 	if len(keys.Shares) < d.seal.Threshold {
 		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
 	}
@@ -84,8 +84,8 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 	if keys.Auto == nil {
 		err = snapshot.Unseal(keys.Shares)
 		combined = append(combined, snapshot.UnsealKey()...)
-	} else if combined, err = snapshot.VerifyRecovery(ctx, foreign.WithSeal(keys.Auto), keys.Shares); err == nil {
-		err = snapshot.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
+	} else if combined, err = snapshot.VerifyRecovery(ctx, vaultstorage.WithSeal(keys.Auto), keys.Shares); err == nil {
+		err = snapshot.UnsealAuto(ctx, vaultstorage.WithSeal(keys.Auto))
 	}
 	if err == nil && len(combined) != secret.KeySize {
 		err = engine.Invalidf("nothing was imported: the key reconstructed from Vault's shares has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
@@ -93,7 +93,7 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 	if err != nil {
 		combined.Zero()
 	}
-	if errors.Is(err, foreign.ErrKeys) {
+	if errors.Is(err, vaultstorage.ErrKeys) {
 		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another node", d.keyType())
 	}
 	return seal.Key(combined), err
@@ -122,7 +122,7 @@ func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Sou
 func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	d, newest := s.volume.data, s.survey.newest
 	receive := func(r io.Reader) (err error) {
-		s.Snapshot, err = foreign.Open(r, s.volume.Dir())
+		s.Snapshot, err = vaultstorage.Open(r, s.volume.Dir())
 		return err
 	}
 	if newest.self {
@@ -138,7 +138,7 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 
 // OpenSnapshot returns a sealed Source for a dry run. It copies a snapshot of Vault to an unlinked file in dir.
 func OpenSnapshot(r io.Reader, dir string) (*Source, error) {
-	snapshot, err := foreign.Open(r, dir)
+	snapshot, err := vaultstorage.Open(r, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (s *Source) Unseal(ctx context.Context, keys Keys) (err error) {
 	return s.loadMetadata()
 }
 
-func readSealConfig(snapshot *foreign.Snapshot) (seal.Config, error) {
+func readSealConfig(snapshot *vaultstorage.Snapshot) (seal.Config, error) {
 	barrier, err1 := snapshot.Seal()
 	recovery, err2 := snapshot.Recovery()
 	return sealConfig(barrier, recovery), errors.Join(err1, err2)
@@ -177,7 +177,7 @@ func (s *Source) loadMetadata() error {
 	}
 	s.Seal = config
 	if info != nil && json.Unmarshal(info, &s.Name) != nil {
-		return foreign.RecordError("the value at core/cluster/local/info is malformed")
+		return vaultstorage.RecordError("the value at core/cluster/local/info is malformed")
 	}
 	return s.Seal.Validate()
 }

@@ -16,8 +16,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 const (
@@ -56,10 +56,10 @@ func Open(root string) (*Volume, error) {
 	}
 	v := &Volume{root: root}
 	switch used := exists(v.path(nodeIDFile)); {
-	case foreign.Detect(root) == "" && !used:
+	case vaultstorage.Detect(root) == "" && !used:
 		v.inRoot.Store(true)
 		return v, nil
-	case foreign.Detect(root) == "" || used && hasOnlyLog(root):
+	case vaultstorage.Detect(root) == "" || used && hasOnlyLog(root):
 		return v, nil
 	}
 	v.data, v.readErr = readVaultData(root)

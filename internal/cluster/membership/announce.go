@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 )
@@ -40,7 +40,7 @@ func (a *Addresses) Warning() string {
 
 // Run announces this node's address whenever the other members may not know it, until ctx is done.
 func (a *Addresses) Run(ctx context.Context) {
-	for wait.Pause(ctx, beat.Until(tendEvery), nil) {
+	for wait.Pause(ctx, clocktick.Until(tendEvery), nil) {
 		err := a.reconcile(ctx, a.roster.node.Member())
 		if ctx.Err() != nil {
 			return

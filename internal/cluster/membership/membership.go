@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
@@ -120,7 +120,7 @@ func (m *Membership) Follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
-			wait.Pause(ctx, beat.Until(followEvery), nil)
+			wait.Pause(ctx, clocktick.Until(followEvery), nil)
 			continue
 		}
 		written := now.Store.NextApplied()
@@ -131,7 +131,7 @@ func (m *Membership) Follow(ctx context.Context) {
 		select {
 		case <-written:
 			wait.Pause(ctx, followEvery, nil)
-		case <-beat.Next(tendEvery):
+		case <-clocktick.Next(tendEvery):
 		case <-ctx.Done():
 		}
 	}
@@ -141,7 +141,7 @@ func (m *Membership) Follow(ctx context.Context) {
 func (m *Membership) Tend(ctx context.Context) {
 	defer m.Autopilot.stop()
 	var idle caState
-	for wait.Pause(ctx, beat.Until(tendEvery), m.poked) {
+	for wait.Pause(ctx, clocktick.Until(tendEvery), m.poked) {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
 			continue

@@ -12,14 +12,14 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/plain"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // Export writes all cluster data to w, encrypted for recipients. The export is a consistent point-in-time copy that includes
 // every write acknowledged before the call. Export returns storage.ErrNotLeader unless this node is active. After any other
 // error, the output is incomplete and must be discarded.
-func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Recipients) error {
+func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfile.Recipients) error {
 	m, err := s.leading(ctx)
 	if err != nil {
 		return err
@@ -43,12 +43,12 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Re
 	if err != nil {
 		return err
 	}
-	out, err := plain.NewWriter(encrypted, plain.Header{Created: time.Now().UTC(), ClusterName: name.Name, ClusterID: name.ID, ServerVersion: s.version})
+	out, err := exportfile.NewWriter(encrypted, exportfile.Header{Created: time.Now().UTC(), ClusterName: name.Name, ClusterID: name.ID, ServerVersion: s.version})
 	if err != nil {
 		return err
 	}
 	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
-		if !plain.IncludesKey(key) {
+		if !exportfile.IncludesKey(key) {
 			return nil
 		}
 		value, err := m.Barrier.Decrypt(key, ciphertext)

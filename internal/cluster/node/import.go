@@ -9,13 +9,13 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
-	"github.com/strongroom/strongroom/internal/storage/plain"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Import imports r, which is a Vault or OpenBao snapshot, or an export file. keys decrypt a snapshot, and token is
 // the caller's. The whole input is received and checked before any data is changed.
-func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys vaultstorage.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
 	}
@@ -23,7 +23,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	if head, _ := file.Peek(1); string(head) == "{" {
 		return s.importExport(ctx, session, file, token, o)
 	}
-	snapshot, err := foreign.Open(whileAlive{ctx, file}, s.files.Path())
+	snapshot, err := vaultstorage.Open(whileAlive{ctx, file}, s.files.Path())
 	if err != nil {
 		return nil, asRequestError(err)
 	}
@@ -53,7 +53,7 @@ func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 // asRequestError converts err to an invalid-request error if the cause is the uploaded file, its seal or the unseal keys.
 // Other errors are returned unchanged.
 func asRequestError(err error) error {
-	for _, target := range []error{plain.ErrDamaged, foreign.ErrDamaged, foreign.ErrKeys, foreign.ErrSeal} {
+	for _, target := range []error{exportfile.ErrDamaged, vaultstorage.ErrDamaged, vaultstorage.ErrKeys, vaultstorage.ErrSeal} {
 		if errors.Is(err, target) {
 			return engine.Invalidf("%v", err)
 		}

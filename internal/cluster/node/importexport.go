@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/plain"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
@@ -112,7 +112,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.IncludesKey(key) })
+		return m.Store.Restore(ctx, open, func(key string) bool { return !exportfile.IncludesKey(key) })
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)
@@ -123,7 +123,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore
 // reads. The record counts are added to report.
 func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
-	reader, err := plain.NewReader(r)
+	reader, err := exportfile.NewReader(r)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 			return err
 		}
 		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
-			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit", plain.ErrDamaged, record.Key, len(value))
+			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit", exportfile.ErrDamaged, record.Key, len(value))
 		}
 		ciphertext, err := m.Barrier.Encrypt(record.Key, value)
 		clear(value)
@@ -211,7 +211,7 @@ func newRecordCounter(r *takeover.Report) *recordCounter {
 // countedPrefixes maps key prefixes to the labels of the counts in the import report. Each prefix is relative to a namespace.
 var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
 
-func (t *recordCounter) add(r *plain.Record) {
+func (t *recordCounter) add(r *exportfile.Record) {
 	delete(t.missing, r.Key)
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
@@ -236,7 +236,7 @@ func (t *recordCounter) add(r *plain.Record) {
 // finish adds the mounts to the report. It returns an error if the export lacks a record that every server needs.
 func (t *recordCounter) finish() error {
 	for key := range t.missing {
-		return fmt.Errorf("%w: the required record %q is missing", plain.ErrDamaged, key)
+		return fmt.Errorf("%w: the required record %q is missing", exportfile.ErrDamaged, key)
 	}
 	for _, path := range t.paths {
 		t.report.Mounts = append(t.report.Mounts, *t.mounts[path])

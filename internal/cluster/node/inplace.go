@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // InPlace creates a cluster from the data that Vault left in this node's storage directory.
@@ -95,7 +95,7 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
 	source, report, err := p.importLocked(ctx, r)
 	switch {
-	case errors.Is(err, foreign.ErrInUse):
+	case errors.Is(err, vaultstorage.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
 	case err != nil:
 		return nil, asRequestError(err)

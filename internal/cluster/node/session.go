@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -42,7 +42,7 @@ func (n *Node) run(ctx context.Context) {
 			return
 		case <-n.changed:
 		case <-written:
-		case <-beat.Next(every):
+		case <-clocktick.Next(every):
 		}
 		if m != nil {
 			n.settle(ctx, m)

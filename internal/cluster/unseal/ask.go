@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -28,7 +28,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-beat.Next(lookEvery(u.node.Member())):
+		case <-clocktick.Next(lookEvery(u.node.Member())):
 		}
 		m := u.node.Member()
 		switch {

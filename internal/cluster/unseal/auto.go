@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -34,7 +34,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-beat.Next(lookEvery(u.node.Member())):
+		case <-clocktick.Next(lookEvery(u.node.Member())):
 		}
 		in := u.currentInput()
 		if !in.equal(failed) {

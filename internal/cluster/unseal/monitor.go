@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
@@ -122,7 +122,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case since = <-s.recheck:
-		case <-beat.Next(lookEvery(in.member)):
+		case <-clocktick.Next(lookEvery(in.member)):
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -134,13 +134,13 @@ type Job func(ctx context.Context) (int, error)
 
 // Run does jobs every second, and when woken, until ctx ends; it logs failures.
 func Run(ctx context.Context, logger hclog.Logger, woken <-chan struct{}, jobs map[string]Job) {
-	next := beat.Next(time.Second)
+	next := clocktick.Next(time.Second)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-next:
-			next = beat.Next(time.Second) // before the jobs: after long ones, a backlog must not wait
+			next = clocktick.Next(time.Second) // before the jobs: after long ones, a backlog must not wait
 		case <-woken:
 		}
 		for name, job := range jobs {

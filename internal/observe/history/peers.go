@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 )
 
 // Peers keeps a copy of each other member's history, so that it outlives that member. Times stay in the member's own clock.
@@ -104,7 +104,7 @@ func (r *Recorder) Poll(ctx context.Context, collect func()) {
 			return true
 		}
 	}
-	for wait(beat.Next(r.interval)) && wait(beat.Next(r.gaugeTimeout())) {
+	for wait(clocktick.Next(r.interval)) && wait(clocktick.Next(r.gaugeTimeout())) {
 		collect()
 	}
 }

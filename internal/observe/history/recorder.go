@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
@@ -88,7 +88,7 @@ func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-beat.Next(r.interval):
+		case <-clocktick.Next(r.interval):
 		}
 		// A timer can fire slightly early by the wall clock, and so fire twice for one interval.
 		if end := time.Now().Add(r.interval / 10).Truncate(r.interval).Unix(); end != last {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -16,7 +16,7 @@ type admission struct {
 	places   *places
 	limits   *rateLimits       // nil: no rate limits
 	listings *storage.Listings // shared by all mounts
-	snapshot *loaded.Slot
+	snapshot *loadedsnapshot.Slot
 }
 
 // admit only reads storage. Rate limits precede authentication, so that invalid tokens count too. Authorization precedes

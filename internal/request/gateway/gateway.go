@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/events"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -35,15 +35,15 @@ type Config struct {
 	Gate   *pluginmount.Gate
 	Logger hclog.Logger
 
-	Audit           Recorder          // nil: no audit log
-	Metrics         *metrics.Registry // nil: no metrics
-	Quotas          *quota.Store      // nil: no quotas
-	Lockouts        *lockout.Guard    // nil: no user lockout
-	Factors         *mfa.Guard        // shared with the routes that change MFA enforcements
-	LockoutDefaults lockout.Defaults  // unless a mount overrides them
-	Events          *events.Bus       // nil: events are dropped
-	Snapshot        *loaded.Slot      // for requests that name a loaded snapshot
-	Reads           *stale.Recorder   // of KV secrets
+	Audit           Recorder             // nil: no audit log
+	Metrics         *metrics.Registry    // nil: no metrics
+	Quotas          *quota.Store         // nil: no quotas
+	Lockouts        *lockout.Guard       // nil: no user lockout
+	Factors         *mfa.Guard           // shared with the routes that change MFA enforcements
+	LockoutDefaults lockout.Defaults     // unless a mount overrides them
+	Events          *events.Bus          // nil: events are dropped
+	Snapshot        *loadedsnapshot.Slot // for requests that name a loaded snapshot
+	Reads           *stale.Recorder      // of KV secrets
 
 	// Standby makes the gateway serve reads from this node's state. Other requests fail with storage.ErrNotLeader, without effect.
 	Standby bool

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/request/call"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -26,7 +26,7 @@ var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for thi
 // snapshotVisit is an attempt at a request that names a snapshot.
 type snapshotVisit struct {
 	*visit
-	slot *loaded.Slot
+	slot *loadedsnapshot.Slot
 }
 
 // admit replaces the live handler of an authorized request with one that uses the snapshot.
@@ -65,7 +65,7 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 	if err != nil {
 		return nil, err
 	}
-	old := visit{Call: call.Call{Tx: storage.Begin(loaded.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
+	old := visit{Call: call.Call{Tx: storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
 	req := &engine.Request{Operation: engine.Read, Path: path, Data: data, Mount: v.Mount.Mount, Namespace: v.Namespace, Storage: old.slice()}
 	if v.req.Operation.Lists() {
 		req.Operation = v.req.Operation

@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
 	"github.com/strongroom/strongroom/internal/storage/stage"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // Config describes the cluster that receives an import.
@@ -56,7 +56,7 @@ type importRun struct {
 }
 
 // Run imports an unsealed snapshot. If it fails and c.Scratch is set, nothing is imported.
-func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
+func Run(ctx context.Context, c Config, snapshot *vaultstorage.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
 	}
@@ -67,7 +67,7 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 		}
 		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it already identifies the record, so drop the wrapping
+	if damage, ok := errors.AsType[vaultstorage.RecordError](err); ok { // it already identifies the record, so drop the wrapping
 		return nil, damage
 	}
 	return report, err

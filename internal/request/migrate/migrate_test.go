@@ -31,7 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // The snapshot in testdata is from OpenBao 2.6.2. The file answers.json has that server's API responses by path. The file
@@ -59,7 +59,7 @@ func mountTypes() map[string]mount.Type {
 }
 
 // openSnapshot returns the unsealed test snapshot.
-func openSnapshot(t testing.TB) *foreign.Snapshot {
+func openSnapshot(t testing.TB) *vaultstorage.Snapshot {
 	t.Helper()
 	file, err := os.Open(testdataDir + "old.snap")
 	if err != nil {
@@ -70,9 +70,9 @@ func openSnapshot(t testing.TB) *foreign.Snapshot {
 }
 
 // unsealSnapshot opens the snapshot in r with the old unseal keys.
-func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
+func unsealSnapshot(t testing.TB, r io.Reader) *vaultstorage.Snapshot {
 	t.Helper()
-	from, err := foreign.Open(r, t.TempDir())
+	from, err := vaultstorage.Open(r, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

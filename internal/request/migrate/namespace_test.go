@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/plain"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 )
 
 // exportRecords returns the records that an export of s contains.
@@ -22,7 +22,7 @@ func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 			if err != nil {
 				return err
 			}
-			if !plain.IncludesKey(key) {
+			if !exportfile.IncludesKey(key) {
 				continue
 			}
 			e, err := s.Store.Get(t.Context(), key)

@@ -27,7 +27,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // storedRecords returns the encrypted records of the snapshot in testdata.
@@ -74,7 +74,7 @@ func parseStoredRecords(t *testing.T, snapshot []byte) map[string][]byte {
 }
 
 // snapshotWithIdentityRecords returns the snapshot in testdata, with more records in its identity store.
-func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Snapshot {
+func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *vaultstorage.Snapshot {
 	t.Helper()
 	prefix := ""
 	for key := range storedRecords(t) {
@@ -94,14 +94,14 @@ func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Sna
 }
 
 // patchedSnapshot returns the snapshot in testdata, with each entry of values written to it as a record.
-func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
+func patchedSnapshot(t *testing.T, values map[string][]byte) *vaultstorage.Snapshot {
 	t.Helper()
 	return unsealSnapshot(t, repack(t, storedRecords(t), openSnapshot(t), values))
 }
 
 // repack builds a snapshot from two maps of records. The map "all" is already encrypted. The map "values" is plaintext, and
 // repack encrypts it with a key of the snapshot "from".
-func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values map[string][]byte) *bytes.Buffer {
+func repack(t *testing.T, all map[string][]byte, from *vaultstorage.Snapshot, values map[string][]byte) *bytes.Buffer {
 	t.Helper()
 	for term, key := range from.EncryptionKeys() {
 		block, err := aes.NewCipher(key)

@@ -17,11 +17,11 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 type source struct {
-	snapshot   *foreign.Snapshot
+	snapshot   *vaultstorage.Snapshot
 	dest       *destination
 	report     *takeover.Report
 	namespaces []*oldNamespace
@@ -260,7 +260,7 @@ func (r *source) requireTable(key, prefix string) error {
 		if err != nil {
 			return err
 		}
-		return foreign.RecordError(fmt.Sprintf("the mount table %s is missing or empty, but %s has records", key, prefix))
+		return vaultstorage.RecordError(fmt.Sprintf("the mount table %s is missing or empty, but %s has records", key, prefix))
 	}
 	return nil
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // mountSource is the part of the snapshot that belongs to one mount.
 type mountSource struct {
-	snapshot *foreign.Snapshot
+	snapshot *vaultstorage.Snapshot
 	prefix   string
 	backend  string
 }

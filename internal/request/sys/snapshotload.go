@@ -8,23 +8,23 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 )
 
 // snapshotLoadRoutes serve sys/storage/raft/snapshot-load
 // (https://developer.hashicorp.com/vault/api-docs/system/storage/raftsnapshotload). httpapi serves the upload, which is a stream.
-type snapshotLoadRoutes struct{ slot *loaded.Slot }
+type snapshotLoadRoutes struct{ slot *loadedsnapshot.Slot }
 
 func (s snapshotLoadRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "storage/raft/snapshot-load", Help: "Load a snapshot without replacing the live data, or list the ID of the loaded snapshot.", External: true,
-			Answers: engine.Answers{engine.Update: loaded.Status{}, engine.List: engine.Keys{}}, Write: notStreamed, List: s.list},
+			Answers: engine.Answers{engine.Update: loadedsnapshot.Status{}, engine.List: engine.Keys{}}, Write: notStreamed, List: s.list},
 		{Path: "storage/raft/snapshot-load/{snapshot_id}", Help: "Read the status of a loaded snapshot, or unload it.", External: true,
 			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that was returned when the snapshot was loaded."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility. Unloading a snapshot always succeeds, so it never needs to be forced."}},
-			Answers: engine.Answers{engine.Read: loaded.Status{}, engine.Delete: engine.Nothing{}}, Read: s.read, Delete: s.unload},
+			Answers: engine.Answers{engine.Read: loadedsnapshot.Status{}, engine.Delete: engine.Nothing{}}, Read: s.read, Delete: s.unload},
 		{Path: "storage/raft/snapshot-auto/snapshot-load/{name}", Help: "Load one of a schedule's snapshots, without replacing the live data.", External: true,
 			Fields:  []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}, {Name: "url", Required: true, Help: "URL of the snapshot, as listed at storage/raft/snapshot-auto/snapshots/NAME."}},
-			Answers: engine.Answers{engine.Update: loaded.Status{}}, Write: call.Handle(s.fetch)},
+			Answers: engine.Answers{engine.Update: loadedsnapshot.Status{}}, Write: call.Handle(s.fetch)},
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/discovery"
-	"github.com/strongroom/strongroom/internal/request/loaded"
+	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
@@ -47,7 +47,7 @@ type Config struct {
 	Lockouts *lockout.Guard
 	Factors  *mfa.Guard
 	Leases   Leases
-	Loaded   *loaded.Slot
+	Loaded   *loadedsnapshot.Slot
 
 	Consumers *consumer.Registry
 	Schedules *schedule.Scheduler

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 func checkStorage(ctx context.Context, c *server.Config) []result {
@@ -88,7 +88,7 @@ func checkDisk(u *disk.UsageStat) []result {
 func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
 	switch id, err := cluster.LoadIdentity(files.Identity()); {
-	case errors.Is(err, fs.ErrNotExist) && foreign.Detect(s.Path) != "":
+	case errors.Is(err, fs.ErrNotExist) && vaultstorage.Detect(s.Path) != "":
 		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/coming-from-vault.md#take-over-in-place, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node has not been initialized and has not joined a cluster"))

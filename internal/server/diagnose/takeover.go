@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/server"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // DryRunTakeover implements "operator import -in-place -dry-run -config". The checks of this package cover what a running Vault keeps
@@ -62,7 +62,7 @@ func warnOfCertificateDates(warnings io.Writer, listeners []result) []result {
 // checkVaultDirectory checks that the current user could take over dir. It opens none of Vault's files.
 func checkVaultDirectory(dir string) []result {
 	const name = "Vault's data"
-	kind := foreign.Detect(dir)
+	kind := vaultstorage.Detect(dir)
 	if dir == "" || kind == "" {
 		return []result{failure(name, "the storage directory %q has none", dir).advise("Run the command on a Vault node, with that node's configuration.")}
 	}
@@ -71,7 +71,7 @@ func checkVaultDirectory(dir string) []result {
 		return []result{failure(name, "%s has the data of an earlier takeover", ours.Dir).advise("Follow docs/guides/coming-from-vault.md#try-again.")}
 	}
 	// Root would pass every permission check, and could create an audit file that Vault cannot open.
-	info, err := os.Stat(filepath.Join(dir, map[foreign.Kind]string{foreign.Raft: "vault.db", foreign.File: "core"}[kind]))
+	info, err := os.Stat(filepath.Join(dir, map[vaultstorage.Kind]string{vaultstorage.Raft: "vault.db", vaultstorage.File: "core"}[kind]))
 	if err != nil {
 		return []result{failure(name, "%v", err).advise("Run the command as Vault's user.")}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/sys"
-	"github.com/strongroom/strongroom/internal/storage/plain"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 )
 
 const exportPath = "sys/storage/export"
@@ -35,7 +35,7 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err != nil {
 		return err
 	}
-	recipients, err := plain.ParseRecipients(params.AgeRecipients, params.PGPKeys)
+	recipients, err := exportfile.ParseRecipients(params.AgeRecipients, params.PGPKeys)
 	switch {
 	case err != nil:
 		return engine.Invalidf("%v", err)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // An import request is multipart/form-data. The unseal keys and options come first. The snapshot or export comes last, so that it
@@ -42,7 +42,7 @@ type importResponse struct {
 
 // importForm holds the form fields that precede the snapshot.
 type importForm struct {
-	keys    foreign.Credentials
+	keys    vaultstorage.Credentials
 	options migrate.Options
 	fields  map[string]any // the request data for policy checks and the audit log
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 )
 
 // hangLimit is how long a log write may take before this node stops acting as leader. Raft's heartbeats do not touch the disk,
@@ -48,7 +48,7 @@ func (h *hang) since() <-chan struct{} { return *h.begun.Load() }
 func (h *hang) watch(ctx context.Context) {
 	for {
 		select {
-		case <-beat.Next(hangLimit / 5):
+		case <-clocktick.Next(hangLimit / 5):
 		case <-ctx.Done():
 			return
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -134,7 +134,7 @@ func (s *Store) Flush() error {
 // The first flush waits a whole period, so a node's first disk operations do not depend on the clock.
 func (s *Store) flushes() {
 	var done uint64
-	for next := time.After(flushEvery); ; next = beat.Next(flushEvery) {
+	for next := time.After(flushEvery); ; next = clocktick.Next(flushEvery) {
 		select {
 		case <-next:
 		case <-s.closed:

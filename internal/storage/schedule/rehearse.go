@@ -12,7 +12,7 @@ import (
 
 	"github.com/shirou/gopsutil/v4/disk"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -126,7 +126,7 @@ func (r *rehearser) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case done = <-r.requests:
-		case <-beat.Next(10 * time.Second):
+		case <-clocktick.Next(10 * time.Second):
 		}
 		last := r.downloaded.Load()
 		if st, err := r.status(ctx); err == nil && last.due(st, done != nil) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -70,7 +70,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 			}
 			return
 		case <-s.wake:
-		case <-beat.Next(time.Second):
+		case <-clocktick.Next(time.Second):
 		}
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
 			s.config.Logger.Error("cannot read the snapshot schedules; trying again", "error", err)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -55,7 +55,7 @@ func (w *worker) run(ctx context.Context) {
 			return
 		case r := <-w.requests:
 			w.serve(ctx, r)
-		case <-beat.Next(time.Second):
+		case <-clocktick.Next(time.Second):
 		}
 	}
 }

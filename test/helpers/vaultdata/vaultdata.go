@@ -31,7 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 //go:embed */vault.snap */data.json
@@ -78,9 +78,9 @@ func (c *Cluster) Value(t testing.TB, name string) string {
 }
 
 // Open returns the snapshot, unsealed.
-func (c *Cluster) Open(t testing.TB) *foreign.Snapshot {
+func (c *Cluster) Open(t testing.TB) *vaultstorage.Snapshot {
 	t.Helper()
-	from, err := foreign.Open(bytes.NewReader(c.Snapshot), t.TempDir())
+	from, err := vaultstorage.Open(bytes.NewReader(c.Snapshot), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

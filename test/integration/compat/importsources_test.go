@@ -23,7 +23,7 @@ import (
 )
 
 // recordings is the directory of test data from real Vault servers: their data directories and their sealed snapshots.
-const recordings = "../../../internal/storage/foreign/testdata/"
+const recordings = "../../../internal/storage/vaultstorage/testdata/"
 
 // recording holds the keys of a Vault server whose storage was saved as test data. It also holds the credentials and data
 // of that server's clients.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/storage/foreign"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 //go:embed *.tar.gz *.json *.snap transit-key
@@ -48,7 +48,7 @@ func Load(t testing.TB, name string) (c Cluster) {
 func Unpack(t testing.TB, name, dir string, addresses ...string) {
 	t.Helper()
 	extract(t, name, dir, strings.NewReplacer())
-	info, err := foreign.Inspect(dir)
+	info, err := vaultstorage.Inspect(dir)
 	must(t, err)
 	if len(info.Servers) != len(addresses) {
 		t.Fatalf("%s needs %d addresses", name, len(info.Servers))

@@ -1,0 +1,80 @@
+package vaultstorage
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"io"
+
+	"github.com/strongroom/strongroom/internal/storage/seal"
+)
+
+// Sealing describes the seal, so that a client can prompt for the right keys.
+type Sealing struct {
+	Seal
+	Root Wrapped // the encrypted root key; set only if the seal is an auto seal
+}
+
+// newSealing expects stored to be the value at storedKeysPath.
+func newSealing(c Seal, stored []byte) (Sealing, error) {
+	if c.Shamir() {
+		return Sealing{Seal: c}, nil
+	}
+	if c.Type == seal.Multi {
+		return Sealing{Seal: c}, ErrMultiSeal
+	}
+	root, err := parseWrapped(c.Type, stored)
+	if err == nil && !root.isAutoSealed() {
+		err = errInterruptedMigration
+	}
+	return Sealing{c, root}, err
+}
+
+// ReadSeal reads the snapshot in r only as far as its seal configuration. It does not verify the snapshot.
+func ReadSeal(r io.Reader) (Sealing, error) {
+	gz, err := gzip.NewReader(r)
+	if err != nil {
+		return Sealing{}, damagedSnapshot("%v", err)
+	}
+	files := tar.NewReader(gz)
+	for {
+		h, err := files.Next()
+		if err != nil {
+			return Sealing{}, damagedSnapshot("state.bin is missing")
+		}
+		if h.Name == "state.bin" {
+			return readSeal(bufio.NewReader(files))
+		}
+	}
+}
+
+func readSeal(state *bufio.Reader) (c Sealing, err error) {
+	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
+		return c, errNativeSnapshot
+	}
+	var message, stored []byte
+	for {
+		size, err := binary.ReadUvarint(state)
+		if err != nil || size > maxRecord {
+			return c, damagedSnapshot("its seal configuration is missing")
+		}
+		if message, err = appendN(state, message[:0], int(size)); err != nil {
+			return c, damagedSnapshot("it is truncated")
+		}
+		key, value, err := parseEntry(message)
+		if err != nil {
+			return c, err
+		}
+		switch key {
+		case storedKeysPath: // this key sorts before sealPath, so it is read first
+			stored = bytes.Clone(value)
+		case sealPath:
+			if c.Seal, err = parseSeal(value); err != nil {
+				return c, err
+			}
+			return newSealing(c.Seal, stored)
+		}
+	}
+}
