@@ -134,7 +134,7 @@ func managerOptions(scheme *runtime.Scheme, options Options) manager.Options {
 		Metrics: server.Options{BindAddress: orOff(options.MetricsAddress)},
 		Cache: cache.Options{
 			DefaultNamespaces: namespaces,
-			DefaultTransform:  slim,
+			DefaultTransform:  trimForCache,
 			// Of all Secrets of the cluster, only the operator's own are watched, and of these only the metadata.
 			ByObject: map[client.Object]cache.ByObject{&corev1.Secret{}: {Label: managed}, &corev1.ConfigMap{}: {Label: managed}},
 		},

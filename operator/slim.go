@@ -7,9 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
-// slim shrinks an object for the cache: it drops unused metadata and interns common strings. The API server loses nothing, because patches
+// trimForCache shrinks an object for the cache: it drops unused metadata and interns common strings. The API server loses nothing, because patches
 // contain only differences and status updates ignore metadata.
-func slim(object any) (any, error) {
+func trimForCache(object any) (any, error) {
 	held, err := meta.Accessor(object)
 	if err != nil {
 		return object, nil //nolint:nilerr // a tombstone

@@ -97,7 +97,7 @@ func TestGitHubTokenStaysSecret(t *testing.T) {
 	s := start(t)
 	token := s.login(githubtest.Ada)
 	s.Must(token, engine.Update, renewPath, "")
-	visible := fmt.Sprint(lookUp(s.Server, token), s.audit.Take())
+	visible := fmt.Sprint(lookUp(s.Server, token), s.audit.DrainRecords())
 	for key := range activetest.Keys(t, s.Store) { // an export has these values
 		entry, err := s.Store.Get(t.Context(), key)
 		if err != nil {

@@ -33,7 +33,7 @@ func runCheck(ctx context.Context, args []string, stdout, stderr io.Writer) erro
 	if err != nil {
 		return err
 	}
-	if err := checker.require(ctx); err != nil {
+	if err := checker.requireAllFields(ctx); err != nil {
 		return err
 	}
 	fmt.Fprintf(stdout, "the cluster serves all %d of the operator's CRDs\n", len(checker.want))

@@ -18,8 +18,8 @@ const (
 	guardInterval = 5 * time.Second
 )
 
-// require fails unless the cluster serves every kind with every field.
-func (c *schemaChecker) require(ctx context.Context) error {
+// requireAllFields fails unless the cluster serves every kind with every field.
+func (c *schemaChecker) requireAllFields(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
 		diff, err := c.diff(ctx)
 		if err == nil {
@@ -51,7 +51,7 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	if err != nil {
 		return err
 	}
-	if err := checker.require(ctx); err != nil {
+	if err := checker.requireAllFields(ctx); err != nil {
 		return err
 	}
 	guarded, stop := context.WithCancelCause(ctx)
@@ -59,7 +59,7 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	guard := &schemaGuard{checker: checker, logger: logger, stop: stop}
 	cluster = rest.CopyConfig(cluster)
 	cluster.WarningHandlerWithContext = guard
-	go guard.poll(guarded)
+	go guard.pollSchemas(guarded)
 	err = run(guarded, cluster)
 	if guarded.Err() != nil && ctx.Err() == nil {
 		return context.Cause(guarded)
@@ -67,9 +67,9 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	return err
 }
 
-// poll checks for missing fields until ctx is done. It ignores a missing kind, which has no resources to damage. Also, an API server that
+// pollSchemas checks for missing fields until ctx is done. It ignores a missing kind, which has no resources to damage. Also, an API server that
 // has just restarted publishes its kinds one by one.
-func (g *schemaGuard) poll(ctx context.Context) {
+func (g *schemaGuard) pollSchemas(ctx context.Context) {
 	ticker := time.NewTicker(guardInterval)
 	defer ticker.Stop()
 	for {

@@ -59,7 +59,7 @@ func (p *fakePlugin) mount(t *testing.T) *activetest.Server {
 		return Factory(env)
 	}}})
 	t.Cleanup(func() { s.Session.Close() })
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"database"}`)
 	s.Must(s.Root, engine.Update, "db/config/c", `{"plugin_name":"fake","allowed_roles":"*"}`)
 	return s

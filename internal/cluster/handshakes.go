@@ -13,8 +13,8 @@ const (
 	maxFrom       = 32
 )
 
-// handshakes counts the handshakes in flight.
-type handshakes struct {
+// handshakeLimiter counts the handshakes in flight.
+type handshakeLimiter struct {
 	mu   sync.Mutex
 	all  int
 	from map[netip.Addr]int
@@ -31,7 +31,7 @@ func Source(client netip.Addr) netip.Addr {
 }
 
 // begin reports whether c may start its handshake. If so, the caller must call end afterwards.
-func (h *handshakes) begin(c net.Conn) (end func(), ok bool) {
+func (h *handshakeLimiter) begin(c net.Conn) (end func(), ok bool) {
 	at, _ := netip.ParseAddrPort(c.RemoteAddr().String()) // clients without an IP address share the zero Addr
 	host := Source(at.Addr())
 	h.mu.Lock()

@@ -22,7 +22,7 @@ func TestHandshakesOfOneHost(t *testing.T) {
 		"all addresses of its /64":  "[2001:db8:0:7::%x]:8201",
 		"link-local, with its zone": "[fe80::%x%%eth0]:8201",
 	} {
-		var h handshakes
+		var h handshakeLimiter
 		begun := 0
 		for i := range maxHandshakes {
 			if _, ok := h.begin(from{address: fmt.Sprintf(format, i+1)}); ok {

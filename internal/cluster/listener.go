@@ -68,7 +68,7 @@ type Listener struct {
 	raft       *conns
 	forward    *conns
 	client     *http.Transport
-	handshakes handshakes
+	handshakes handshakeLimiter
 	stop       context.CancelFunc // ends handshakes, dials and connections
 	ctx        context.Context
 	running    sync.WaitGroup

@@ -97,7 +97,7 @@ func (s *ServiceRegistration) Check() error {
 // register labels the pod with the state of n from now on.
 func register(p *ownPod, n *node.Node, logger hclog.Logger) *registration.Registration {
 	p.others = func() (ids []string) {
-		for _, s := range n.Member().Others() {
+		for _, s := range n.Member().OtherMembers() {
 			ids = append(ids, s.ID)
 		}
 		return ids

@@ -112,7 +112,7 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 			}
 			if test.leave { // it has a majority without the other
 				poll.Until(t, "the remaining node to serve", func() bool {
-					return stays.node.State().Active && stays.node.Member().Leads(t.Context()) == nil
+					return stays.node.State().Active && stays.node.Member().VerifyLeader(t.Context()) == nil
 				})
 			}
 		})

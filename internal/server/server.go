@@ -327,7 +327,7 @@ func (s *running) leave() {
 func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, error) {
 	nc := node.Config{
 		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
-		Founding: node.Founding{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
+		Founding: node.InitConfig{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
 		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate},
 	}

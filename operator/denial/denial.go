@@ -25,7 +25,7 @@ const (
 
 var shellSafe = regexp.MustCompile(`^\w[\w./@:+=,-]*$`)
 
-// commandShape matches what command returns. Other parts of a status message can come from a tenant.
+// commandShape matches what explainCommand returns. Other parts of a status message can come from a tenant.
 var commandShape = regexp.MustCompile(`^vault policy explain -role=[\w./@:+=,-]+( -namespace=[\w./@:+=,-]+)? -capability=\w+ -api \w[\w./@:+=,-]*$`)
 
 // Request is a request that a server denied.
@@ -62,11 +62,11 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 	words := strings.FieldsFunc(truncate(strings.Join(sentences, " "), maxText), func(r rune) bool {
 		return r == ' ' || r == '`' || !unicode.IsPrint(r)
 	})
-	return Explanation{Text: strings.Join(words, " "), Command: command(role, request)}
+	return Explanation{Text: strings.Join(words, " "), Command: explainCommand(role, request)}
 }
 
-// command returns the CLI command that prints the details. It runs in the role's namespace, so there is none for a request outside it.
-func command(role Role, request Request) string {
+// explainCommand returns the CLI command that prints the details. It runs in the role's namespace, so there is none for a request outside it.
+func explainCommand(role Role, request Request) string {
 	home := namespacePrefix(role.Namespace)
 	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, home)
 	if !inside {
@@ -75,11 +75,11 @@ func command(role Role, request Request) string {
 	if role.Method == v1beta1.MethodAppRole { // the operator knows only the role ID
 		role.Name = ""
 	}
-	line := "vault policy explain -role=auth/" + argument(strings.Trim(role.Mount, "/"), "MOUNT") + "/role/" + argument(role.Name, "ROLE")
+	line := "vault policy explain -role=auth/" + shellSafeArgument(strings.Trim(role.Mount, "/"), "MOUNT") + "/role/" + shellSafeArgument(role.Name, "ROLE")
 	if home != "" {
-		line += " -namespace=" + argument(strings.TrimSuffix(home, "/"), "NAMESPACE")
+		line += " -namespace=" + shellSafeArgument(strings.TrimSuffix(home, "/"), "NAMESPACE")
 	}
-	return line + " -capability=" + request.Capability + " -api " + argument(path, "PATH")
+	return line + " -capability=" + request.Capability + " -api " + shellSafeArgument(path, "PATH")
 }
 
 func namespacePrefix(namespace string) string {
@@ -89,8 +89,8 @@ func namespacePrefix(namespace string) string {
 	return namespace + "/"
 }
 
-// argument replaces a value that a shell would interpret: a tenant chooses the value, and an administrator pastes the command.
-func argument(value, placeholder string) string {
+// shellSafeArgument replaces a value that a shell would interpret: a tenant chooses the value, and an administrator pastes the command.
+func shellSafeArgument(value, placeholder string) string {
 	if shellSafe.MatchString(value) {
 		return value
 	}

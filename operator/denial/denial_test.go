@@ -17,7 +17,7 @@ func TestCommand(t *testing.T) {
 		{"jwt", "", "", "-kv/a", "app -capability=read -api PATH"},
 		{"appRole", "", "", "kv/a", "ROLE -capability=read -api kv/a"},
 	} {
-		got := command(Role{c.home, c.method, "m/", "app"}, Request{c.namespace, c.path, "read"})
+		got := explainCommand(Role{c.home, c.method, "m/", "app"}, Request{c.namespace, c.path, "read"})
 		if strings.TrimPrefix(got, "vault policy explain -role=auth/m/role/") != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}

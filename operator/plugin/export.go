@@ -36,14 +36,14 @@ func export(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if err := e.policies(ctx); err != nil {
+	if err := e.exportPolicies(ctx); err != nil {
 		return err
 	}
 	if err := e.authMethods(ctx); err != nil {
 		return err
 	}
 	e.noteNamespaces(ctx)
-	return e.print()
+	return e.printManifests()
 }
 
 func newExporter(c *call) (*exporter, error) {
@@ -73,12 +73,12 @@ func newExporter(c *call) (*exporter, error) {
 	return &exporter{call: c, client: client, taken: map[string]bool{}}, nil
 }
 
-func (e *exporter) omit(path, format string, args ...any) {
-	e.omitted = append(e.omitted, printable(path+": "+fmt.Sprintf(format, args...)))
+func (e *exporter) recordOmission(path, format string, args ...any) {
+	e.omitted = append(e.omitted, sanitizeLine(path+": "+fmt.Sprintf(format, args...)))
 }
 
-// printable keeps text from the server on one line, so that it cannot escape a YAML comment or control a terminal.
-func printable(text string) string {
+// sanitizeLine keeps text from the server on one line, so that it cannot escape a YAML comment or control a terminal.
+func sanitizeLine(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
@@ -92,11 +92,11 @@ func (e *exporter) omitIfRefused(path, capability string, err error) error {
 	var refused *vault.ResponseError
 	switch {
 	case !errors.As(err, &refused) || refused.StatusCode >= 500 || refused.RawError:
-		return fmt.Errorf("%s %s: %s", capability, printable(path), printable(says(err)))
+		return fmt.Errorf("%s %s: %s", capability, sanitizeLine(path), sanitizeLine(says(err)))
 	case refused.StatusCode == 403:
-		e.omit(path, "permission denied; the token must be valid and have %q on this path", capability)
+		e.recordOmission(path, "permission denied; the token must be valid and have %q on this path", capability)
 	default:
-		e.omit(path, "%s", says(err))
+		e.recordOmission(path, "%s", says(err))
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (e *exporter) omitIfRefused(path, capability string, err error) error {
 // read returns the data of a path, or nil if the path is omitted.
 func (e *exporter) read(ctx context.Context, path string) (object, error) {
 	if _, err := serverconfig.CleanPath(path); err != nil {
-		e.omit(path, "the operator cannot manage this name: %v", err)
+		e.recordOmission(path, "the operator cannot manage this name: %v", err)
 		return nil, nil
 	}
 	response, err := e.client.Logical().ReadWithContext(ctx, path)
@@ -112,7 +112,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 		return nil, e.omitIfRefused(path, "read", err)
 	}
 	if response == nil || response.Data == nil {
-		e.omit(path, "the path was not found")
+		e.recordOmission(path, "the path was not found")
 		return nil, nil
 	}
 	return response.Data, nil
@@ -121,7 +121,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 // list returns the sorted names below a path, recursively.
 func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, error) {
 	if depth > maxListDepth {
-		e.omit(path, "this path is nested more than %d levels deep, so its contents are not exported", maxListDepth)
+		e.recordOmission(path, "this path is nested more than %d levels deep, so its contents are not exported", maxListDepth)
 		return nil, nil
 	}
 	response, err := e.client.Logical().ListWithContext(ctx, path)
@@ -138,7 +138,7 @@ func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, 
 			continue
 		}
 		if _, err := serverconfig.CleanPath("folder/" + name + "name"); err != nil {
-			e.omit(path+name, "the operator cannot manage this name")
+			e.recordOmission(path+name, "the operator cannot manage this name")
 			continue
 		}
 		below, err := e.list(ctx, path+name, depth+1)
@@ -162,8 +162,8 @@ func stringsOf(value any) []string {
 	return all
 }
 
-// each calls visit for every readable item below path, except those in skip.
-func (e *exporter) each(ctx context.Context, path string, visit func(name string, data object), skip ...string) error {
+// forEachItem calls visit for every readable item below path, except those in skip.
+func (e *exporter) forEachItem(ctx context.Context, path string, visit func(name string, data object), skip ...string) error {
 	names, err := e.list(ctx, path, 0)
 	if err != nil {
 		return err
@@ -183,15 +183,15 @@ func (e *exporter) each(ctx context.Context, path string, visit func(name string
 	return nil
 }
 
-func (e *exporter) policies(ctx context.Context) error {
-	err := e.each(ctx, serverconfig.PolicyPrefix, func(name string, data object) {
+func (e *exporter) exportPolicies(ctx context.Context) error {
+	err := e.forEachItem(ctx, serverconfig.PolicyPrefix, func(name string, data object) {
 		path := serverconfig.PolicyPrefix + name
 		if text(data, "policy") == "" {
-			e.omit(path, "the server returned no policy text")
+			e.recordOmission(path, "the server returned no policy text")
 			return
 		}
 		if data["allow_slashes_in_identity_templates"] == true || data["allow_wildcards_in_identity_templates"] == true {
-			e.omit(path, "it allows slashes or wildcards in identity templates, so write a VaultConfig for it")
+			e.recordOmission(path, "it allows slashes or wildcards in identity templates, so write a VaultConfig for it")
 			return
 		}
 		e.add("VaultPolicy", e.resourceName("VaultPolicy", "", name), path, object{"name": name, "hcl": text(data, "policy")})
@@ -209,7 +209,7 @@ func (e *exporter) authMethods(ctx context.Context) error {
 	}
 	for _, path := range slices.Sorted(maps.Keys(mounts)) {
 		method := strings.TrimPrefix(text(mounts, path, "type"), "ns_") // a namespace has ns_token
-		if err := e.roles(ctx, method, strings.Trim(path, "/")); err != nil {
+		if err := e.exportRoles(ctx, method, strings.Trim(path, "/")); err != nil {
 			return err
 		}
 	}
@@ -227,8 +227,8 @@ func (e *exporter) noteNamespaces(ctx context.Context) {
 	}
 }
 
-// print writes the manifests. Omissions go to stderr and also into the file, which outlives the terminal.
-func (e *exporter) print() error {
+// printManifests writes the manifests. Omissions go to stderr and also into the file, which outlives the terminal.
+func (e *exporter) printManifests() error {
 	lines := e.notes
 	for _, each := range e.omitted {
 		lines = append(lines, "NOT EXPORTED: "+each)

@@ -43,7 +43,7 @@ func (e *exporter) resourceName(kind, mount, name string) string {
 
 func (e *exporter) add(kind, name, path string, spec object) {
 	if len([]rune(text(spec, "name"))) > maxSpecName || len([]rune(text(spec, "mount"))) > maxSpecName {
-		e.omit(path, "its name is longer than %d characters", maxSpecName)
+		e.recordOmission(path, "its name is longer than %d characters", maxSpecName)
 		return
 	}
 	// The path predates the manifest, so deleting or renaming the manifest must not delete it.
@@ -56,7 +56,7 @@ func (e *exporter) add(kind, name, path string, spec object) {
 	}
 	encoded, err := encodeExactly(made(kind, e.namespace, name, spec))
 	if err != nil {
-		e.omit(path, "%v", err)
+		e.recordOmission(path, "%v", err)
 		return
 	}
 	e.out.WriteString("---\n")

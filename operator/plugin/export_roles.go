@@ -41,20 +41,20 @@ func exportableFields(method string) []string {
 	return nil
 }
 
-func (e *exporter) roles(ctx context.Context, method, mount string) error {
+func (e *exporter) exportRoles(ctx context.Context, method, mount string) error {
 	prefix := "auth/" + mount + "/"
 	if exportableFields(method) == nil {
-		e.omit(prefix, "export cannot determine which fields of the auth method %q are secret; write the manifests for its roles by hand", method)
+		e.recordOmission(prefix, "export cannot determine which fields of the auth method %q are secret; write the manifests for its roles by hand", method)
 		return nil
 	}
 	collection := prefix + serverconfig.RoleCollection(method) + "/"
-	err := e.each(ctx, collection, func(name string, data object) {
+	err := e.forEachItem(ctx, collection, func(name string, data object) {
 		fields, err := roleFields(method, data)
 		switch {
 		case err != nil:
-			e.omit(collection+name, "%v", err)
+			e.recordOmission(collection+name, "%v", err)
 		case strings.Contains(name, "/") && method != "ldap":
-			e.omit(collection+name, "the operator cannot manage a role with a slash in its name")
+			e.recordOmission(collection+name, "the operator cannot manage a role with a slash in its name")
 		default:
 			resource := e.resourceName("VaultAuthRole", mount, name)
 			e.add("VaultAuthRole", resource, collection+name, roleSpec(method, mount, name, resource, fields))
@@ -64,10 +64,10 @@ func (e *exporter) roles(ctx context.Context, method, mount string) error {
 		return err
 	}
 	// For LDAP, a VaultAuthRole is a group, but users can have policies too.
-	return e.each(ctx, prefix+"users/", func(name string, data object) {
+	return e.forEachItem(ctx, prefix+"users/", func(name string, data object) {
 		path := prefix + "users/" + name
 		if fields, err := roleFields(method, data); err != nil {
-			e.omit(path, "%v", err)
+			e.recordOmission(path, "%v", err)
 		} else {
 			e.add("VaultConfig", e.resourceName("VaultConfig", mount, name), path, object{"path": path, "data": fields})
 		}

@@ -27,12 +27,12 @@ func (o *Object) Baseline(state Values) Baseline {
 			baseline.WriteOnly = append(baseline.WriteOnly, field)
 		}
 	}
-	for _, field := range o.omitted(state, Baseline{}) {
+	for _, field := range o.omittedFields(state, Baseline{}) {
 		if !o.isDefault(field, state[field]) {
 			if baseline.ServerFields == nil {
 				baseline.ServerFields = map[string]string{}
 			}
-			baseline.ServerFields[field] = hash(state[field])
+			baseline.ServerFields[field] = hashValue(state[field])
 		}
 	}
 	return baseline
@@ -49,8 +49,8 @@ func (o *Object) Drift(state Values, baseline Baseline) []string {
 			fields = append(fields, field)
 		}
 	}
-	for _, field := range o.omitted(state, baseline) {
-		if o.changed(field, state, baseline) {
+	for _, field := range o.omittedFields(state, baseline) {
+		if o.fieldChanged(field, state, baseline) {
 			fields = append(fields, field)
 		}
 	}
@@ -68,15 +68,15 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 		baseline = &Baseline{}
 	}
 	resets := Values{}
-	for _, field := range o.omitted(state, *baseline) {
-		if !o.changed(field, state, *baseline) {
+	for _, field := range o.omittedFields(state, *baseline) {
+		if !o.fieldChanged(field, state, *baseline) {
 			continue
 		}
 		zero := zeroLike(state[field])
 		switch known, kept := baseline.ServerFields[field]; {
-		case known == hash(zero):
+		case known == hashValue(zero):
 			resets[field] = zero
-		case known == hash(true):
+		case known == hashValue(true):
 			resets[field] = true
 		case kept && !o.Complete:
 		case o.schema.Fields[field] != nil:
@@ -88,12 +88,12 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 	return resets
 }
 
-// omitted lists the watched fields that state has and the spec does not set. A field that the spec used to set is watched too.
-func (o *Object) omitted(state Values, baseline Baseline) []string {
+// omittedFields lists the watched fields that state has and the spec does not set. A field that the spec used to set is watched too.
+func (o *Object) omittedFields(state Values, baseline Baseline) []string {
 	var fields []string
 	for field := range state {
 		_, named := o.Values[field]
-		if !named && o.schema.has(field) && o.currentName(field) == field &&
+		if !named && o.schema.hasField(field) && o.currentName(field) == field &&
 			(o.watchesOmittedFields() || slices.Contains(baseline.Fields, field) && o.canReset(field)) {
 			fields = append(fields, field)
 		}
@@ -107,9 +107,9 @@ func (o *Object) canReset(field string) bool {
 	return !o.isTransitKey() || field == "deletion_allowed" || field == "auto_rotate_period"
 }
 
-func (o *Object) changed(field string, state Values, baseline Baseline) bool {
+func (o *Object) fieldChanged(field string, state Values, baseline Baseline) bool {
 	if known, ok := baseline.ServerFields[field]; ok {
-		return known != hash(state[field])
+		return known != hashValue(state[field])
 	}
 	return !o.isDefault(field, state[field])
 }
@@ -117,18 +117,18 @@ func (o *Object) changed(field string, state Values, baseline Baseline) bool {
 func (o *Object) matches(field string, state Values) bool {
 	want, got := o.Values[field], state[field]
 	if field == "policy" && strings.HasPrefix(o.Path, PolicyPrefix) {
-		return strings.TrimSpace(scalar(want)) == strings.TrimSpace(scalar(got))
+		return strings.TrimSpace(formatScalar(want)) == strings.TrimSpace(formatScalar(got))
 	}
 	return equal(want, got, strings.HasSuffix(field, "statements"))
 }
 
-// hash ignores the order of a list, because Vault returns some sets in a random order.
-func hash(value any) string {
-	parts := []string{scalar(value)}
+// hashValue ignores the order of a list, because Vault returns some sets in a random order.
+func hashValue(value any) string {
+	parts := []string{formatScalar(value)}
 	if items, ok := value.([]any); ok {
 		parts = nil
 		for _, item := range items {
-			parts = append(parts, scalar(item))
+			parts = append(parts, formatScalar(item))
 		}
 		slices.Sort(parts)
 	}

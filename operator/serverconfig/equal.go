@@ -20,7 +20,7 @@ func equal(want, got any, ordered bool) bool {
 	case map[string]any:
 		return equalMap(want, got)
 	case bool:
-		parsed, err := strconv.ParseBool(scalar(want))
+		parsed, err := strconv.ParseBool(formatScalar(want))
 		return err == nil && parsed == got || !got && isZero(want)
 	case string:
 		switch want := want.(type) {
@@ -32,7 +32,7 @@ func equal(want, got any, ordered bool) bool {
 		}
 	}
 	_, isNumber := got.(json.Number)
-	return equalScalar(scalar(want), scalar(got), isNumber)
+	return equalScalar(formatScalar(want), formatScalar(got), isNumber)
 }
 
 func equalScalar(want, got string, isNumber bool) bool {
@@ -54,7 +54,7 @@ func equalList(want any, got []any, ordered bool) bool {
 		if len(got) == 1 && equal(want, got[0], ordered) {
 			return true
 		}
-		if text := scalar(want); decode([]byte(text), &items) != nil {
+		if text := formatScalar(want); decode([]byte(text), &items) != nil {
 			items = splitList(text)
 		}
 	}
@@ -95,14 +95,14 @@ func equalMap(want any, got map[string]any) bool {
 func parsePairs(value any) Values {
 	items, isList := value.([]any)
 	if !isList {
-		if pairs, err := DecodeValues([]byte(scalar(value))); err == nil {
+		if pairs, err := DecodeValues([]byte(formatScalar(value))); err == nil {
 			return pairs
 		}
 		items = []any{value}
 	}
 	pairs := Values{}
 	for _, item := range items {
-		key, text, _ := strings.Cut(scalar(item), "=")
+		key, text, _ := strings.Cut(formatScalar(item), "=")
 		pairs[key] = text
 	}
 	return pairs
@@ -118,8 +118,8 @@ func splitList(text string) []any {
 	return items
 }
 
-// scalar formats a value. Lists and maps become JSON.
-func scalar(value any) string {
+// formatScalar formats a value. Lists and maps become JSON.
+func formatScalar(value any) string {
 	switch value.(type) {
 	case nil:
 		return ""
@@ -155,7 +155,7 @@ func isZero(value any) bool {
 	case bool:
 		return !value
 	}
-	return slices.Contains([]string{"", "0", "0s"}, scalar(value))
+	return slices.Contains([]string{"", "0", "0s"}, formatScalar(value))
 }
 
 // zeroLike returns the zero value of the same type.
@@ -170,7 +170,7 @@ func zeroLike(value any) any {
 	case json.Number:
 		return json.Number("0")
 	}
-	if _, isDuration := parseDuration(scalar(value)); isDuration && strings.HasSuffix(scalar(value), "s") {
+	if _, isDuration := parseDuration(formatScalar(value)); isDuration && strings.HasSuffix(formatScalar(value), "s") {
 		return "0s"
 	}
 	return ""

@@ -52,7 +52,7 @@ func flattenMount(values Values) Values {
 			flat[lockoutField+"."+strings.TrimPrefix(key, "user_")] = value // reads return this prefix
 		}
 	}
-	if version, ok := strings.CutPrefix(scalar(flat["type"]), "kv-v"); ok {
+	if version, ok := strings.CutPrefix(formatScalar(flat["type"]), "kv-v"); ok {
 		flat["type"], flat["options.version"] = "kv", version
 	}
 	return flat
@@ -64,13 +64,13 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	for name, value := range values {
 		group, key, _ := strings.Cut(name, ".")
 		if strings.HasSuffix(name, "_ttl") || group == "options" {
-			value = scalar(value) // Vault requires a string here
+			value = formatScalar(value) // Vault requires a string here
 		}
 		switch {
-		case name == "options.version" && current != nil && value != cmp.Or(scalar(current[name]), "1"):
+		case name == "options.version" && current != nil && value != cmp.Or(formatScalar(current[name]), "1"):
 			// An upgrade cannot be undone, and moves every secret to a path that existing clients and policies do not name.
 			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: correct the spec, or upgrade a version 1 mount with `vault kv enable-versioning`",
-				path, cmp.Or(scalar(current[name]), "1"))
+				path, cmp.Or(formatScalar(current[name]), "1"))
 		case group == "options":
 			options[key] = value
 		case strings.HasPrefix(name, lockoutField+"."):
@@ -81,7 +81,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 			create[name], tune[name] = value, value
 		case current != nil && !equal(value, current[name], false):
 			return nil, fmt.Errorf("the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
-				name, path, scalar(current[name]))
+				name, path, formatScalar(current[name]))
 		default:
 			create[name] = value
 		}

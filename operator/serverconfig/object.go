@@ -42,11 +42,11 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 			o.schema.Fields[name] = nil
 		}
 	}
-	if o.schema.has("token_type") && !strings.HasPrefix(o.Path, "auth/token/") {
+	if o.schema.hasField("token_type") && !strings.HasPrefix(o.Path, "auth/token/") {
 		o.schema.Fields["token_type"] = "default" // Vault's help names a default that only token roles accept
 	}
 	for _, name := range []string{"clock_skew_leeway", "expiration_leeway", "not_before_leeway"} {
-		if o.schema.has(name) {
+		if o.schema.hasField(name) {
 			o.schema.Fields[name] = nil // a JWT role stores 0, but Vault's help shows the effective value, sometimes in nanoseconds
 		}
 	}
@@ -60,7 +60,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 		if _, twice := o.Values[field]; twice {
 			return nil, fmt.Errorf("%s is set twice, under two names for the same parameter: remove one of the two", field)
 		}
-		if !o.schema.has(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
+		if !o.schema.hasField(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
 			unknown = append(unknown, field)
 		}
 		o.Values[field] = given[name]
@@ -78,7 +78,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 }
 
 func (o *Object) currentName(field string) string {
-	if replacement := Replacement(field); o.schema.has(replacement) {
+	if replacement := Replacement(field); o.schema.hasField(replacement) {
 		return replacement
 	}
 	return field
@@ -91,7 +91,9 @@ func (o *Object) IsAccessRule() bool {
 	return o.Complete || o.schema.isItemOf("role", "roles", "policies/acl", "policies/password") && !strings.EqualFold(o.Path, PolicyPrefix+"default")
 }
 
-func (o *Object) isTransitKey() bool { return o.schema.isItemOf("keys") && o.schema.has("derived") }
+func (o *Object) isTransitKey() bool {
+	return o.schema.isItemOf("keys") && o.schema.hasField("derived")
+}
 
 // transitKeySettings are the fields that KEY/config changes.
 func transitKeySettings() []string {
@@ -119,7 +121,7 @@ func (o *Object) State(data Values) Values {
 		return flattenMount(data)
 	}
 	state := maps.Clone(data)
-	if details, ok := data["connection_details"].(map[string]any); ok && o.schema.has("plugin_name") {
+	if details, ok := data["connection_details"].(map[string]any); ok && o.schema.hasField("plugin_name") {
 		maps.Copy(state, details)
 		state["root_rotation_statements"] = data["root_credentials_rotate_statements"]
 	}

@@ -87,7 +87,7 @@ func decode(raw []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-func (s Schema) has(field string) bool {
+func (s Schema) hasField(field string) bool {
 	_, ok := s.Fields[field]
 	return ok
 }
@@ -96,7 +96,7 @@ func (s Schema) isKVSecret() bool { return s.Template == "/{path}" || s.Template
 
 // acceptsAnyField is true for Vault's database connections, whose plugins accept settings that the help does not list.
 func (s Schema) acceptsAnyField() bool {
-	return s.has("plugin_name") && !s.has("connection_url")
+	return s.hasField("plugin_name") && !s.hasField("connection_url")
 }
 
 // isItemOf reports whether the path is one named item of a collection, such as /roles/{name}.

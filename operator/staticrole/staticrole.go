@@ -27,7 +27,7 @@ func IsResponse(data map[string]any) bool {
 
 // Metadata returns the rotation fields of a response.
 func Metadata(data map[string]any) v1beta1.VaultStaticCredsMetaData {
-	meta := v1beta1.VaultStaticCredsMetaData{RotationPeriod: seconds(data["rotation_period"]), TTL: seconds(data[ttlField])}
+	meta := v1beta1.VaultStaticCredsMetaData{RotationPeriod: parseSeconds(data["rotation_period"]), TTL: parseSeconds(data[ttlField])}
 	meta.RotationSchedule, _ = data["rotation_schedule"].(string)
 	if at, ok := LastRotation(data); ok {
 		meta.LastVaultRotation = at.Unix()
@@ -74,8 +74,8 @@ func LastRotation(data map[string]any) (time.Time, bool) {
 	return at, err == nil
 }
 
-// seconds parses an integer, and returns 0 for any other value.
-func seconds(value any) int64 {
+// parseSeconds parses an integer, and returns 0 for any other value.
+func parseSeconds(value any) int64 {
 	text, _ := value.(string)
 	if number, ok := value.(json.Number); ok {
 		text = number.String()

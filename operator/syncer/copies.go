@@ -16,9 +16,9 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
 
-// copies syncs the target to each selected namespace that accepts it, and deletes the copies elsewhere. A failed copy does not block the
+// syncCopies syncs the target to each selected namespace that accepts it, and deletes the copies elsewhere. A failed copy does not block the
 // others. It stays in the status, because the write may have succeeded.
-func (r *syncRun) copies(ctx context.Context) error {
+func (r *syncRun) syncCopies(ctx context.Context) error {
 	former := copiedTo(r.resource)
 	copier, ok := r.resource.(Copier)
 	if !ok || r.spec.Copies == nil && len(former) == 0 {
@@ -27,7 +27,7 @@ func (r *syncRun) copies(ctx context.Context) error {
 	var chosen []string
 	if r.spec.Copies != nil {
 		var err error
-		if chosen, err = r.accepting(ctx); err != nil {
+		if chosen, err = r.acceptingNamespaces(ctx); err != nil {
 			return err
 		}
 	}
@@ -44,12 +44,12 @@ func (r *syncRun) copies(ctx context.Context) error {
 	var first error
 	held := slices.Clone(chosen)
 	for _, namespace := range chosen {
-		if err := r.copy(ctx, namespace); err != nil {
+		if err := r.copyToNamespace(ctx, namespace); err != nil {
 			if _, known := condition.As(err); !known {
 				return err
 			}
 			if first == nil {
-				first = condition.Problemf(reason(err), "in namespace %s: %v", namespace, err)
+				first = condition.Problemf(errorReason(err), "in namespace %s: %v", namespace, err)
 			}
 			if condition.Is(err, v1beta1.ReasonTargetConflict) && !slices.Contains(former, namespace) {
 				held = slices.DeleteFunc(held, func(each string) bool { return each == namespace }) // not our object
@@ -63,14 +63,14 @@ func (r *syncRun) copies(ctx context.Context) error {
 	return first
 }
 
-func reason(err error) string {
+func errorReason(err error) string {
 	if problem, ok := condition.As(err); ok {
 		return problem.Reason
 	}
 	return v1beta1.ReasonTargetRefused
 }
 
-func (r *syncRun) copy(ctx context.Context, namespace string) error {
+func (r *syncRun) copyToNamespace(ctx context.Context, namespace string) error {
 	want := r.spec.Want.In(namespace)
 	live, err := r.Targets.Get(ctx, want)
 	if err != nil {
@@ -84,8 +84,8 @@ func (r *syncRun) copy(ctx context.Context, namespace string) error {
 	return err
 }
 
-// accepting returns the selected namespaces that accept copies from the resource's namespace.
-func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
+// acceptingNamespaces returns the selected namespaces that accept copies from the resource's namespace.
+func (r *syncRun) acceptingNamespaces(ctx context.Context) ([]string, error) {
 	if len(r.Namespaces) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
 			"target.namespaceSelector needs an operator that watches all namespaces, but this operator watches only some: remove the selector or unset watchNamespaces")
@@ -102,7 +102,7 @@ func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
 	var names []string
 	for i := range list.Items {
 		namespace := &list.Items[i]
-		if namespace.Name != r.resource.GetNamespace() && namespace.DeletionTimestamp.IsZero() && accepts(namespace, r.resource.GetNamespace()) {
+		if namespace.Name != r.resource.GetNamespace() && namespace.DeletionTimestamp.IsZero() && acceptsCopies(namespace, r.resource.GetNamespace()) {
 			names = append(names, namespace.Name)
 		}
 	}
@@ -110,8 +110,8 @@ func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// accepts reports whether namespace has opted in to copies from another. Without that, a tenant could write to any namespace.
-func accepts(namespace metav1.Object, from string) bool {
+// acceptsCopies reports whether namespace has opted in to copies from another. Without that, a tenant could write to any namespace.
+func acceptsCopies(namespace metav1.Object, from string) bool {
 	for each := range strings.SplitSeq(namespace.GetAnnotations()[v1beta1.AcceptAnnotation], ",") {
 		if strings.TrimSpace(each) == from {
 			return true

@@ -214,11 +214,11 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 		e.memory.wake(request.NamespacedName)
 		ctx = vaultclient.Since(ctx, at)
 	}
-	run := &syncRun{Engine: e, request: request, resource: resource, before: before, started: time.Now(), woken: woken, limits: newLimits(e.memory, resource)}
+	run := &syncRun{Engine: e, request: request, resource: resource, before: before, started: time.Now(), woken: woken, limits: newSyncLimits(e.memory, resource)}
 	var err error
 	run.spec, err = e.Kind.Spec(resource)
 	if err == nil {
-		wait, resting, failure := run.rest(ctx)
+		wait, resting, failure := run.canSkipSync(ctx)
 		if resting {
 			return reconcile.Result{RequeueAfter: wait}, nil
 		}
@@ -234,7 +234,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 		return reconcile.Result{RequeueAfter: run.limits.retry}, nil
 	}
 	if problem != nil && !run.outcome.written {
-		problem = &condition.Problem{Reason: problem.Reason, Message: problem.Message + run.kept(), Cause: problem.Cause}
+		problem = &condition.Problem{Reason: problem.Reason, Message: problem.Message + run.describeTargetState(), Cause: problem.Cause}
 	}
 	resource.SyncStatus().LastSyncRequest = resource.GetAnnotations()[v1beta1.SyncNowAnnotation]
 	if err := e.Reporter.Report(ctx, run.before, resource, "Sync", problem, run.outcome.says); err != nil {

@@ -5,13 +5,13 @@ import (
 	"context"
 )
 
-// unedited reports whether the resource still has its first spec, and so has no former target.
-func unedited(resource Object) bool { return resource.GetGeneration() == 1 }
+// hasInitialSpec reports whether the resource still has its first spec, and so has no former target.
+func hasInitialSpec(resource Object) bool { return resource.GetGeneration() == 1 }
 
 // firstSync reports whether the resource is new, so its target is probably absent, and a wrong guess would cost only a read.
 func firstSync(r *syncRun) bool {
-	return unedited(r.resource) && r.resource.CommonStatus().Status == "" && r.known.held == nil &&
-		!r.spec.Costly && !r.spec.Writes && !r.spec.Finalize && !r.spec.Want.DataOnly && !r.spec.Want.Overwrite && !r.dry()
+	return hasInitialSpec(r.resource) && r.resource.CommonStatus().Status == "" && r.known.held == nil &&
+		!r.spec.Costly && !r.spec.Writes && !r.spec.Finalize && !r.spec.Want.DataOnly && !r.spec.Want.Overwrite && !r.isDryRun()
 }
 
 // syncOrCreate is sync, but skips the existence check for a new resource's target. If the sync fails and the target exists, it starts

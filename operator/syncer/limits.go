@@ -20,19 +20,19 @@ type revision struct {
 	generation int64
 }
 
-// limits throttles one sync of one resource.
-type limits struct {
+// syncLimits throttles one sync of one resource.
+type syncLimits struct {
 	issues, restarts *throttle.Group[revision]
 	revision         revision
 	retry            time.Duration // remaining delay of a throttled issuance, or 0
 }
 
-func newLimits(m *memory, resource Object) limits {
-	return limits{issues: m.issues, restarts: m.restarts, revision: revision{resource.GetUID(), resource.GetGeneration()}}
+func newSyncLimits(m *memory, resource Object) syncLimits {
+	return syncLimits{issues: m.issues, restarts: m.restarts, revision: revision{resource.GetUID(), resource.GetGeneration()}}
 }
 
 // issue implements Held.Issue. A failed request is not counted, because package pace delays its retry.
-func (l *limits) issue(request func() error) error {
+func (l *syncLimits) issue(request func() error) error {
 	if l.retry = l.issues.Delay(l.revision); l.retry > 0 {
 		return condition.Problemf(v1beta1.ReasonThrottled,
 			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. Check the credentials' TTL, compare the operator's clock with the server's, and check whether something else edits the Secret")
@@ -46,7 +46,7 @@ func (l *limits) issue(request func() error) error {
 
 // hidesCause reports whether this run was throttled because earlier runs could not use their credentials. The stored status has that
 // cause, which is more useful than Throttled.
-func (l *limits) hidesCause(stored Object) bool {
+func (l *syncLimits) hidesCause(stored Object) bool {
 	status := stored.SyncStatus()
 	causes := []string{v1beta1.ReasonTemplateError, v1beta1.ReasonTargetRefused, v1beta1.ReasonInvalidSpec, v1beta1.ReasonNotFound}
 	return l.retry > 0 && slices.Contains(causes, status.Status.Status) &&
@@ -54,7 +54,7 @@ func (l *limits) hidesCause(stored Object) bool {
 }
 
 // admitRestart returns how long a restart must wait, at least policy. If it returns 0, it counts the restart.
-func (l *limits) admitRestart(policy time.Duration) time.Duration {
+func (l *syncLimits) admitRestart(policy time.Duration) time.Duration {
 	wait := max(policy, l.restarts.Delay(l.revision))
 	if wait == 0 {
 		l.restarts.Record(l.revision)

@@ -109,17 +109,17 @@ func TestStartLooksAtWhatWasAboutToEnd(t *testing.T) {
 func TestAnEditOutlivesAFailedSync(t *testing.T) {
 	resource, _ := synced()
 	c := &syncRun{resource: resource}
-	c.note(&Content{Version: "1"}, "7", target.Apply)
-	if edited(resource) {
+	c.recordContent(&Content{Version: "1"}, "7", target.Apply)
+	if specChanged(resource) {
 		t.Fatal("edited right after a sync")
 	}
 	resource.Generation = 3
 	condition.Set(resource, condition.Problemf(v1beta1.ReasonServerSealed, "sealed"), "")
-	if !edited(resource) {
+	if !specChanged(resource) {
 		t.Error("the edit is forgotten after a sync that failed")
 	}
-	c.note(&Content{Version: "1"}, "7", target.Apply)
-	if edited(resource) {
+	c.recordContent(&Content{Version: "1"}, "7", target.Apply)
+	if specChanged(resource) {
 		t.Error("still edited after a sync")
 	}
 }

@@ -32,7 +32,7 @@ func copiedTo(resource Object) []string {
 // intend records the target and the namespaces of copies that are about to be written, if there are more than one target.
 func (r *syncRun) intend(ctx context.Context, namespaces ...string) error {
 	status := r.resource.SyncStatus()
-	if unedited(r.resource) && len(status.Targets) == 0 && len(namespaces) == 0 {
+	if hasInitialSpec(r.resource) && len(status.Targets) == 0 && len(namespaces) == 0 {
 		return nil // the search for former targets would visit every target in the namespace
 	}
 	former, err := r.formerly(ctx)

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/operator/target"
 )
 
-// tellRepair emits an event if the sync reverted someone else's change to the target.
-func (r *syncRun) tellRepair(step target.Step) {
+// reportRepair emits an event if the sync reverted someone else's change to the target.
+func (r *syncRun) reportRepair(step target.Step) {
 	last := r.resource.SyncStatus().TargetResourceVersion
 	if step == target.Keep || r.edited || last == "" {
 		return
@@ -44,8 +44,8 @@ func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 	}
 }
 
-// note records the target's content in the status.
-func (r *syncRun) note(content *Content, resourceVersion string, step target.Step) {
+// recordContent records the target's content in the status.
+func (r *syncRun) recordContent(content *Content, resourceVersion string, step target.Step) {
 	status := r.resource.SyncStatus()
 	Synced(status, step != target.Keep || status.SecretVersion != content.Version, r.outcome.next)
 	if r.outcome.lacking == nil {
@@ -60,8 +60,8 @@ func (r *syncRun) note(content *Content, resourceVersion string, step target.Ste
 	}
 }
 
-// kept describes the target's state for a problem's message. A problem never empties or deletes a target.
-func (r *syncRun) kept() string {
+// describeTargetState describes the target's state for a problem's message. A problem never empties or deletes a target.
+func (r *syncRun) describeTargetState() string {
 	status := r.resource.SyncStatus()
 	want := r.spec.Want
 	live := r.known.live

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/operator/restart"
 )
 
-// restart restarts the workloads if the watched keys changed. It updates RestartedMAC last, so that a failed restart is retried.
-func (r *syncRun) restart(ctx context.Context, content *Content) error {
+// restartWorkloads restarts the workloads if the watched keys changed. It updates RestartedMAC last, so that a failed restart is retried.
+func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error {
 	status := r.resource.SyncStatus()
 	if len(r.spec.Restarts) == 0 || r.spec.NoMAC {
 		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = "", "", ""
@@ -23,13 +23,13 @@ func (r *syncRun) restart(ctx context.Context, content *Content) error {
 	}
 	data := content.Data
 	if data == nil {
-		live, err := r.ours(ctx)
+		live, err := r.writableTarget(ctx)
 		if err != nil || live == nil {
 			return err
 		}
 		data = live.Data
 	}
-	mark := restart.Mark{MAC: r.watched(data), Version: content.Version}
+	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
 	// Watching different keys does not count as a change of data.
 	former, _, _ := strings.Cut(status.RestartedMAC, ":")
 	if chosen, _, _ := strings.Cut(mark.MAC, ":"); former != chosen || !restart.Due(status, mark, !r.known.drawn) {
@@ -61,8 +61,8 @@ func (r *syncRun) restart(ctx context.Context, content *Content) error {
 	return nil
 }
 
-// watched returns "SELECTION:MAC": a hash of restartPolicy.keys, and the MAC of the keys whose change triggers a restart.
-func (r *syncRun) watched(data map[string][]byte) string {
+// watchedKeysDigest returns "SELECTION:MAC": a hash of restartPolicy.keys, and the MAC of the keys whose change triggers a restart.
+func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 	var keys []string
 	if r.spec.Restart != nil {
 		keys = r.spec.Restart.Keys

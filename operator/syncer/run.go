@@ -30,8 +30,8 @@ type syncRun struct {
 	edited   bool // the spec changed since the last successful sync
 	known    knownTarget
 	former   formerTargets
-	limits   limits
-	outcome  outcome
+	limits   syncLimits
+	outcome  syncOutcome
 }
 
 // knownTarget is the target's state before the write.
@@ -44,8 +44,8 @@ type knownTarget struct {
 	salted bool       // the data has salts derived from key
 }
 
-// outcome is a run's result, apart from its error.
-type outcome struct {
+// syncOutcome is a run's result, apart from its error.
+type syncOutcome struct {
 	use     *consumers.Use
 	says    string        // status message on success
 	written bool          // the target is up to date, even if the run fails
@@ -54,19 +54,19 @@ type outcome struct {
 	exact   bool          // next is a deadline, not a polling interval
 }
 
-// rest reports whether the sync can be skipped, and for how long.
-func (r *syncRun) rest(ctx context.Context) (wait time.Duration, resting bool, err error) {
-	r.edited = edited(r.resource)
+// canSkipSync reports whether the sync can be skipped, and for how long.
+func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, resting bool, err error) {
+	r.edited = specChanged(r.resource)
 	r.outcome.next = r.spec.interval(false)
-	if r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want); err != nil || r.dry() {
+	if r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want); err != nil || r.isDryRun() {
 		return 0, false, err
 	}
 	wait, resting = r.memory.rest(r.resource, r.spec, r.known.held)
 	return wait, resting, nil
 }
 
-// edited reports whether the spec changed since the last successful sync. A failed sync has not applied the change.
-func edited(resource Object) bool {
+// specChanged reports whether the spec changed since the last successful sync. A failed sync has not applied the change.
+func specChanged(resource Object) bool {
 	status := resource.SyncStatus()
 	synced := status.SyncedGeneration
 	if synced == 0 { // earlier releases did not record it
@@ -92,24 +92,24 @@ func (r *syncRun) liveTarget(ctx context.Context) (*target.Live, error) {
 // which may issue a credential, and commits only after the write. Former targets are deleted, and workloads restarted, once the new data
 // is in place. Errors are Problems or API server errors.
 func (r *syncRun) sync(ctx context.Context) error {
-	if err := r.prepare(ctx); err != nil {
+	if err := r.checkPreconditions(ctx); err != nil {
 		return err
 	}
-	intact, err := r.intact(ctx)
+	intact, err := r.targetUnchanged(ctx)
 	if err != nil {
 		return err
 	}
-	if r.dry() && r.spec.Costly {
+	if r.isDryRun() && r.spec.Costly {
 		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: no credential is requested, because that would generate a new one; Secret %s is not changed", r.spec.Want.Name)
 	}
 	content, err := r.Kind.Read(ctx, r.resource, Held{
-		Intact: intact, Live: r.ours, Existing: r.liveTarget, Store: r.store, Issue: r.limits.issue, SaltKey: r.known.saltKey(r.spec.Want.Owner),
+		Intact: intact, Live: r.writableTarget, Existing: r.liveTarget, Store: r.store, Issue: r.limits.issue, SaltKey: r.known.saltKey(r.spec.Want.Owner),
 	})
 	r.outcome.use = content.use()
 	if err != nil {
 		return err
 	}
-	r.follow(content)
+	r.subscribeToEvents(content)
 	if content.Next > 0 {
 		r.outcome.next, r.outcome.exact = content.Next, true
 	}
@@ -125,7 +125,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 		content.Commit()
 	}
 	// Other namespaces can refuse a copy, which must not block the remaining steps.
-	lacking := r.copies(ctx)
+	lacking := r.syncCopies(ctx)
 	if _, known := condition.As(lacking); lacking != nil && !known {
 		return lacking
 	}
@@ -133,10 +133,10 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if err := r.dropFormer(ctx); err != nil {
 		return err
 	}
-	r.tellRepair(step)
-	r.note(content, version, step)
+	r.reportRepair(step)
+	r.recordContent(content, version, step)
 	r.outcome.says = r.spec.Want.Called() + " holds " + content.Says
-	if err := r.restart(ctx, content); err != nil {
+	if err := r.restartWorkloads(ctx, content); err != nil {
 		return err
 	}
 	if lacking == nil && content.Partly != nil {
@@ -145,8 +145,8 @@ func (r *syncRun) sync(ctx context.Context) error {
 	return lacking
 }
 
-// follow subscribes to the source's events, and sets the polling interval according to whether they are available.
-func (r *syncRun) follow(content *Content) {
+// subscribeToEvents subscribes to the source's events, and sets the polling interval according to whether they are available.
+func (r *syncRun) subscribeToEvents(content *Content) {
 	status := r.resource.SyncStatus()
 	if content.Login.Address == "" {
 		status.Updates = ""
@@ -167,10 +167,12 @@ func (r *syncRun) follow(content *Content) {
 	}
 }
 
-func (r *syncRun) dry() bool { return r.resource.GetAnnotations()[v1beta1.DryRunAnnotation] == "true" }
+func (r *syncRun) isDryRun() bool {
+	return r.resource.GetAnnotations()[v1beta1.DryRunAnnotation] == "true"
+}
 
-// prepare runs the checks that need no Vault request, so that no credential is issued that cannot be stored.
-func (r *syncRun) prepare(ctx context.Context) error {
+// checkPreconditions runs the checks that need no Vault request, so that no credential is issued that cannot be stored.
+func (r *syncRun) checkPreconditions(ctx context.Context) error {
 	if err := r.spec.Want.Check(); err != nil {
 		return err
 	}
@@ -205,14 +207,14 @@ func (r *syncRun) prepare(ctx context.Context) error {
 	if len(r.known.key) == 0 {
 		r.known.key, r.known.drawn = target.NewKey(), true
 	}
-	if r.spec.Finalize && !r.dry() {
+	if r.spec.Finalize && !r.isDryRun() {
 		return r.addFinalizer(ctx)
 	}
 	return nil
 }
 
-// intact reports whether the target is unchanged since the last sync.
-func (r *syncRun) intact(ctx context.Context) (bool, error) {
+// targetUnchanged reports whether the target is unchanged since the last sync.
+func (r *syncRun) targetUnchanged(ctx context.Context) (bool, error) {
 	status := r.resource.SyncStatus()
 	if r.edited || status.TargetResourceVersion == "" {
 		return false, nil
@@ -249,8 +251,8 @@ func (k *knownTarget) saltKey(owner target.Owner) func() []byte {
 	}
 }
 
-// ours returns the live target, or nil if it is absent or this resource may not write it.
-func (r *syncRun) ours(ctx context.Context) (*target.Live, error) {
+// writableTarget returns the live target, or nil if it is absent or this resource may not write it.
+func (r *syncRun) writableTarget(ctx context.Context) (*target.Live, error) {
 	live, err := r.liveTarget(ctx)
 	if err != nil || live == nil || !r.spec.Want.DataOnly && !target.Owned(live, r.resource.GetUID()) {
 		return nil, err
@@ -281,7 +283,7 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	if err != nil {
 		return "", "", err
 	}
-	if r.dry() {
+	if r.isDryRun() {
 		return "", "", condition.Problemf(v1beta1.ReasonDryRun, "dry run: would %s %s with the keys %s, from %s; nothing is written",
 			step, want.Called(), strings.Join(slices.Sorted(maps.Keys(want.Data)), ", "), content.Says)
 	}

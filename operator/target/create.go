@@ -30,8 +30,8 @@ func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
 	return object.GetResourceVersion(), nil
 }
 
-// created reports whether entry lists the fields that create set. The operator's patches set no labels.
-func created(entry metav1.ManagedFieldsEntry) bool {
+// isCreateEntry reports whether entry lists the fields that create set. The operator's patches set no labels.
+func isCreateEntry(entry metav1.ManagedFieldsEntry) bool {
 	return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationUpdate &&
 		entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:labels"`))
 }
@@ -39,7 +39,7 @@ func created(entry metav1.ManagedFieldsEntry) bool {
 // handOver transfers the fields that create set to server-side apply, which removes only fields that it owns. This costs a write, so it
 // waits until there may be something to remove. It returns the updated target.
 func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*Live, error) {
-	if live == nil || !slices.ContainsFunc(live.ManagedFields, created) || !surplus(live, want, key) {
+	if live == nil || !slices.ContainsFunc(live.ManagedFields, isCreateEntry) || !hasSurplusFields(live, want, key) {
 		return live, nil
 	}
 	patch, err := csaupgrade.UpgradeManagedFieldsPatch(&metav1.PartialObjectMetadata{ObjectMeta: live.ObjectMeta}, sets.New(ManagedBy), ManagedBy)
@@ -55,9 +55,9 @@ func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*L
 	return &after, nil
 }
 
-// surplus reports whether live may have a field that applying want should remove. A ConfigMap always may, because a key can move between
+// hasSurplusFields reports whether live may have a field that applying want should remove. A ConfigMap always may, because a key can move between
 // data and binaryData.
-func surplus(live *Live, want Want, key Key) bool {
+func hasSurplusFields(live *Live, want Want, key Key) bool {
 	return live.Kind == ConfigMap || !contains(want.labels(), live.Labels) || !contains(want.annotations(key), live.Annotations) ||
 		slices.ContainsFunc(live.OwnerReferences, func(owner metav1.OwnerReference) bool { return want.Retain || owner.UID != want.Owner.UID })
 }

@@ -106,7 +106,7 @@ func (s Store) Written(ctx context.Context, want Want) ([]string, error) {
 // wrote tells by an object's managed fields whether the operator created or applied it.
 func wrote(live metav1.Object) bool {
 	return slices.ContainsFunc(live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationApply || created(entry)
+		return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationApply || isCreateEntry(entry)
 	})
 }
 

@@ -33,44 +33,44 @@ type budget struct {
 	nesting  int
 	written  int
 	made     int
-	memory   memory
+	memory   memoryAccount
 
 	slot      chan struct{} // largeRender
 	holdsSlot bool
 }
 
-func (b *budget) step() (string, error) {
+func (b *budget) checkDeadline() (string, error) {
 	if time.Now().After(b.deadline) {
 		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
 	}
 	return "", nil
 }
 
-func (b *budget) turn() (string, error) {
+func (b *budget) chargeIteration() (string, error) {
 	if b.turns++; b.turns > maxTurns {
 		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
 	}
-	return b.step()
+	return b.checkDeadline()
 }
 
-func (b *budget) call() (string, error) {
+func (b *budget) chargeCall() (string, error) {
 	if b.calls++; b.calls > maxCalls {
 		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
 	}
-	return b.step()
+	return b.checkDeadline()
 }
 
-func (b *budget) nest(levels int) (string, error) {
+func (b *budget) chargeNesting(levels int) (string, error) {
 	if b.nesting += levels; b.nesting > maxNesting {
 		return "", errTooDeep
 	}
 	return "", nil
 }
 
-// guard instruments a template to charge its calls, iterations and actions to the budget.
-func guard(root *parse.ListNode) error {
-	err := guardList(root, 0, action(tickName), action(stepName))
-	root.Nodes = append([]parse.Node{action(callName)}, root.Nodes...)
+// instrumentTemplate instruments a template to charge its calls, iterations and actions to the budget.
+func instrumentTemplate(root *parse.ListNode) error {
+	err := guardList(root, 0, parseBudgetCall(tickName), parseBudgetCall(stepName))
+	root.Nodes = append([]parse.Node{parseBudgetCall(callName)}, root.Nodes...)
 	return err
 }
 
@@ -90,7 +90,7 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 			guarded = append(guarded, node)
 			continue
 		case *parse.TemplateNode:
-			guarded = append(guarded, action(fmt.Sprint(nestName, " ", nesting)), node, action(fmt.Sprint(nestName, " ", -nesting)))
+			guarded = append(guarded, parseBudgetCall(fmt.Sprint(nestName, " ", nesting)), node, parseBudgetCall(fmt.Sprint(nestName, " ", -nesting)))
 			continue
 		case *parse.RangeNode:
 			branch, inner = n.BranchNode, nesting+rangeNesting
@@ -113,8 +113,8 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	return nil
 }
 
-// action parses a call of one of the budget's functions.
-func action(call string) parse.Node {
+// parseBudgetCall parses a call of one of the budget's functions.
+func parseBudgetCall(call string) parse.Node {
 	tree := parse.New("count")
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse("{{"+call+"}}", "", "", map[string]*parse.Tree{}); err != nil {

@@ -51,10 +51,10 @@ func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 	maps.Copy(all, texts(budget))
 	maps.Copy(all, keystores(budget))
 	maps.Copy(all, hasher.functions())
-	all = limit.Funcs(all, budget.charge)
+	all = limit.Funcs(all, budget.chargeResult)
 	maps.Copy(all, accessors(budget))
 	for name, function := range all { // one action may call thousands of functions
-		all[name] = templatelimit.Wrap(function, func([]reflect.Value) error { _, err := budget.step(); return err }, nil)
+		all[name] = templatelimit.Wrap(function, func([]reflect.Value) error { _, err := budget.checkDeadline(); return err }, nil)
 	}
 	return all
 }

@@ -28,7 +28,7 @@ const (
 // in a keystore is drawn from its secret contents, for a Secret that changed at every look would never be at rest.
 func keystores(budget *budget) texttemplate.FuncMap {
 	slow := func(make func() (string, error)) (string, error) {
-		if _, err := budget.turn(); err != nil { // and the time
+		if _, err := budget.chargeIteration(); err != nil { // and the time
 			return "", err
 		}
 		return make()

@@ -23,8 +23,8 @@ const (
 // keep them all busy.
 var largeRender = make(chan struct{}, 1)
 
-// charge accounts for a function's result. Time spent waiting for the slot extends the deadline.
-func (b *budget) charge(result any) (any, error) {
+// chargeResult accounts for a function's result. Time spent waiting for the slot extends the deadline.
+func (b *budget) chargeResult(result any) (any, error) {
 	result, err := b.memory.charge(result)
 	if err == nil && b.memory.used > maxShared && b.slot != nil && !b.holdsSlot {
 		start := time.Now()
@@ -40,9 +40,9 @@ func (b *budget) release() {
 	}
 }
 
-// memory accounts for function results. Variables can retain every result, but a loop that appends to a string retains only the last.
+// memoryAccount accounts for function results. Variables can retain every result, but a loop that appends to a string retains only the last.
 // text/template does not expose which are live, so weak pointers ask the garbage collector.
-type memory struct {
+type memoryAccount struct {
 	used    int
 	tracked []allocation
 }
@@ -54,7 +54,7 @@ type allocation struct {
 
 // charge fails if the live results are too large. It copies strings and string lists, because a substring would pin its whole parent in
 // memory. Other results are never refunded.
-func (m *memory) charge(result any) (any, error) {
+func (m *memoryAccount) charge(result any) (any, error) {
 	switch v := result.(type) {
 	case string:
 		v = strings.Clone(v)
@@ -85,7 +85,7 @@ func (m *memory) charge(result any) (any, error) {
 }
 
 // track charges for a newly allocated string or slice.
-func (m *memory) track(value any, bytes int) {
+func (m *memoryAccount) track(value any, bytes int) {
 	m.used += bytes + stringBytes
 	if bytes >= minTracked {
 		m.tracked = append(m.tracked, allocation{weak.Make((*byte)(reflect.ValueOf(value).UnsafePointer())), bytes})
@@ -93,7 +93,7 @@ func (m *memory) track(value any, bytes int) {
 }
 
 // refund credits the allocations that the garbage collector has freed.
-func (m *memory) refund() {
+func (m *memoryAccount) refund() {
 	m.tracked = slices.DeleteFunc(m.tracked, func(a allocation) bool {
 		freed := a.pointer.Value() == nil
 		if freed {

@@ -125,15 +125,15 @@ func render(base *texttemplate.Template, key, text string, data map[string]any, 
 		if each.Tree == nil {
 			continue
 		}
-		// Clones share their trees' nodes, which guard changes.
+		// Clones share their trees' nodes, which instrumentTemplate changes.
 		each.Tree = each.Tree.Copy()
-		if err := guard(each.Root); err != nil {
+		if err := instrumentTemplate(each.Root); err != nil {
 			return nil, err
 		}
 	}
 	budget.nesting = 0 // an earlier key may have failed inside a call
 	// These are added after parsing, so that a template cannot call them itself.
-	parsed.Funcs(texttemplate.FuncMap{tickName: budget.turn, callName: budget.call, stepName: budget.step, nestName: budget.nest})
+	parsed.Funcs(texttemplate.FuncMap{tickName: budget.chargeIteration, callName: budget.chargeCall, stepName: budget.checkDeadline, nestName: budget.chargeNesting})
 	out := &output{budget: budget, bytes: []byte{}}
 	if err := parsed.Execute(out, data); err != nil {
 		return nil, err

@@ -43,10 +43,10 @@ func (l *Limiter) Delay() time.Duration {
 	if l.asked.IsZero() {
 		l.asked = now
 	}
-	if !l.early() || l.strikes < l.Burst {
+	if !l.inQuietPeriod() || l.strikes < l.Burst {
 		return 0
 	}
-	return max(0, l.last.Add(l.gap()).Sub(now))
+	return max(0, l.last.Add(l.minInterval()).Sub(now))
 }
 
 // Wait is Delay for callers that can block. It returns false if ctx is done.
@@ -71,18 +71,18 @@ func (l *Limiter) Record() {
 	switch {
 	case l.idle():
 		l.strikes = 0
-	case !l.early():
+	case !l.inQuietPeriod():
 		l.strikes = max(0, l.strikes-int(l.asked.Sub(l.last)/l.Quiet))
-	case l.strikes < l.Burst || l.gap() < l.Max:
+	case l.strikes < l.Burst || l.minInterval() < l.Max:
 		l.strikes++
 	}
 	l.last, l.asked = now, time.Time{}
 }
 
-func (l *Limiter) early() bool { return !l.last.IsZero() && l.asked.Sub(l.last) < l.Quiet }
+func (l *Limiter) inQuietPeriod() bool { return !l.last.IsZero() && l.asked.Sub(l.last) < l.Quiet }
 
-// gap is the minimum interval between actions after the burst.
-func (l *Limiter) gap() time.Duration {
+// minInterval is the minimum interval between actions after the burst.
+func (l *Limiter) minInterval() time.Duration {
 	return min(min(l.Quiet, time.Second)<<(l.strikes-l.Burst), l.Max)
 }
 

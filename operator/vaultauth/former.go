@@ -19,20 +19,20 @@ const formerFor = 24 * time.Hour
 // safe for concurrent use.
 type Former struct {
 	mu     sync.Mutex
-	logins map[user]former
+	logins map[loginRequester]formerEntry
 	swept  time.Time // when unused logins were last removed
 }
 
-// user identifies the requester of a login.
-type user struct{ namespace, ref, account string }
+// loginRequester identifies the requester of a login.
+type loginRequester struct{ namespace, ref, account string }
 
-type former struct {
+type formerEntry struct {
 	login vaultclient.Login
 	asked time.Time
 }
 
-// note records the latest resolution of a VaultAuth. It forgets a login that the namespace may no longer use.
-func (f *Former) note(of user, login vaultclient.Login, err error) {
+// recordResolution records the latest resolution of a VaultAuth. It forgets a login that the namespace may no longer use.
+func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, err error) {
 	if f == nil {
 		return
 	}
@@ -45,7 +45,7 @@ func (f *Former) note(of user, login vaultclient.Login, err error) {
 		return
 	}
 	if f.logins == nil {
-		f.logins, f.swept = map[user]former{}, time.Now()
+		f.logins, f.swept = map[loginRequester]formerEntry{}, time.Now()
 	}
 	if time.Since(f.swept) > formerFor {
 		f.swept = time.Now()
@@ -55,10 +55,10 @@ func (f *Former) note(of user, login vaultclient.Login, err error) {
 			}
 		}
 	}
-	f.logins[of] = former{login, time.Now()}
+	f.logins[of] = formerEntry{login, time.Now()}
 }
 
-func (f *Former) get(of user) (vaultclient.Login, bool) {
+func (f *Former) get(of loginRequester) (vaultclient.Login, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	known, ok := f.logins[of]
@@ -76,7 +76,7 @@ func (r Resolver) LoginToRelease(ctx context.Context, namespace, ref, account st
 	if found, failed := r.get(ctx, r.AuthName(namespace, ref), &v1beta1.VaultAuth{}); found && !dangling || failed != nil {
 		return login, err // the current VaultAuth takes precedence
 	}
-	before, ok := r.Former.get(user{namespace, ref, account})
+	before, ok := r.Former.get(loginRequester{namespace, ref, account})
 	if tenant, failed := r.tenant(ctx, namespace); !ok || failed != nil || tenant != before.Tenant {
 		return login, err // a recreated namespace may belong to another tenant
 	}

@@ -73,7 +73,7 @@ func (r Resolver) Login(ctx context.Context, namespace, ref, account string) (va
 	}
 	login, err := r.resolve(ctx, namespace, ref, account, name, auth, found)
 	if found {
-		r.Former.note(user{namespace, ref, account}, login, err)
+		r.Former.recordResolution(loginRequester{namespace, ref, account}, login, err)
 	}
 	return login, err
 }

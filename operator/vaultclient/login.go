@@ -138,7 +138,7 @@ func (a authenticator) try(ctx context.Context, login Login) (*session, error) {
 		login: login, id: identify(&auth.SecretAuth), accessor: auth.Accessor, born: now, renewed: now, used: now,
 		ttl: ttl, full: ttl, renewable: auth.Renewable, limitedUses: auth.NumUses > 0,
 	}
-	made.client = client.WithRequestCallbacks(made.state.ask)
+	made.client = client.WithRequestCallbacks(made.state.setIndexHeader)
 	return made, nil
 }
 

@@ -80,7 +80,7 @@ type Pool struct {
 	counters    *counters
 	connections *connections
 	breakers    *breakers
-	sessions    *sessions
+	sessions    *sessionCache
 	reads       *sharedReads
 	explainer   *explainer
 }
@@ -91,7 +91,7 @@ func NewPool(tokens TokenSource, dial DialFunc) *Pool {
 	connections := newConnections(dial, counters.request)
 	return &Pool{
 		counters: counters, connections: connections, breakers: newBreakers(connections.probe),
-		sessions:  newSessions(authenticator{connections: connections, tokens: tokens, count: counters.login}),
+		sessions:  newSessionCache(authenticator{connections: connections, tokens: tokens, count: counters.login}),
 		reads:     &sharedReads{all: make(map[readKey]*sharedRead)},
 		explainer: newExplainer(),
 	}
@@ -150,7 +150,7 @@ func (p *Pool) Check(ctx context.Context, login Login) error {
 }
 
 // Logins counts the logins since the start.
-func (p *Pool) Logins() int { return p.sessions.total() }
+func (p *Pool) Logins() int { return p.sessions.loginCount() }
 
 // OnReplaced calls told when a login was made anew, whose leases end with the former one. It must return at once, and
 // be set before the pool is used.
@@ -215,7 +215,7 @@ func (p *Pool) end() {
 // nobody asks for them often enough to have them renewed on the way.
 func (p *Pool) renewHeld(ctx context.Context) {
 	var renewals sync.WaitGroup
-	for _, s := range p.sessions.due() {
+	for _, s := range p.sessions.dueForRenewal() {
 		if p.Out(s.login.Server.Key()) {
 			continue
 		}

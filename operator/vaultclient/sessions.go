@@ -19,7 +19,7 @@ const (
 	logoutTimeout = 5 * time.Second
 )
 
-// session is one login. sessions.mu guards every field except client, login, id, accessor, state, born and limitedUses.
+// session is one login. sessionCache.mu guards every field except client, login, id, accessor, state, born and limitedUses.
 type session struct {
 	client    *vault.Client
 	login     Login
@@ -40,8 +40,8 @@ type session struct {
 	limitedUses bool // the token has num_uses
 }
 
-// sessions caches at most one session for each LoginKey.
-type sessions struct {
+// sessionCache caches at most one session for each LoginKey.
+type sessionCache struct {
 	authenticator authenticator
 	replaced      func(LoginKey) // called when a session is replaced or expires; may be nil
 	limits        *throttle.Group[LoginKey]
@@ -56,12 +56,12 @@ type sessions struct {
 	logins int
 }
 
-func newSessions(with authenticator) *sessions {
-	return &sessions{authenticator: with, limits: throttle.NewGroup[LoginKey](throttle.Logins()), held: make(map[LoginKey]*session)}
+func newSessionCache(with authenticator) *sessionCache {
+	return &sessionCache{authenticator: with, limits: throttle.NewGroup[LoginKey](throttle.Logins()), held: make(map[LoginKey]*session)}
 }
 
 // acquire returns a session for login, which the caller must release.
-func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) {
+func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	for {
 		if s, err := ss.current(key); s != nil || err != nil {
@@ -69,7 +69,7 @@ func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) 
 		}
 		flight := ss.flights.DoChan(string(key[:]), func() (any, error) {
 			// Detach from the first caller's context, so that its cancellation does not fail the other callers.
-			if !ss.takeOff() {
+			if !ss.registerFlight() {
 				return nil, context.Canceled
 			}
 			defer ss.flying.Done()
@@ -88,8 +88,8 @@ func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) 
 	}
 }
 
-// takeOff registers a flight, unless ss is closed. If it returns true, the caller must call flying.Done.
-func (ss *sessions) takeOff() bool {
+// registerFlight registers a flight, unless ss is closed. If it returns true, the caller must call flying.Done.
+func (ss *sessionCache) registerFlight() bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.closed {
@@ -99,14 +99,14 @@ func (ss *sessions) takeOff() bool {
 	return true
 }
 
-func (ss *sessions) close() {
+func (ss *sessionCache) close() {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	ss.closed = true
 }
 
 // current returns the session under key if it needs no refresh.
-func (ss *sessions) current(key LoginKey) (*session, error) {
+func (ss *sessionCache) current(key LoginKey) (*session, error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.closed {
@@ -123,7 +123,7 @@ func (ss *sessions) current(key LoginKey) (*session, error) {
 }
 
 // refresh renews the session under key, or logs in.
-func (ss *sessions) refresh(ctx context.Context, key LoginKey, login Login) error {
+func (ss *sessionCache) refresh(ctx context.Context, key LoginKey, login Login) error {
 	ss.mu.Lock()
 	old := ss.held[key]
 	ss.mu.Unlock()
@@ -139,7 +139,7 @@ func (ss *sessions) refresh(ctx context.Context, key LoginKey, login Login) erro
 }
 
 // open logs in, and returns a session that is not in held yet. It throttles every login except those of Pool.DoWithNewToken.
-func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
+func (ss *sessionCache) open(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonThrottled,
@@ -158,7 +158,7 @@ func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
 }
 
 // replace stores fresh and retires the previous session.
-func (ss *sessions) replace(fresh *session) {
+func (ss *sessionCache) replace(fresh *session) {
 	key := fresh.login.Key()
 	ss.mu.Lock()
 	former := ss.held[key]
@@ -177,8 +177,8 @@ func (ss *sessions) replace(fresh *session) {
 	}
 }
 
-// due returns the sessions that need renewal and are in use or have leases.
-func (ss *sessions) due() (due []*session) {
+// dueForRenewal returns the sessions that need renewal and are in use or have leases.
+func (ss *sessionCache) dueForRenewal() (due []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	for _, s := range ss.held {
@@ -191,7 +191,7 @@ func (ss *sessions) due() (due []*session) {
 
 // dropEnded removes an unused session whose token, and so its leases, have expired. Otherwise its renewal would be retried forever. The
 // leases' owners are notified, and request new ones.
-func (ss *sessions) dropEnded(s *session) {
+func (ss *sessionCache) dropEnded(s *session) {
 	key := s.login.Key()
 	ss.mu.Lock()
 	ended := s.users == 0 && ss.held[key] == s && time.Since(s.renewed) >= s.ttl
@@ -205,7 +205,7 @@ func (ss *sessions) dropEnded(s *session) {
 }
 
 // renew renews the token, and reports whether the new TTL is at least half the original.
-func (ss *sessions) renew(ctx context.Context, s *session) bool {
+func (ss *sessionCache) renew(ctx context.Context, s *session) bool {
 	ss.mu.Lock()
 	try := s.renewable && time.Since(s.renewed) < s.ttl
 	ss.mu.Unlock()
@@ -223,7 +223,7 @@ func (ss *sessions) renew(ctx context.Context, s *session) bool {
 	return s.ttl >= s.full/2
 }
 
-func (ss *sessions) markWorked(s *session) {
+func (ss *sessionCache) markWorked(s *session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	s.worked = true
@@ -231,7 +231,7 @@ func (ss *sessions) markWorked(s *session) {
 
 // release ends one use of a session, and drops the session if it was denied. Dropping a token that has worked resets the login throttle: a
 // role with token_num_uses needs a login every few requests, and those requests have their own limits.
-func (ss *sessions) release(s *session, denied bool) {
+func (ss *sessionCache) release(s *session, denied bool) {
 	defer ss.uses.Done()
 	key := s.login.Key()
 	ss.mu.Lock()
@@ -252,7 +252,7 @@ func (ss *sessions) release(s *session, denied bool) {
 }
 
 // retire marks a session that was removed from held, and logs it out if it is unused.
-func (ss *sessions) retire(s *session) {
+func (ss *sessionCache) retire(s *session) {
 	ss.mu.Lock()
 	s.retired = true
 	out := s.users == 0
@@ -263,7 +263,7 @@ func (ss *sessions) retire(s *session) {
 }
 
 // takeIdle removes the idle sessions, or all of them. It returns the unused ones, which the caller must log out.
-func (ss *sessions) takeIdle(all bool) (unused []*session) {
+func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	maps.DeleteFunc(ss.held, func(_ LoginKey, s *session) bool {
@@ -279,8 +279,8 @@ func (ss *sessions) takeIdle(all bool) (unused []*session) {
 	return unused
 }
 
-// mayTryBeside allows one extra login for s per besideEvery, and records the attempt.
-func (ss *sessions) mayTryBeside(s *session) bool {
+// allowExtraLogin allows one extra login for s per besideEvery, and records the attempt.
+func (ss *sessionCache) allowExtraLogin(s *session) bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if time.Since(s.tried) < besideEvery {
@@ -290,14 +290,14 @@ func (ss *sessions) mayTryBeside(s *session) bool {
 	return true
 }
 
-func (ss *sessions) count() int {
+func (ss *sessionCache) count() int {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	return len(ss.held)
 }
 
-// total returns the number of successful logins so far.
-func (ss *sessions) total() int {
+// loginCount returns the number of successful logins so far.
+func (ss *sessionCache) loginCount() int {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	return ss.logins

@@ -26,8 +26,8 @@ const (
 // seenState is the index of the latest event. Requests send it, so that a standby cannot return older data. It is safe for concurrent use.
 type seenState struct{ index atomic.Pointer[string] }
 
-// saw stores an event's index, and returns it for expire. It returns nil if index is not a valid header value.
-func (s *seenState) saw(index string) *string {
+// recordIndex stores an event's index, and returns it for expireIndex. It returns nil if index is not a valid header value.
+func (s *seenState) recordIndex(index string) *string {
 	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil
 	}
@@ -35,15 +35,15 @@ func (s *seenState) saw(index string) *string {
 	return &index
 }
 
-// expire drops the last index of a closed stream, unless a later event replaces it. A server that was restored from a snapshot has a lower
+// expireIndex drops the last index of a closed stream, unless a later event replaces it. A server that was restored from a snapshot has a lower
 // index, and would refuse every request with the old one.
-func (s *seenState) expire(last *string) {
+func (s *seenState) expireIndex(last *string) {
 	if last != nil {
 		time.AfterFunc(stateGrace, func() { s.index.CompareAndSwap(last, nil) })
 	}
 }
 
-func (s *seenState) ask(request *vault.Request) {
+func (s *seenState) setIndexHeader(request *vault.Request) {
 	if index := s.index.Load(); index != nil {
 		request.Headers.Set(indexHeader, *index)
 	}

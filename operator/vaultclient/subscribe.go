@@ -52,10 +52,10 @@ func (p *Pool) Subscribe(ctx context.Context, login Login, namespace string, con
 	connected(stream.Follows)
 	var last *string
 	dead, err = stream.Run(ctx, func(event Event) {
-		last = cmp.Or(s.state.saw(event.Index), last)
+		last = cmp.Or(s.state.recordIndex(event.Index), last)
 		told(event)
 	})
-	s.state.expire(last)
+	s.state.expireIndex(last)
 	return err
 }
 

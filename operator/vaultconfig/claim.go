@@ -97,8 +97,8 @@ func sameServer(a, b *v1beta1.PathClaim) bool {
 	return sameAddress(a.Address, b.Address) || a.ClusterID != "" && a.ClusterID == b.ClusterID
 }
 
-// rival is another resource that claims the same path.
-type rival struct {
+// claimant is another resource that claims the same path.
+type claimant struct {
 	resource
 	kind string
 	// verified is false if the rival is in another Kubernetes namespace, and its claim is unauthorized or has another address. Its tenant
@@ -106,7 +106,7 @@ type rival struct {
 	verified bool
 }
 
-func (r rival) String() string { return r.kind + " " + client.ObjectKeyFromObject(r).String() }
+func (r claimant) String() string { return r.kind + " " + client.ObjectKeyFromObject(r).String() }
 
 // byClaim selects the resources that claim the same path, on any server.
 func byClaim(claim *v1beta1.PathClaim) client.ListOption {
@@ -126,10 +126,10 @@ func (r *Reconciler) list(ctx context.Context, of kind, options ...client.ListOp
 	return resources, err
 }
 
-// rivals lists the other resources that claim the path of object, oldest first.
-func (r *Reconciler) rivals(ctx context.Context, object resource) ([]rival, error) {
+// otherClaimants lists the other resources that claim the path of object, oldest first.
+func (r *Reconciler) otherClaimants(ctx context.Context, object resource) ([]claimant, error) {
 	claim := claimOf(object)
-	var rivals []rival
+	var rivals []claimant
 	for _, each := range kinds() {
 		claimants, err := r.list(ctx, each, byClaim(claim))
 		if err != nil {
@@ -139,13 +139,13 @@ func (r *Reconciler) rivals(ctx context.Context, object resource) ([]rival, erro
 			switch theirs := claimOf(other); {
 			case other.GetUID() == object.GetUID() || !sameServer(claim, theirs):
 			case other.GetNamespace() == object.GetNamespace(): // one tenant, so a possible conflict is worth reporting
-				rivals = append(rivals, rival{other, each.name, true})
+				rivals = append(rivals, claimant{other, each.name, true})
 			case samePath(claim, theirs) && !lacksNamespace(other):
-				rivals = append(rivals, rival{other, each.name, theirs.Authorized && sameAddress(claim.Address, theirs.Address)})
+				rivals = append(rivals, claimant{other, each.name, theirs.Authorized && sameAddress(claim.Address, theirs.Address)})
 			}
 		}
 	}
-	slices.SortFunc(rivals, func(a, b rival) int { return compareAge(a, b) })
+	slices.SortFunc(rivals, func(a, b claimant) int { return compareAge(a, b) })
 	return rivals, nil
 }
 
@@ -153,10 +153,10 @@ func compareAge(a, b client.Object) int {
 	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetUID(), b.GetUID()))
 }
 
-// arbitrate decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second resource
+// resolveConflict decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second resource
 // cannot disable drift correction. If verified rivals claim a path without an owner, none writes. Sharding or a change of address can
 // produce two owners, and then the older one wins.
-func arbitrate(object resource, rivals []rival, exists bool) (mayWrite bool, conflict *condition.Problem) {
+func resolveConflict(object resource, rivals []claimant, exists bool) (mayWrite bool, conflict *condition.Problem) {
 	claim := claimOf(object)
 	for _, other := range rivals {
 		ownsInstead := claimOf(other).Owned && (other.verified && (!claim.Owned || compareAge(other, object) < 0) || !claim.Owned && exists)

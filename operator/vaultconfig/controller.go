@@ -124,7 +124,7 @@ func (c *controller) register(ctx context.Context, mgr ctrl.Manager, concurrency
 
 // usersOf lists the resources that log in with a VaultAuth.
 func (c *controller) usersOf(ctx context.Context, auth client.Object) []reconcile.Request {
-	return c.requests(ctx, func(object resource) bool {
+	return c.reconcileRequests(ctx, func(object resource) bool {
 		spec, _ := object.Managed()
 		return c.Auths.AuthName(object.GetNamespace(), spec.VaultAuthRef) == client.ObjectKeyFromObject(auth)
 	})
@@ -136,10 +136,10 @@ func (c *controller) sharingPathWith(ctx context.Context, changed client.Object)
 	if claim == nil {
 		return nil
 	}
-	return c.requests(ctx, func(object resource) bool { return object.GetUID() != changed.GetUID() }, byClaim(claim))
+	return c.reconcileRequests(ctx, func(object resource) bool { return object.GetUID() != changed.GetUID() }, byClaim(claim))
 }
 
-func (c *controller) requests(ctx context.Context, wanted func(resource) bool, options ...client.ListOption) []reconcile.Request {
+func (c *controller) reconcileRequests(ctx context.Context, wanted func(resource) bool, options ...client.ListOption) []reconcile.Request {
 	resources, err := c.list(ctx, c.kind, options...)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "cannot list the resources affected by a change")

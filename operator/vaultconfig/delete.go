@@ -50,7 +50,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 		}
 		// Log it too, because a terminating namespace accepts no events.
 		log.FromContext(ctx).Error(problem, "cannot delete the path on the server: delete it manually", "path", run.status.Claim.Path)
-		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
+		run.recordEvent(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
 	}
 	c.handovers.Delete(object.GetUID())
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
@@ -116,7 +116,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 		// The resource is released, because waiting would block kubectl, a prune or a namespace's deletion forever.
 		message := fmt.Sprintf("%s stays on the server, because the login of VaultAuth %s needs it. To remove it, make sure that an administrator can log in without it, then delete it with the vault CLI", claim.Path, auth)
 		log.FromContext(ctx).Info(message) // a terminating namespace accepts no events
-		s.event(corev1.EventTypeWarning, "Retained", "%s", message)
+		s.recordEvent(corev1.EventTypeWarning, "Retained", "%s", message)
 		return nil
 	}
 	return s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
@@ -138,7 +138,7 @@ func (s *syncRun) checkPendingAdoption(ctx context.Context) error {
 			}
 			if want, err := desiredBy(other); err == nil && strings.EqualFold(want.Path, s.status.Claim.Path) {
 				return condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt the path, but has not done so yet: see the status of that resource",
-					rival{resource: other, kind: each.name})
+					claimant{resource: other, kind: each.name})
 			}
 		}
 	}

@@ -30,17 +30,17 @@ func hasWritten(object resource) bool {
 // adopter in another Kubernetes namespace must first write the rule. handOver fails until the adopter writes, withdraws its claim (see
 // handleProblem), or exceeds handoverTimeout. Any other path may hold data, so it is kept for any adopter.
 func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
-	rivals, err := s.rivals(ctx, s.object)
+	rivals, err := s.otherClaimants(ctx, s.object)
 	if err != nil {
 		return false, err
 	}
-	adopters := slices.DeleteFunc(rivals, func(other rival) bool {
+	adopters := slices.DeleteFunc(rivals, func(other claimant) bool {
 		spec, status := other.Managed()
 		return !other.verified || isDeleted(other) || !spec.Adopt && !status.Claim.Owned
 	})
 	for _, other := range adopters {
 		if other.GetNamespace() == s.object.GetNamespace() || hasWritten(other) {
-			s.event(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", s.status.Claim.Path, other)
+			s.recordEvent(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", s.status.Claim.Path, other)
 			return true, nil
 		}
 	}
@@ -48,7 +48,7 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 		return false, nil
 	}
 	if !s.status.Claim.AccessRule {
-		s.event(corev1.EventTypeWarning, "Retained", "%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
+		s.recordEvent(corev1.EventTypeWarning, "Retained", "%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
 		return true, nil
 	}
 	// The deletion timestamp would include the operator's downtime.
@@ -62,8 +62,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 
 // acceptHandover returns rivals without the owners that wait in handOver for this resource. Only a login that could delete the path itself
 // may prevent its deletion.
-func (s *syncRun) acceptHandover(ctx context.Context, rivals []rival) ([]rival, error) {
-	waits := func(other rival) bool {
+func (s *syncRun) acceptHandover(ctx context.Context, rivals []claimant) ([]claimant, error) {
+	waits := func(other claimant) bool {
 		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule &&
 			sameAddress(s.status.Claim.Address, claimOf(other).Address)
 	}

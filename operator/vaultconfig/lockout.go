@@ -22,7 +22,7 @@ const lookupSelf = "auth/token/lookup-self"
 func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, readTarget readFunc) (string, error) {
 	namespace, key := s.object.GetNamespace(), claimKey(s.status.Claim)
 	name := s.Auths.AuthName(namespace, s.spec.VaultAuthRef).String()
-	if needed, err := (loginProbe{s.Pool, own, readTarget}).needs(ctx, key); needed || err != nil {
+	if needed, err := (loginProbe{s.Pool, own, readTarget}).dependsOn(ctx, key); needed || err != nil {
 		return name, checkFailed(err, name, "")
 	}
 	refs, err := s.otherAuthRefs(ctx)
@@ -37,7 +37,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 			return "", err
 		}
 		name := s.Auths.AuthName(namespace, ref).String()
-		if needed, err := (loginProbe{s.Pool, login, readTarget}).needs(ctx, key); needed || err != nil {
+		if needed, err := (loginProbe{s.Pool, login, readTarget}).dependsOn(ctx, key); needed || err != nil {
 			// Replace the reason, or canRetry would attribute it to the resource's own login.
 			return name, checkFailed(err, name, v1beta1.ReasonLoginFailed)
 		}
@@ -83,8 +83,8 @@ type loginProbe struct {
 
 type readFunc func(context.Context) (serverconfig.Values, error)
 
-// needs reports whether deleting the path with this claim key could break the login, or reduce its permissions.
-func (p loginProbe) needs(ctx context.Context, key string) (bool, error) {
+// dependsOn reports whether deleting the path with this claim key could break the login, or reduce its permissions.
+func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
 	home := claimKey(&v1beta1.PathClaim{Namespace: p.login.Namespace})
 	if parent, child, ok := strings.Cut(key, "sys/namespaces/"); ok && strings.HasPrefix(home, parent+child+"/") {
 		return true, nil

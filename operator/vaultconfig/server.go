@@ -47,7 +47,7 @@ func (s server) capabilities(ctx context.Context) (has func(capability any) bool
 	// The default policy allows this request only in the login's own namespace.
 	response, err := s.client.Write(ctx, "sys/capabilities-self", map[string]any{"paths": []string{relative}})
 	if err != nil {
-		return nil, s.problem(err, "sys/capabilities-self", `"update"`)
+		return nil, s.explainRefusal(err, "sys/capabilities-self", `"update"`)
 	}
 	var granted []any
 	if response != nil {
@@ -77,7 +77,7 @@ func (s server) checkAccess(ctx context.Context, owned bool) error {
 	if has("read") {
 		request.Capability = "update"
 	}
-	return s.problem(&vaultclient.Refused{Status: http.StatusForbidden, Request: request}, s.path, `"create", "read", "update", "delete"`)
+	return s.explainRefusal(&vaultclient.Refused{Status: http.StatusForbidden, Request: request}, s.path, `"create", "read", "update", "delete"`)
 }
 
 func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
@@ -86,7 +86,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	}
 	help, err := s.inNamespace().Help(ctx, s.path)
 	if err != nil {
-		return serverconfig.Schema{}, s.problem(err, s.path, `"read"`)
+		return serverconfig.Schema{}, s.explainRefusal(err, s.path, `"read"`)
 	}
 	schema, err := serverconfig.ParseHelp(help)
 	switch {
@@ -108,7 +108,7 @@ func (s server) read(ctx context.Context) (serverconfig.Values, error) {
 	case errors.As(err, &refused) && !refused.NoRoute() && serverconfig.MeansAbsent(s.path, refused.Status):
 		return nil, nil
 	case err != nil:
-		return nil, s.problem(err, s.path, `"read"`)
+		return nil, s.explainRefusal(err, s.path, `"read"`)
 	case response == nil:
 		return nil, nil
 	}
@@ -117,7 +117,7 @@ func (s server) read(ctx context.Context) (serverconfig.Values, error) {
 
 func (s server) write(ctx context.Context, request serverconfig.Request) error {
 	_, err := s.inNamespace().Write(ctx, request.Path, request.Body)
-	return s.problem(err, request.Path, `"create", "update"`)
+	return s.explainRefusal(err, request.Path, `"create", "update"`)
 }
 
 func (s server) delete(ctx context.Context) error {
@@ -126,11 +126,11 @@ func (s server) delete(ctx context.Context) error {
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound {
 		return nil
 	}
-	return s.problem(err, s.path, `"delete"`)
+	return s.explainRefusal(err, s.path, `"delete"`)
 }
 
-// problem explains a refusal of a request that needs the given capabilities. Other errors pass unchanged.
-func (s server) problem(err error, path, capabilities string) error {
+// explainRefusal explains a refusal of a request that needs the given capabilities. Other errors pass unchanged.
+func (s server) explainRefusal(err error, path, capabilities string) error {
 	var refused *vaultclient.Refused
 	if !errors.As(err, &refused) {
 		return err

@@ -13,14 +13,14 @@ import (
 	"github.com/strongroom/strongroom/operator/serverconfig"
 )
 
-// desired is the common form of the three kinds: a path with values. Values from Secrets are filled in later.
-type desired struct {
+// desiredState is the common form of the three kinds: a path with values. Values from Secrets are filled in later.
+type desiredState struct {
 	serverconfig.Spec
 	secretData []v1beta1.SecretField
 }
 
 // desiredBy converts a resource. Its error is the problem InvalidSpec.
-func desiredBy(object resource) (want desired, err error) {
+func desiredBy(object resource) (want desiredState, err error) {
 	switch object := object.(type) {
 	case *v1beta1.VaultPolicy:
 		want, err = desiredPolicy(object)
@@ -36,7 +36,7 @@ func desiredBy(object resource) (want desired, err error) {
 		err = want.declareSecrets()
 	}
 	if err != nil {
-		return desired{}, invalidSpec(err)
+		return desiredState{}, invalidSpec(err)
 	}
 	return want, nil
 }
@@ -44,7 +44,7 @@ func desiredBy(object resource) (want desired, err error) {
 func invalidSpec(err error) error { return condition.Problemf(v1beta1.ReasonInvalidSpec, "%v", err) }
 
 // declareSecrets adds an empty value for each field that comes from a Secret.
-func (d *desired) declareSecrets() error {
+func (d *desiredState) declareSecrets() error {
 	d.Secret = make(map[string]bool, len(d.secretData))
 	for _, secret := range d.secretData {
 		if _, twice := d.Values[secret.Field]; twice {
@@ -55,38 +55,38 @@ func (d *desired) declareSecrets() error {
 	return nil
 }
 
-func desiredPolicy(policy *v1beta1.VaultPolicy) (desired, error) {
+func desiredPolicy(policy *v1beta1.VaultPolicy) (desiredState, error) {
 	if (policy.Spec.HCL == "") == (len(policy.Spec.Rules) == 0) {
-		return desired{}, errors.New("set either spec.rules or spec.hcl")
+		return desiredState{}, errors.New("set either spec.rules or spec.hcl")
 	}
 	name, err := serverconfig.CleanPath(cmp.Or(policy.Spec.Name, policy.Name))
-	return desired{Spec: serverconfig.Spec{
+	return desiredState{Spec: serverconfig.Spec{
 		Path:   serverconfig.PolicyPrefix + strings.ToLower(name),
 		Values: serverconfig.Values{"policy": cmp.Or(policy.Spec.HCL, policyText(policy.Spec.Rules))},
 	}}, err
 }
 
-func desiredConfig(config *v1beta1.VaultConfig) (desired, error) {
+func desiredConfig(config *v1beta1.VaultConfig) (desiredState, error) {
 	path, err := serverconfig.CleanPath(config.Spec.Path)
 	if err != nil {
-		return desired{}, err
+		return desiredState{}, err
 	}
 	if err := serverconfig.CheckConfigPath(path); err != nil {
-		return desired{}, fmt.Errorf("spec.path %s: %w", path, err)
+		return desiredState{}, fmt.Errorf("spec.path %s: %w", path, err)
 	}
 	values, err := decodeData(config.Spec.Data)
-	return desired{serverconfig.Spec{Path: path, Values: values}, config.Spec.SecretData}, err
+	return desiredState{serverconfig.Spec{Path: path, Values: values}, config.Spec.SecretData}, err
 }
 
-func desiredRole(role *v1beta1.VaultAuthRole) (desired, error) {
+func desiredRole(role *v1beta1.VaultAuthRole) (desiredState, error) {
 	spec := &role.Spec
 	method, name := cmp.Or(spec.Method, v1beta1.MethodKubernetes), cmp.Or(spec.Name, role.Name)
 	if strings.Contains(name, "/") && method != "ldap" {
-		return desired{}, fmt.Errorf("spec.name %q must not contain a slash", name)
+		return desiredState{}, fmt.Errorf("spec.name %q must not contain a slash", name)
 	}
 	values, err := decodeData(spec.Data)
 	if err != nil {
-		return desired{}, err
+		return desiredState{}, err
 	}
 	shorthands := serverconfig.Values{
 		serverconfig.PoliciesField(method): stringList(spec.Policies),
@@ -101,7 +101,7 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desired, error) {
 			continue
 		}
 		if _, twice := values[field]; twice {
-			return desired{}, fmt.Errorf("spec.data.%s sets the same parameter as another field of the spec: remove one of the two", field)
+			return desiredState{}, fmt.Errorf("spec.data.%s sets the same parameter as another field of the spec: remove one of the two", field)
 		}
 		values[field] = value
 	}
@@ -110,7 +110,7 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desired, error) {
 	}
 	mount := strings.TrimPrefix(strings.Trim(cmp.Or(spec.Mount, method), "/"), "auth/")
 	path := "auth/" + mount + "/" + serverconfig.RoleCollection(method) + "/" + name
-	return desired{serverconfig.Spec{Path: path, Values: values, Complete: true}, spec.SecretData}, nil
+	return desiredState{serverconfig.Spec{Path: path, Values: values, Complete: true}, spec.SecretData}, nil
 }
 
 func decodeData(data *runtime.RawExtension) (serverconfig.Values, error) {

@@ -32,7 +32,7 @@ type syncRun struct {
 	spec   *v1beta1.ManagedSpec
 	status *v1beta1.ManagedStatus
 
-	want    desired
+	want    desiredState
 	server  server
 	secrets []string // values that no message may contain
 }
@@ -109,7 +109,7 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		if isDryRun(s.object) {
 			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
 		}
-		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
+		s.recordEvent(corev1.EventTypeWarning, "ReleaseFailed", "%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
 		s.status.Applied = nil
 	}
 	s.status.Claim = claim
@@ -134,14 +134,14 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	}
 	state := object.State(data)
 	exists := state != nil && !object.IsUnconfigured(state)
-	rivals, err := s.rivals(ctx, s.object)
+	rivals, err := s.otherClaimants(ctx, s.object)
 	if err != nil {
 		return "", err
 	}
 	if rivals, err = s.acceptHandover(ctx, rivals); err != nil {
 		return "", err
 	}
-	mayWrite, conflict := arbitrate(s.object, rivals, exists)
+	mayWrite, conflict := resolveConflict(s.object, rivals, exists)
 	switch {
 	case !mayWrite:
 		s.status.Claim.Owned, s.status.Applied = false, nil
@@ -205,11 +205,11 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	}
 	switch {
 	case adopted:
-		s.event(corev1.EventTypeNormal, "Adopted", "%s already existed on the server, and now matches the spec", s.want.Path)
+		s.recordEvent(corev1.EventTypeNormal, "Adopted", "%s already existed on the server, and now matches the spec", s.want.Path)
 	case applied != nil && state == nil:
-		s.event(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and has been recreated", s.want.Path)
+		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and has been recreated", s.want.Path)
 	case len(drift) > 0:
-		s.event(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s", s.want.Path, strings.Join(drift, ", "))
+		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s", s.want.Path, strings.Join(drift, ", "))
 	}
 	if edited || state == nil {
 		s.Hub.RetryRefused()
@@ -307,6 +307,6 @@ func (s *syncRun) storeStatus(ctx context.Context) error {
 	return nil
 }
 
-func (s *syncRun) event(eventType, reason, format string, args ...any) {
+func (s *syncRun) recordEvent(eventType, reason, format string, args ...any) {
 	s.Reporter.Events.Eventf(s.object, nil, eventType, reason, action, "%.1000s", fmt.Sprintf(format, args...))
 }

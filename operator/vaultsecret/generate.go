@@ -42,7 +42,7 @@ type generatedSecret struct {
 
 func (s *generatedSecret) keys() []string { return slices.Sorted(maps.Keys(s.policies)) }
 
-func (s *generatedSecret) missing() []string { return slices.DeleteFunc(s.keys(), s.latest.Has) }
+func (s *generatedSecret) missingKeys() []string { return slices.DeleteFunc(s.keys(), s.latest.Has) }
 
 func generatingParts(vs *v1beta1.VaultSecret) []v1beta1.VaultSecretPart {
 	var parts []v1beta1.VaultSecretPart
@@ -103,12 +103,12 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 			if err := g.checkTarget(ctx); err != nil {
 				return nil, err
 			}
-			return g.gather(ctx, g.login, g.vs, g.known())
+			return g.gather(ctx, g.login, g.vs, g.previewSecrets())
 		case round == maxWrites:
 			return nil, condition.Problemf(v1beta1.ReasonThrottled,
 				"another writer changed %s each time the operator tried to add generated keys; retrying shortly", incomplete[0].latest.Name)
 		}
-		if err := g.generate(ctx, incomplete); err != nil {
+		if err := g.generateMissingKeys(ctx, incomplete); err != nil {
 			return nil, err
 		}
 	}
@@ -120,16 +120,16 @@ func (g *generator) readLatest(ctx context.Context) (incomplete []*generatedSecr
 		if s.latest, err = g.Source.ReadVersion(ctx, g.login, s.kv, 0); err != nil {
 			return nil, err
 		}
-		if s.added = nil; len(s.missing()) > 0 {
+		if s.added = nil; len(s.missingKeys()) > 0 {
 			incomplete = append(incomplete, s)
 		}
 	}
 	return incomplete, nil
 }
 
-// generate writes the missing keys only after every secret has passed every check, because a write cannot be undone. Losing a race is not
+// generateMissingKeys writes the missing keys only after every secret has passed every check, because a write cannot be undone. Losing a race is not
 // an error.
-func (g *generator) generate(ctx context.Context, incomplete []*generatedSecret) error {
+func (g *generator) generateMissingKeys(ctx context.Context, incomplete []*generatedSecret) error {
 	for _, s := range incomplete {
 		if err := g.checkNeverSet(ctx, s); err != nil {
 			return err
@@ -138,14 +138,14 @@ func (g *generator) generate(ctx context.Context, incomplete []*generatedSecret)
 	var plan []string
 	for _, s := range incomplete {
 		s.added = map[string]string{}
-		for _, key := range s.missing() {
+		for _, key := range s.missingKeys() {
 			password, err := g.Source.GeneratePassword(ctx, g.login, s.policies[key])
 			if err != nil {
 				return err
 			}
 			s.added[key] = password
 		}
-		plan = append(plan, strings.Join(s.missing(), ", ")+" in "+s.latest.Name)
+		plan = append(plan, strings.Join(s.missingKeys(), ", ")+" in "+s.latest.Name)
 	}
 	if err := g.checkTarget(ctx); err != nil {
 		return err
@@ -164,8 +164,8 @@ func (g *generator) generate(ctx context.Context, incomplete []*generatedSecret)
 	return nil
 }
 
-// known returns copies of the secrets by path, with the values that are about to be added.
-func (g *generator) known() map[string]*source.Secret {
+// previewSecrets returns copies of the secrets by path, with the values that are about to be added.
+func (g *generator) previewSecrets() map[string]*source.Secret {
 	known := make(map[string]*source.Secret, len(g.secrets))
 	for _, s := range g.secrets {
 		secret := *s.latest.Secret

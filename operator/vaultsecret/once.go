@@ -22,8 +22,8 @@ import (
 // maxHistory bounds the earlier versions that are read before a key is generated.
 const maxHistory = 100
 
-// recorded returns the status entry for a key, or nil.
-func (g *generator) recorded(s *generatedSecret, key string) *v1beta1.GeneratedStatus {
+// statusEntry returns the status entry for a key, or nil.
+func (g *generator) statusEntry(s *generatedSecret, key string) *v1beta1.GeneratedStatus {
 	for i, record := range g.vs.Status.Generated {
 		if record.Path == s.latest.Name && slices.Contains(record.Keys, key) {
 			return &g.vs.Status.Generated[i]
@@ -40,16 +40,16 @@ func writeCommand(latest *source.Version, key string) string {
 	return fmt.Sprintf("`vault kv patch %s %s=-`", latest.Name, key)
 }
 
-func refuse(s *generatedSecret, key, format string, args ...any) error {
+func generationError(s *generatedSecret, key, format string, args ...any) error {
 	return condition.Problemf(v1beta1.ReasonGenerateRefused, "key %q of %s is missing, but the operator will not generate it, because %s",
 		key, s.latest.Name, fmt.Sprintf(format, args...))
 }
 
 // checkNeverSet fails unless the server and the status both show that the missing keys have never had a value.
 func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error {
-	latest, missing := s.latest, s.missing()
+	latest, missing := s.latest, s.missingKeys()
 	if latest.Deleted && !latest.Destroyed {
-		return refuse(s, missing[0], "version %d is deleted: restore it with `vault kv undelete -versions=%[1]d %s`", latest.Number, latest.Name)
+		return generationError(s, missing[0], "version %d is deleted: restore it with `vault kv undelete -versions=%[1]d %s`", latest.Number, latest.Name)
 	}
 	var unreadable int64
 	for n := latest.Number - 1; n > 0; n-- {
@@ -58,7 +58,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 			return err
 		}
 		if i := slices.IndexFunc(missing, earlier.Has); i >= 0 {
-			return refuse(s, missing[i], "the key had a value in version %d: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
+			return generationError(s, missing[i], "the key had a value in version %d: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
 		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first
@@ -73,13 +73,13 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 		unreadable = latest.Number
 	}
 	for _, key := range missing {
-		if record := g.recorded(s, key); record != nil {
-			return refuse(s, key, "the key had a value in version %d: restore the server's data, or run %s to write the value that your application uses",
+		if record := g.statusEntry(s, key); record != nil {
+			return generationError(s, key, "the key had a value in version %d: restore the server's data, or run %s to write the value that your application uses",
 				record.Version, writeCommand(latest, key))
 		}
 	}
 	if unreadable > 0 {
-		return refuse(s, missing[0], "the operator cannot check whether the key had a value in version %d. Run %s to set the key, either to your application's current value or to a new one",
+		return generationError(s, missing[0], "the operator cannot check whether the key had a value in version %d. Run %s to set the key, either to your application's current value or to a new one",
 			unreadable, writeCommand(latest, missing[0]))
 	}
 	return nil
@@ -88,7 +88,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 // continuesHistory reports whether the latest version descends from the one that last supplied the key to the target. If so, a different
 // value is a deliberate change, not the result of a restore or a recreated secret.
 func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, key string, read map[int64]*source.Version) (bool, error) {
-	record := g.recorded(s, key)
+	record := g.statusEntry(s, key)
 	if record == nil || record.Version > s.latest.Number {
 		return false, nil
 	}
@@ -128,17 +128,17 @@ func (g *generator) checkTarget(ctx context.Context) error {
 				return err
 			}
 			if len(lost) > 0 {
-				return g.conflict(s, key, lost)
+				return g.conflictError(s, key, lost)
 			}
 		}
 	}
 	return nil
 }
 
-func (g *generator) conflict(s *generatedSecret, key string, lost []string) error {
+func (g *generator) conflictError(s *generatedSecret, key string, lost []string) error {
 	holds := fmt.Sprintf("%s may hold a password that is still in use (keys: %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
-		return refuse(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
+		return generationError(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
 	}
 	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. Either write that password to the server with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
@@ -147,14 +147,14 @@ func (g *generator) conflict(s *generatedSecret, key string, lost []string) erro
 // lostKeys returns the target's keys that may hold another value for a generated key, and that the sync would change or remove. To trace
 // the key through rewrites and templates, it renders the target again with a random value.
 func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string, live *target.Live) ([]string, error) {
-	known := g.known()
-	wanted, err := g.render(ctx, known)
+	known := g.previewSecrets()
+	wanted, err := g.renderTarget(ctx, known)
 	if err != nil {
 		return nil, err
 	}
 	value := []byte(template.Text(known[s.kv.Path].Data[key]))
 	known[s.kv.Path].Data[key] = rand.Text()
-	probe, err := g.render(ctx, known)
+	probe, err := g.renderTarget(ctx, known)
 	if condition.Is(err, v1beta1.ReasonTemplateError) {
 		probe = &shaped{} // any key may depend on the value
 	} else if err != nil {
@@ -182,8 +182,8 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 	return lost, nil
 }
 
-// render returns what the target would hold, with known in place of those secrets on the server.
-func (g *generator) render(ctx context.Context, known map[string]*source.Secret) (*shaped, error) {
+// renderTarget returns what the target would hold, with known in place of those secrets on the server.
+func (g *generator) renderTarget(ctx context.Context, known map[string]*source.Secret) (*shaped, error) {
 	read, err := g.gather(ctx, g.login, g.vs, known)
 	if err != nil {
 		return nil, err

@@ -108,27 +108,27 @@ func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 	a.issued++
 	made := &token{name: fmt.Sprintf("hvs.fake%d", a.issued), role: role, expires: time.Now().Add(role.TTL)}
 	a.tokens[made.name] = made
-	made.answer(w)
+	made.writeResponse(w)
 }
 
-// self serves the requests under auth/token/.
-func (a *Auth) self(w http.ResponseWriter, r *http.Request, path string, bearer *token) {
+// serveTokenAPI serves the requests under auth/token/.
+func (a *Auth) serveTokenAPI(w http.ResponseWriter, r *http.Request, path string, bearer *token) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch path {
 	case "auth/token/renew-self":
 		bearer.expires = time.Now().Add(bearer.role.TTL)
-		bearer.answer(w)
+		bearer.writeResponse(w)
 	case "auth/token/renew-accessor":
 		var body struct{ Accessor string }
 		_ = json.NewDecoder(r.Body).Decode(&body)
 		other := a.tokens["hvs."+strings.TrimPrefix(body.Accessor, "accessor of ")]
-		if !bearer.may(path) || other == nil || !time.Now().Before(other.expires) {
+		if !bearer.allowsPath(path) || other == nil || !time.Now().Before(other.expires) {
 			refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 			return
 		}
 		other.expires = time.Now().Add(other.role.TTL)
-		other.answer(w)
+		other.writeResponse(w)
 	case "auth/token/revoke-self":
 		delete(a.tokens, bearer.name)
 		w.WriteHeader(http.StatusNoContent)
@@ -137,8 +137,8 @@ func (a *Auth) self(w http.ResponseWriter, r *http.Request, path string, bearer 
 	}
 }
 
-// bearer looks up a token, and returns nil if it is unknown or expired.
-func (a *Auth) bearer(name string) *token {
+// lookupToken looks up a token, and returns nil if it is unknown or expired.
+func (a *Auth) lookupToken(name string) *token {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	found := a.tokens[name]
@@ -149,26 +149,26 @@ func (a *Auth) bearer(name string) *token {
 	return found
 }
 
-// lives reports whether a token is valid.
-func (a *Auth) lives(bearer *token) bool {
+// isValid reports whether a token is valid.
+func (a *Auth) isValid(bearer *token) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return bearer != nil && a.tokens[bearer.name] == bearer && time.Now().Before(bearer.expires)
 }
 
-func (a *Auth) leases(bearer *token) {
+func (a *Auth) markHasLeases(bearer *token) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	bearer.leases = true
 }
 
-func (t *token) answer(w http.ResponseWriter) {
+func (t *token) writeResponse(w http.ResponseWriter) {
 	answer(w, http.StatusOK, map[string]any{"auth": map[string]any{
 		"client_token": t.name, "accessor": "accessor of " + strings.TrimPrefix(t.name, "hvs."), "lease_duration": int(t.role.TTL / time.Second), "renewable": true,
 	}})
 }
 
-func (t *token) may(path string) bool {
+func (t *token) allowsPath(path string) bool {
 	return slices.ContainsFunc(t.role.Paths, func(allowed string) bool {
 		prefix, glob := strings.CutSuffix(allowed, "*")
 		return allowed == path || glob && strings.HasPrefix(path, prefix)

@@ -101,7 +101,7 @@ func (e *Engines) serve(w http.ResponseWriter, r *http.Request, bearer *token, p
 		CommonName   string `json:"common_name"`
 	}
 	_ = json.Unmarshal(text, &body)
-	if !bearer.may(path) {
+	if !bearer.allowsPath(path) {
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 		return
 	}

@@ -101,7 +101,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	defer k.mu.Unlock()
 	mount, kv := k.mountOf(path)
 	switch {
-	case !bearer.may(path):
+	case !bearer.allowsPath(path):
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 		return
 	case mount == "":
@@ -132,7 +132,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 }
 
 func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
-	if !bearer.may(path) {
+	if !bearer.allowsPath(path) {
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 		return
 	}

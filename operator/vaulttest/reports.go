@@ -91,7 +91,7 @@ func (r *Reports) take(w http.ResponseWriter, request *http.Request, bearer *tok
 	for _, c := range report.Resources {
 		name := strings.Join([]string{c.Kind, c.Namespace, c.Name}, "/")
 		delete(held, name)
-		if c.Paths = slices.DeleteFunc(c.Paths, func(path string) bool { return !bearer.may(path) }); len(c.Paths) > 0 {
+		if c.Paths = slices.DeleteFunc(c.Paths, func(path string) bool { return !bearer.allowsPath(path) }); len(c.Paths) > 0 {
 			held[name] = c
 		}
 	}

@@ -33,7 +33,7 @@ type failure struct {
 func New() *Server {
 	auth := newAuth()
 	return &Server{
-		KV: newKV(), Auth: auth, Engines: newEngines(auth.lives), Reports: &Reports{},
+		KV: newKV(), Auth: auth, Engines: newEngines(auth.isValid), Reports: &Reports{},
 		requests: make(map[string]int), fail: make(map[string]failure),
 	}
 }
@@ -93,7 +93,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.Auth.login(w, r, path)
 	default:
 		name := r.Header.Get("X-Vault-Token")
-		if bearer := s.Auth.bearer(name); bearer != nil {
+		if bearer := s.Auth.lookupToken(name); bearer != nil {
 			s.serve(w, r, path, bearer)
 			return
 		}
@@ -106,14 +106,14 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, path string, bear
 	lists := r.Method == "LIST" || r.URL.Query().Get("list") == "true"
 	switch {
 	case strings.HasPrefix(path, "auth/token/"):
-		s.Auth.self(w, r, path, bearer)
+		s.Auth.serveTokenAPI(w, r, path, bearer)
 	case path == "sys/kubernetes/report" && s.Reports.taken():
 		s.Reports.take(w, r, bearer)
 	case strings.HasPrefix(path, "sys/internal/ui/mounts/"):
 		s.KV.describeMount(w, bearer, strings.TrimPrefix(path, "sys/internal/ui/mounts/"))
 	case isEngine(path):
 		if strings.HasPrefix(path, "db/creds/") {
-			s.Auth.leases(bearer)
+			s.Auth.markHasLeases(bearer)
 		}
 		s.Engines.serve(w, r, bearer, path)
 	case lists:

@@ -49,7 +49,7 @@ func (k *KV) serveVersioned(w http.ResponseWriter, r *http.Request, bearer *toke
 	name = mount + name
 	versions := k.secrets[name]
 	switch {
-	case !bearer.may(path):
+	case !bearer.allowsPath(path):
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 	case kind == "metadata" && reads && len(versions) == 0 && k.custom[name] == nil:
 		refuse(w, http.StatusNotFound)

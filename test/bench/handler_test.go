@@ -32,7 +32,7 @@ import (
 //
 //	go test -tags integration ./test/bench -run '^$' -bench KVRead -cpuprofile cpu.out
 func handler(b testing.TB) (h http.Handler, token, jwt string) {
-	n := node.New(node.Config{NodeID: "bench", StorageType: "inmem", Founding: node.Founding{RootToken: "root"}, Logger: hclog.NewNullLogger(),
+	n := node.New(node.Config{NodeID: "bench", StorageType: "inmem", Founding: node.InitConfig{RootToken: "root"}, Logger: hclog.NewNullLogger(),
 		Session: active.Config{Types: map[string]mount.Type{"kv": {Factory: kv.Factory}, "kubernetes": {Factory: kubernetes.Factory, Auth: true}},
 			Limits: mount.Limits{Default: time.Hour, Max: time.Hour}}})
 	api := httpapi.New(n, httpapi.Config{MaxBody: 1 << 20, MaxDuration: time.Minute}, hclog.NewNullLogger())

@@ -50,8 +50,8 @@ type Config struct {
 	History            sys.HistoryFunc   // nil: there is no history
 	Inspect            sys.Inspect
 	Lockout            lockout.Defaults
-	Scratch            func() (Scratch, error) // opens the temporary store of an import
-	Host               schedule.Host           // for scheduled snapshots
+	Scratch            func() (StagingStore, error) // opens the temporary store of an import
+	Host               schedule.Host                // for scheduled snapshots
 	Loading            loadedsnapshot.Config
 	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
@@ -85,8 +85,8 @@ type Session struct {
 	requeued     atomic.Bool  // lease.RequeuePostponed has run since the last import
 }
 
-// Browser returns the browser settings in this node's copy of the state.
-func (s *Session) Browser(ctx context.Context) (browser.Settings, error) {
+// BrowserSettings returns the browser settings in this node's copy of the state.
+func (s *Session) BrowserSettings(ctx context.Context) (browser.Settings, error) {
 	return s.browsers.Get(ctx, storage.Begin(s.store))
 }
 
@@ -166,16 +166,16 @@ func (s *Session) Close() {
 	s.loaded.Close()
 }
 
-// Initialize calls Fill and returns the initial root token. If raw is not empty, it is used as the token.
+// Initialize calls WriteInitialState and returns the initial root token. If raw is not empty, it is used as the token.
 func Initialize(ctx context.Context, store storage.Store, raw string) (secret.Bytes, error) {
-	if err := Fill(ctx, store); err != nil {
+	if err := WriteInitialState(ctx, store); err != nil {
 		return nil, err
 	}
 	return IssueRoot(ctx, store, raw)
 }
 
-// Fill writes the initial mounts, token store and policies to an empty, unsealed store.
-func Fill(ctx context.Context, store storage.Store) error {
+// WriteInitialState writes the initial mounts, token store and policies to an empty, unsealed store.
+func WriteInitialState(ctx context.Context, store storage.Store) error {
 	const ns = namespace.RootID
 	tx := storage.Begin(store)
 	table := mount.System()

@@ -10,7 +10,7 @@ import (
 // A new Session finds everything as the last one left it.
 func TestReopen(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok, _ := s.Login(`{"policies":"reader"}`)
 	s.Reopen()
 	s.Must(tok, engine.Read, "secret/data/app/db", "")

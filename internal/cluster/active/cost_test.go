@@ -19,9 +19,9 @@ import (
 
 // A login, a token and a lease are one entry of the log each; a batch token is none.
 func TestOneEntryEach(t *testing.T) {
-	s, _ := activetest.StartLending(t)
+	s, _ := activetest.StartWithLeases(t)
 	s.Session.Close()
-	counted := &activetest.Counting{Store: s.Store}
+	counted := &activetest.CountingStore{Store: s.Store}
 	s.Store = counted
 	s.Reopen()
 	s.Must(s.Root, engine.Update, "auth/token/roles/r", `{"allowed_policies":"reader"}`)
@@ -67,7 +67,7 @@ func TestScaleOfLeases(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			counted := &activetest.Counting{Store: s.Store}
+			counted := &activetest.CountingStore{Store: s.Store}
 			s.Store = counted
 			s.Reopen()
 			time.Sleep(3500 * time.Millisecond)
@@ -88,7 +88,7 @@ func TestScaleOfLeases(t *testing.T) {
 func TestScaleOfTokens(t *testing.T) {
 	const many, batch = 100_000, 500
 	s := activetest.StartOn(t, activetest.NewLazy())
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Session.Close()
 	keys := func() []string { // after a minute, background jobs store the count of encryptions and the last reads of secrets
 		return slices.DeleteFunc(slices.Collect(activetest.Keys(t, s.Store)), func(key string) bool {

@@ -21,7 +21,7 @@ func TestEveryWriteFails(t *testing.T) {
 		for n := 1; n <= steps; n++ {
 			t.Run(fmt.Sprint(fault, "/", n), func(t *testing.T) {
 				s := activetest.Start(t)
-				s.Prepare()
+				s.SetUpFixtures()
 				sound := s.Store
 				faults := storagetest.NewFaults(sound, nil)
 				faults.FailNth(n, fault)

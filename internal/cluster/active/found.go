@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
-// ImportFounding imports a snapshot directly into c.Store, which must be fresh from Fill and unused. After an
+// ImportFounding imports a snapshot directly into c.Store, which must be fresh from WriteInitialState and unused. After an
 // error, the caller must discard the store.
 func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
 	c.Standby = true // no background work: it must not revoke leases for a cluster that may be discarded

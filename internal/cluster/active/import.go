@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
-// Scratch is a temporary store that holds an import until it is committed.
-type Scratch interface {
+// StagingStore is a temporary store that holds an import until it is committed.
+type StagingStore interface {
 	storage.Store
 	io.Closer
 }
@@ -25,7 +25,7 @@ type Scratch interface {
 // importer holds the dependencies of an import, and ensures that only one import runs at a time.
 type importer struct {
 	busy        atomic.Bool
-	openScratch func() (Scratch, error)
+	openScratch func() (StagingStore, error)
 	logger      hclog.Logger
 	audit       *audit.Journal
 	lockouts    *lockout.Guard
@@ -47,12 +47,12 @@ func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 	}
 }
 
-// Place imports the records of an export into the namespace o.Namespace.
-func (s *Session) Place(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
+// ImportRecords imports the records of an export into the namespace o.Namespace.
+func (s *Session) ImportRecords(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
 	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.FromExport(ctx, c, records, o) })
 }
 
-// runImport calls run with a new temporary store (a [Scratch]). It fails if another import is in progress.
+// runImport calls run with a new temporary store (a [StagingStore]). It fails if another import is in progress.
 func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
 	if !s.importer.busy.CompareAndSwap(false, true) {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")

@@ -27,10 +27,10 @@ func leasesByMount(s *activetest.Server) map[string]float64 {
 // TestLeasesByMount: leases and tokens count for the mount that gave them, in each namespace, until they end; scrapes cause no count
 // of their own.
 func TestLeasesByMount(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		token, _ := s.Login(`{"policies":"borrower","ttl":"10h"}`)
 		for range 3 {
-			s.Borrow(token, `{"ttl":"1h"}`)
+			s.LeaseUser(token, `{"ttl":"1h"}`)
 		}
 		s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":"default","ttl":"10h"}`)
 		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
@@ -44,7 +44,7 @@ func TestLeasesByMount(t *testing.T) {
 		// The root token never ends: it is no lease.
 		first := map[string]float64{"root db/": 3, "root auth/login/": 1, "root auth/token/": 1, "team auth/token/": 1}
 		want("at first", first)
-		s.Borrow(token, `{"ttl":"10h"}`)
+		s.LeaseUser(token, `{"ttl":"10h"}`)
 		want("a scrape that comes soon counts nothing", first)
 		time.Sleep(10 * time.Minute)
 		leasesByMount(s) // begins to count, behind its answer
@@ -61,7 +61,7 @@ func TestLeasesByMount(t *testing.T) {
 // BenchmarkUsage counts 10,000 tokens, as it happens at most once in ten minutes, behind the answer to a scrape.
 func BenchmarkUsage(b *testing.B) {
 	s := activetest.Start(b)
-	s.Prepare()
+	s.SetUpFixtures()
 	const tokens = 10_000
 	for range tokens {
 		s.Login(`{"ttl":"10h"}`)

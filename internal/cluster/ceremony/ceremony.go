@@ -47,13 +47,13 @@ func New(ctx context.Context, node Node, active func() (*member.Member, error), 
 	l := &leadership{active: active}
 	c := &Ceremonies{leadership: l, Rekey: &Rekey{leadership: l, node: node, ctx: ctx, logger: logger}, Root: &RootToken{leadership: l, logger: logger},
 		Seals: &SealChange{leadership: l, node: node, ctx: ctx, logger: logger}}
-	l.drop = func() { c.Rekey.drop(); c.Root.drop(); c.Seals.drop() }
+	l.drop = func() { c.Rekey.clearCeremony(); c.Root.clearCeremony(); c.Seals.clearCeremony() }
 	return c
 }
 
-// End drops all ceremonies when the node stops being active. It does not wait for a rekey that is resolving the
+// CancelAll drops all ceremonies when the node stops being active. It does not wait for a rekey that is resolving the
 // outcome of its last batch: that rekey cleans up after itself.
-func (c *Ceremonies) End() {
+func (c *Ceremonies) CancelAll() {
 	l := c.leadership
 	if l.mu.TryLock() {
 		l.drop()
@@ -61,7 +61,7 @@ func (c *Ceremonies) End() {
 		return
 	}
 	go func() { // exits once the current holder releases the lock
-		if _, release, err := l.hold(); err == nil {
+		if _, release, err := l.lockCeremonies(); err == nil {
 			release()
 		}
 	}()
@@ -76,8 +76,8 @@ type leadership struct {
 	term uint64
 }
 
-// hold locks the ceremonies, and drops those of an earlier term. It returns storage.ErrNotLeader unless this node is active.
-func (l *leadership) hold() (m *member.Member, release func(), err error) {
+// lockCeremonies locks the ceremonies, and drops those of an earlier term. It returns storage.ErrNotLeader unless this node is active.
+func (l *leadership) lockCeremonies() (m *member.Member, release func(), err error) {
 	l.mu.Lock()
 	var term uint64
 	if m, err = l.active(); err == nil {
@@ -96,7 +96,7 @@ func (l *leadership) hold() (m *member.Member, release func(), err error) {
 
 // holdSeal is hold, and also returns the cluster's seal.
 func (l *leadership) holdSeal() (*member.Member, seal.Config, func(), error) {
-	m, release, err := l.hold()
+	m, release, err := l.lockCeremonies()
 	if err != nil {
 		return nil, seal.Config{}, nil, err
 	}
@@ -149,8 +149,8 @@ func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	return engine.Invalidf("incorrect nonce supplied; the nonce for this %s is %q", what, nonce)
 }
 
-// take adds a share to given, and returns the key once the threshold is reached.
-func take(given *seal.Ceremony, share []byte, threshold int) (seal.Key, error) {
+// collectShare adds a share to given, and returns the key once the threshold is reached.
+func collectShare(given *seal.Ceremony, share []byte, threshold int) (seal.Key, error) {
 	key, err := given.AddNew(share, threshold)
 	if err != nil {
 		return nil, engine.Invalidf("%v", err)
@@ -160,8 +160,8 @@ func take(given *seal.Ceremony, share []byte, threshold int) (seal.Key, error) {
 
 var errWrongShares = errors.New("wrong shares")
 
-// prove checks that key is the cluster's unseal key, or its recovery key with an auto seal. It returns the seal and its version.
-func prove(ctx context.Context, m *member.Member, key seal.Key) (c seal.Config, version uint64, err error) {
+// verifyClusterKey checks that key is the cluster's unseal key, or its recovery key with an auto seal. It returns the seal and its version.
+func verifyClusterKey(ctx context.Context, m *member.Member, key seal.Key) (c seal.Config, version uint64, err error) {
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()
 	if c, version = stored.config, stored.version; err != nil {

@@ -29,16 +29,16 @@ func requireHolders(ctx context.Context, m *member.Member) error {
 	return err
 }
 
-// First creates the first recovery keys of a self-initialized cluster. Only the caller's token authorizes it. The
-// keys always need verification: First works only once, and a lost response must not use that up.
-func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, error) {
-	m, _, release, err := k.hold(true)
+// CreateFirstKeys creates the first recovery keys of a self-initialized cluster. Only the caller's token authorizes it. The
+// keys always need verification: CreateFirstKeys works only once, and a lost response must not use that up.
+func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, error) {
+	m, _, release, err := k.lockCeremonies(true)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
 	req.RequireVerification = true
-	r, err := k.prepare(true, req)
+	r, err := k.prepareRekey(true, req)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, 
 		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, but this cluster has no such mark: rekey with the current keys, without -first. " +
 			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
 	}
-	res, err := k.deal(ctx, m, r)
+	res, err := k.generateShares(ctx, m, r)
 	if err == nil {
 		k.now = r
 		k.logger.Info("created the first recovery keys; they take effect only after their holders verify them", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)

@@ -70,16 +70,16 @@ type Rekey struct {
 	now *rekey // nil: none; guarded by leadership
 }
 
-func (k *Rekey) drop() {
+func (k *Rekey) clearCeremony() {
 	if k.now != nil {
 		k.now.zero()
 		k.now = nil
 	}
 }
 
-// hold locks the ceremonies and reads the seal. recovery selects the recovery key instead of the unseal key. If
+// lockCeremonies locks the ceremonies and reads the seal. recovery selects the recovery key instead of the unseal key. If
 // Shamir is one of several seals, its shares serve as both.
-func (k *Rekey) hold(recovery bool) (*member.Member, seal.Config, func(), error) {
+func (k *Rekey) lockCeremonies(recovery bool) (*member.Member, seal.Config, func(), error) {
 	m, c, release, err := k.leadership.holdSeal()
 	switch {
 	case err != nil:
@@ -98,7 +98,7 @@ func (k *Rekey) hold(recovery bool) (*member.Member, seal.Config, func(), error)
 
 // Status returns the rekey's progress.
 func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
-	_, c, release, err := k.hold(recovery)
+	_, c, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
@@ -107,12 +107,12 @@ func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
 }
 
 func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
-	m, c, release, err := k.hold(recovery)
+	m, c, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
 	defer release()
-	r, err := k.prepare(recovery, req)
+	r, err := k.prepareRekey(recovery, req)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
@@ -124,8 +124,8 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 	return r.status(c.Threshold), nil
 }
 
-// prepare validates req and returns its rekey. The caller holds the lock.
-func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
+// prepareRekey validates req and returns its rekey. The caller holds the lock.
+func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err error) {
 	if k.now != nil {
 		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
 	}
@@ -148,7 +148,7 @@ func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
 // Cancel drops the rekey in progress, whatever its target: Vault's CLI cancels a recovery rekey at the unseal
 // key's path. nonce may be empty.
 func (k *Rekey) Cancel(nonce string) error {
-	_, release, err := k.leadership.hold()
+	_, release, err := k.leadership.lockCeremonies()
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (k *Rekey) Cancel(nonce string) error {
 // Update takes ownership of one current share. The last share yields a result, and the new key takes effect unless
 // it needs verification.
 func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share []byte) (sys.RekeyStatus, *sys.RekeyResult, error) {
-	m, c, release, err := k.hold(recovery)
+	m, c, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
@@ -181,20 +181,20 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 	if r.key != nil {
 		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
 	}
-	held, err := take(&r.given, share, c.Threshold)
+	held, err := collectShare(&r.given, share, c.Threshold)
 	if err != nil || held == nil {
 		return r.status(c.Threshold), nil, err
 	}
 	defer secret.Bytes(held).Zero()
-	if _, r.proven, err = prove(ctx, m, held); err != nil {
+	if _, r.proven, err = verifyClusterKey(ctx, m, held); err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
-	res, err := k.deal(ctx, m, r)
+	res, err := k.generateShares(ctx, m, r)
 	return r.status(c.Threshold), res, err
 }
 
-// deal generates the new key and its shares, and commits the key unless it needs verification.
-func (k *Rekey) deal(ctx context.Context, m *member.Member, r *rekey) (*sys.RekeyResult, error) {
+// generateShares generates the new key and its shares, and commits the key unless it needs verification.
+func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) (*sys.RekeyResult, error) {
 	key, shares, err := seal.Deal(r.to)
 	if err != nil {
 		return nil, err
@@ -220,18 +220,18 @@ func (k *Rekey) deal(ctx context.Context, m *member.Member, r *rekey) (*sys.Reke
 		res.VerificationNonce = r.verifyNonce
 		return res, nil
 	}
-	if err := k.finish(ctx, m, r); err != nil {
+	if err := k.commitKey(ctx, m, r); err != nil {
 		return nil, err
 	}
 	return res, nil
 }
 
-// finish commits the new key, and drops the ceremony even if that fails. Without verification, the new shares are
+// commitKey commits the new key, and drops the ceremony even if that fails. Without verification, the new shares are
 // returned only after it succeeds.
-func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
+func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error {
 	wrote, err := rewriteKeys(ctx, m, r, k.node.ConfiguredSeals())
 	if errors.Is(err, storage.ErrUnknownOutcome) {
-		err = settle(k.ctx, m, wrote, err)
+		err = resolveUnknownCommit(k.ctx, m, wrote, err)
 	}
 	r.zero()
 	k.now = nil

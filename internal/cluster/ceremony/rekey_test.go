@@ -37,12 +37,12 @@ func TestRewriteKeys(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			ctx := t.Context()
-			m, _, old := membertest.Lead(t, kind)
+			m, _, old := membertest.StartLeader(t, kind)
 			before, err := m.Barrier.RootKey(ctx)
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, version, err := prove(ctx, m, old)
+			_, version, err := verifyClusterKey(ctx, m, old)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,10 +52,10 @@ func TestRewriteKeys(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, _, err := prove(ctx, m, old); err == nil {
+			if _, _, err := verifyClusterKey(ctx, m, old); err == nil {
 				t.Error("the old key still counts")
 			}
-			if _, _, err := prove(ctx, m, next); err != nil {
+			if _, _, err := verifyClusterKey(ctx, m, next); err != nil {
 				t.Error("the new key does not count:", err)
 			}
 			after, err := m.Barrier.RootKey(ctx)
@@ -66,11 +66,11 @@ func TestRewriteKeys(t *testing.T) {
 				t.Errorf("what was proven before the seal changed still counts: %v", err)
 			}
 			// A batch whose outcome was unknown is found, or found missing.
-			if err := settle(ctx, m, wrote, storage.ErrUnknownOutcome); err != nil {
+			if err := resolveUnknownCommit(ctx, m, wrote, storage.ErrUnknownOutcome); err != nil {
 				t.Error(err)
 			}
 			wrote.Value = []byte("never stored")
-			if err := settle(ctx, m, wrote, storage.ErrUnknownOutcome); !errors.Is(err, storage.ErrConflict) {
+			if err := resolveUnknownCommit(ctx, m, wrote, storage.ErrUnknownOutcome); !errors.Is(err, storage.ErrConflict) {
 				t.Error(err)
 			}
 		})

@@ -19,7 +19,7 @@ import (
 )
 
 // rewriteKeys commits r's key in one batch. If shares unseal, it replaces the unseal, root and join keys, without
-// re-encrypting data. Otherwise it replaces only the recovery key. It returns one of the writes, for settle.
+// re-encrypting data. Otherwise it replaces only the recovery key. It returns one of the writes, for resolveUnknownCommit.
 func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []seal.Named) (marker storage.Write, err error) {
 	tx := storage.Begin(m.Store)
 	stored, err := readSeals(ctx, m, tx)
@@ -102,7 +102,7 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 	if err != nil {
 		return err
 	}
-	if _, err := trial(ctx, seals); err != nil {
+	if _, err := testEnrollment(ctx, seals); err != nil {
 		return refuseRekey(err)
 	}
 	return nil
@@ -115,9 +115,9 @@ func refuseRekey(err error) error {
 // settleLimit is how long a ceremony waits for a leader after losing leadership during its commit. Only a leader knows the outcome.
 const settleLimit = 20 * time.Second
 
-// settle resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch is in its state or never
-// will be. On timeout, settle returns unknown. ctx is the node's, because the client may have disconnected.
-func settle(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
+// resolveUnknownCommit resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch is in its state or never
+// will be. On timeout, it returns unknown. ctx is the node's, because the client may have disconnected.
+func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
 	err := wait.Until(ctx, settleLimit, func() (bool, error) { return m.Store.Barrier(ctx) == nil || m.CatchUp(ctx) == nil, nil })

@@ -16,20 +16,20 @@ import (
 
 const generateAgain = "\"vault operator generate-root -init\""
 
-// generation is a generate-root ceremony in progress.
-type generation struct {
+// rootGeneration is a generate-root ceremony in progress.
+type rootGeneration struct {
 	nonce string
 	otp   secret.Bytes // XORed with the token; nil with pgp
 	pgp   *seal.PGPKey
 	given seal.Ceremony
 }
 
-func (g *generation) zero() {
+func (g *rootGeneration) zero() {
 	g.given.Reset()
 	g.otp.Zero()
 }
 
-func (g *generation) status(required int) sys.RootStatus {
+func (g *rootGeneration) status(required int) sys.RootStatus {
 	st := sys.RootStatus{Required: required, OTPLength: token.Length}
 	if g != nil {
 		st.Started, st.Nonce = true, g.nonce
@@ -46,10 +46,10 @@ type RootToken struct {
 	leadership *leadership
 	logger     hclog.Logger
 
-	now *generation // nil: none; guarded by leadership
+	now *rootGeneration // nil: none; guarded by leadership
 }
 
-func (t *RootToken) drop() {
+func (t *RootToken) clearCeremony() {
 	if t.now != nil {
 		t.now.zero()
 		t.now = nil
@@ -74,7 +74,7 @@ func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
 		return sys.RootStatus{}, err
 	}
 	defer release()
-	g := &generation{nonce: newNonce(t.leadership.term)}
+	g := &rootGeneration{nonce: newNonce(t.leadership.term)}
 	made := ""
 	switch {
 	case t.now != nil:
@@ -128,12 +128,12 @@ func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys
 	if err := t.leadership.checkNonce("root generation", nonce, g.status(0).Nonce, generateAgain); err != nil {
 		return sys.RootStatus{}, err
 	}
-	held, err := take(&g.given, share, c.Threshold)
+	held, err := collectShare(&g.given, share, c.Threshold)
 	if err != nil || held == nil {
 		return g.status(c.Threshold), err
 	}
 	defer secret.Bytes(held).Zero()
-	if _, _, err := prove(ctx, m, held); err != nil {
+	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
 		return sys.RootStatus{}, err
 	}
 	root, err := active.IssueRoot(ctx, m.Barrier, "")
@@ -154,7 +154,7 @@ func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys
 }
 
 // encode encrypts the token with the OTP or the PGP key.
-func (g *generation) encode(root secret.Bytes) (string, error) {
+func (g *rootGeneration) encode(root secret.Bytes) (string, error) {
 	if g.pgp != nil {
 		box, err := g.pgp.Encrypt(root)
 		return base64.StdEncoding.EncodeToString(box), err

@@ -32,18 +32,18 @@ const (
 	reasonRewrite  = "after the plan was created, the stored seals were changed by a rekey, a migration or a new version of a seal's key"
 )
 
-// change is a seal change in progress, exactly as key holders approve it.
-type change struct {
+// pendingChange is a seal change in progress, exactly as key holders approve it.
+type pendingChange struct {
 	nonce    string
 	seals    []seal.Named // to enroll, without their Auto, which a reload replaces
 	plan     sealPlan
 	warnings []string
-	version  uint64 // of core/seal
-	pinned   probe  // opens only with the seal keys that the plan was created with
+	version  uint64    // of core/seal
+	pinned   sealProbe // opens only with the seal keys that the plan was created with
 	given    seal.Ceremony
 }
 
-func (c *change) status(required int) sys.SealChange {
+func (c *pendingChange) status(required int) sys.SealChange {
 	if c == nil {
 		return sys.SealChange{Required: required}
 	}
@@ -51,8 +51,8 @@ func (c *change) status(required int) sys.SealChange {
 	return sys.SealChange{Nonce: c.nonce, Started: true, Progress: progress, Required: required, Plan: c.plan, Warnings: c.warnings}
 }
 
-// describe returns the fields of the enabled seals that a plan shows. It sorts by name, so that priorities do not affect it.
-func describe(configured []seal.Named) []seal.Named {
+// describeSeals returns the fields of the enabled seals that a plan shows. It sorts by name, so that priorities do not affect it.
+func describeSeals(configured []seal.Named) []seal.Named {
 	var out []seal.Named
 	for _, n := range seal.Enabled(configured) {
 		out = append(out, seal.Named{Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode})
@@ -69,11 +69,11 @@ type SealChange struct {
 	logger     hclog.Logger
 
 	// Guarded by leadership.
-	now       *change // nil: none
+	now       *pendingChange // nil: none
 	discarded struct{ nonce, reason string }
 }
 
-func (s *SealChange) drop() {
+func (s *SealChange) clearCeremony() {
 	if s.now != nil {
 		s.now.given.Reset()
 		s.now = nil
@@ -81,10 +81,10 @@ func (s *SealChange) drop() {
 	s.discarded.nonce, s.discarded.reason = "", ""
 }
 
-// discard drops the change in progress, and remembers the reason for holders who come later.
-func (s *SealChange) discard(reason string) error {
+// cancelWithReason drops the change in progress, and remembers the reason for holders who come later.
+func (s *SealChange) cancelWithReason(reason string) error {
 	nonce := s.now.nonce
-	s.drop()
+	s.clearCeremony()
 	s.discarded.nonce, s.discarded.reason = nonce, reason
 	s.logger.Warn("seal change discarded", "nonce", nonce, "reason", reason)
 	return s.discardedError()
@@ -94,8 +94,8 @@ func (s *SealChange) discardedError() error {
 	return engine.Invalidf("the seal change was discarded: %s. The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, applyAgain)
 }
 
-// hold locks the ceremonies. It discards a change whose plan no longer describes what would happen.
-func (s *SealChange) hold(ctx context.Context) (*member.Member, seal.Config, func(), error) {
+// lockCeremonies locks the ceremonies. It discards a change whose plan no longer describes what would happen.
+func (s *SealChange) lockCeremonies(ctx context.Context) (*member.Member, seal.Config, func(), error) {
 	m, c, release, err := s.leadership.holdSeal()
 	if err != nil || s.now == nil {
 		return m, c, release, err
@@ -105,16 +105,16 @@ func (s *SealChange) hold(ctx context.Context) (*member.Member, seal.Config, fun
 		release()
 		return nil, c, nil, err
 	case version != s.now.version:
-		_ = s.discard(reasonRewrite) // the caller reports it
-	case !slices.Equal(describe(s.node.ConfiguredSeals()), s.now.seals):
-		_ = s.discard(reasonReloaded)
+		_ = s.cancelWithReason(reasonRewrite) // the caller reports it
+	case !slices.Equal(describeSeals(s.node.ConfiguredSeals()), s.now.seals):
+		_ = s.cancelWithReason(reasonReloaded)
 	}
 	return m, c, release, nil
 }
 
 // Status returns the plan and the progress of the change in progress.
 func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
-	_, c, release, err := s.hold(ctx)
+	_, c, release, err := s.lockCeremonies(ctx)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
@@ -128,7 +128,7 @@ func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 
 // Init creates the plan, and tests it on every member. It starts no change if there is nothing to do.
 func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
-	m, _, release, err := s.hold(ctx)
+	m, _, release, err := s.lockCeremonies(ctx)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
@@ -136,21 +136,21 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	if s.now != nil {
 		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
 	}
-	s.drop()
+	s.clearCeremony()
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()
 	if err != nil {
 		return sys.SealChange{}, err
 	}
 	configured := s.node.ConfiguredSeals()
-	c := &change{nonce: newNonce(s.leadership.term), seals: describe(configured), version: stored.version}
-	if c.plan, err = stored.plan(ctx, configured); err != nil || !c.plan.changes() {
+	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), version: stored.version}
+	if c.plan, err = stored.plan(ctx, configured); err != nil || !c.plan.hasChanges() {
 		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, err
 	}
 	if err := requireHolders(ctx, m); err != nil {
 		return sys.SealChange{}, err
 	}
-	if c.pinned, err = trial(ctx, configured); err != nil {
+	if c.pinned, err = testEnrollment(ctx, configured); err != nil {
 		return sys.SealChange{}, unusableSeal(err)
 	}
 	warnings, err := checkPeers(ctx, m, c.pinned, c.plan)
@@ -158,7 +158,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 		return sys.SealChange{}, err
 	}
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
-	if !c.plan.has(sys.SealKeep) && !stored.opensWith(ctx, configured) {
+	if !c.plan.hasAction(sys.SealKeep) && !stored.opensWith(ctx, configured) {
 		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
 			"If the old seal still works, put its seal stanza back in the configuration, with disabled = \"true\".")
 	}
@@ -167,18 +167,18 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	return c.status(stored.config.Threshold), nil
 }
 
-// trial enrolls seals with random keys, so that a failing seal is found before anyone enters a share.
-func trial(ctx context.Context, seals []seal.Named) (probe, error) {
+// testEnrollment enrolls seals with random keys, so that a failing seal is found before anyone enters a share.
+func testEnrollment(ctx context.Context, seals []seal.Named) (sealProbe, error) {
 	s, err := seal.Enroll(ctx, seal.EnrollRequest{Seals: seals, Held: seal.Key(secret.NewKey()), RootKey: secret.NewKey()})
 	if err != nil {
-		return probe{}, err
+		return sealProbe{}, err
 	}
-	return newProbe(ctx, s, seal.Enabled(seals))
+	return newSealProbe(ctx, s, seal.Enabled(seals))
 }
 
 // Cancel drops the change in progress. nonce may be empty.
 func (s *SealChange) Cancel(nonce string) error {
-	_, release, err := s.leadership.hold()
+	_, release, err := s.leadership.lockCeremonies()
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (s *SealChange) Cancel(nonce string) error {
 		}
 		s.logger.Info("seal change cancelled", "nonce", c.nonce)
 	}
-	s.drop()
+	s.clearCeremony()
 	return nil
 }
 
@@ -203,7 +203,7 @@ func (s *SealChange) Update(ctx context.Context, nonce string, share []byte) (sy
 }
 
 func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) (sys.SealChange, error) {
-	m, config, release, err := s.hold(ctx)
+	m, config, release, err := s.lockCeremonies(ctx)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
@@ -218,7 +218,7 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	}
 	// If a seal or a member fails at the last share, the earlier holders need not come back.
 	last := false
-	err = c.given.Try(share, config.Threshold, func(held seal.Key) error { last = true; return s.finish(ctx, m, c, held) },
+	err = c.given.Try(share, config.Threshold, func(held seal.Key) error { last = true; return s.commitChange(ctx, m, c, held) },
 		func(err error) bool { return s.now == nil || errors.Is(err, errWrongShares) })
 	st := c.status(config.Threshold)
 	switch {
@@ -234,35 +234,35 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	return st, err
 }
 
-// finish commits c. It drops the ceremony unless the same shares may try again.
-func (s *SealChange) finish(ctx context.Context, m *member.Member, c *change, held seal.Key) error {
-	if _, _, err := prove(ctx, m, held); err != nil {
+// commitChange commits c. It drops the ceremony unless the same shares may try again.
+func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pendingChange, held seal.Key) error {
+	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
 		return err
 	}
 	configured := s.node.ConfiguredSeals()
-	if !slices.Equal(describe(configured), c.seals) {
-		return s.discard(reasonReloaded)
+	if !slices.Equal(describeSeals(configured), c.seals) {
+		return s.cancelWithReason(reasonReloaded)
 	}
 	if err := c.pinned.firstFailure(ctx, configured); errors.Is(err, secret.ErrOpen) { // another key under the same name and ID
-		return s.discard(reasonReloaded)
+		return s.cancelWithReason(reasonReloaded)
 	} else if err != nil {
 		return unusableSeal(err)
 	}
 	marker, err := c.commit(ctx, m, configured, held)
 	if errors.Is(err, storage.ErrUnknownOutcome) {
-		err = settle(s.ctx, m, marker, err)
+		err = resolveUnknownCommit(s.ctx, m, marker, err)
 	}
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return s.discard("before the new seals could be stored, the active node changed, or the existing seals or the keyring were modified")
+		return s.cancelWithReason("before the new seals could be stored, the active node changed, or the existing seals or the keyring were modified")
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		s.drop()
+		s.clearCeremony()
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, so the outcome is unknown: either the old or the new seals are enrolled. " +
 			"Keep the old and the new seal stanzas in the configuration until \"vault operator seals status\" shows which seals are enrolled"}
 	case err != nil:
 		return err
 	}
-	s.drop()
+	s.clearCeremony()
 	if err := m.Barrier.Refresh(s.ctx); err != nil {
 		s.logger.Error("cannot load the new keyring", "error", err)
 	}
@@ -271,7 +271,7 @@ func (s *SealChange) finish(ctx context.Context, m *member.Member, c *change, he
 }
 
 // commit stores the new seals in one batch, after every member has tried them. marker is one of its writes.
-func (c *change) commit(ctx context.Context, m *member.Member, configured []seal.Named, held seal.Key) (marker storage.Write, err error) {
+func (c *pendingChange) commit(ctx context.Context, m *member.Member, configured []seal.Named, held seal.Key) (marker storage.Write, err error) {
 	tx := storage.Begin(m.Store)
 	stored, err := readSeals(ctx, m, tx)
 	defer stored.zero()
@@ -283,11 +283,11 @@ func (c *change) commit(ctx context.Context, m *member.Member, configured []seal
 	}
 	r := seal.EnrollRequest{Seals: configured, Shares: stored.config.Shares, Threshold: stored.config.Threshold, Held: held, RootKey: stored.root}
 	for _, e := range stored.enrollment.Seals {
-		if c.plan.keeps(e.Name) { // otherwise a file that a TPM wrapped under the old PCRs would still open the cluster
+		if c.plan.keepsSeal(e.Name) { // otherwise a file that a TPM wrapped under the old PCRs would still open the cluster
 			r.Previous.Seals = append(r.Previous.Seals, e)
 		}
 	}
-	rotate := c.plan.has(sys.SealRemove, sys.SealRekey)
+	rotate := c.plan.hasAction(sys.SealRemove, sys.SealRekey)
 	if rotate {
 		r.RootKey = secret.NewKey()
 		defer r.RootKey.Zero()
@@ -297,7 +297,7 @@ func (c *change) commit(ctx context.Context, m *member.Member, configured []seal
 		return marker, unusableSeal(err)
 	}
 	defer sealing.Zero()
-	p, err := newProbe(ctx, sealing, seal.Enabled(configured))
+	p, err := newSealProbe(ctx, sealing, seal.Enabled(configured))
 	if err != nil {
 		return marker, err
 	}
@@ -324,7 +324,7 @@ func (s *SealChange) awaitCopies(ctx context.Context, plan sealPlan) (waiting []
 		return nil
 	}
 	waiting = []string{s.node.SealReport().NodeID}
-	for _, peer := range s.node.Member().Others() {
+	for _, peer := range s.node.Member().OtherMembers() {
 		waiting = append(waiting, peer.ID)
 	}
 	for deadline := time.Now().Add(copiesTimeout); ; {

@@ -33,9 +33,9 @@ const (
 
 var errOldRelease = errors.New("it runs an older release, which does not support multiple seals")
 
-// probe is a new set of seals, for a member to try. Its unseal key wraps a random value in place of the root key.
+// sealProbe is a new set of seals, for a member to try. Its unseal key wraps a random value in place of the root key.
 // An empty probe asks only for the member's report.
-type probe struct {
+type sealProbe struct {
 	Wrapped []byte      `json:"wrapped,omitempty"`
 	Copies  []seal.Copy `json:"seals,omitempty"`
 }
@@ -46,8 +46,8 @@ type probeResult struct {
 	Failures []string `json:"failures"` // one for each copy; empty if the member can use it
 }
 
-// newProbe returns the probe for the result of seal.Enroll with seals.
-func newProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p probe, err error) {
+// newSealProbe returns the probe for the result of seal.Enroll with seals.
+func newSealProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p sealProbe, err error) {
 	if p.Copies = s.Config.Copies; s.Config.Type != seal.Multi {
 		p.Copies = []seal.Copy{{Name: seals[0].Name, Type: seals[0].Type, Key: seals[0].Key, Sealed: s.Config.Sealed}}
 	}
@@ -55,20 +55,20 @@ func newProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p probe,
 	return p, err
 }
 
-// try unwraps each copy with its configured seal, concurrently.
-func (p probe) try(ctx context.Context, configured []seal.Named) []error {
+// unwrapCopies unwraps each copy with its configured seal, concurrently.
+func (p sealProbe) unwrapCopies(ctx context.Context, configured []seal.Named) []error {
 	errs := make([]error, len(p.Copies))
 	var all sync.WaitGroup
 	for i, c := range p.Copies {
-		all.Go(func() { errs[i] = p.tryCopy(ctx, c, configured) })
+		all.Go(func() { errs[i] = p.unwrapCopy(ctx, c, configured) })
 	}
 	all.Wait()
 	return errs
 }
 
-// firstFailure calls try, and returns the first error with its seal's name.
-func (p probe) firstFailure(ctx context.Context, configured []seal.Named) error {
-	for i, err := range p.try(ctx, configured) {
+// firstFailure calls unwrapCopies, and returns the first error with its seal's name.
+func (p sealProbe) firstFailure(ctx context.Context, configured []seal.Named) error {
+	for i, err := range p.unwrapCopies(ctx, configured) {
 		if err != nil {
 			return &seal.Error{Name: p.Copies[i].Name, Err: err}
 		}
@@ -76,7 +76,7 @@ func (p probe) firstFailure(ctx context.Context, configured []seal.Named) error 
 	return nil
 }
 
-func (p probe) tryCopy(ctx context.Context, c seal.Copy, configured []seal.Named) error {
+func (p sealProbe) unwrapCopy(ctx context.Context, c seal.Copy, configured []seal.Named) error {
 	if c.Type == seal.Shamir { // shares need no configuration
 		return nil
 	}
@@ -111,18 +111,18 @@ func (s *SealChange) Serve(mux *http.ServeMux) {
 			http.Error(w, "the requesting node is not this node's leader", http.StatusForbidden)
 			return
 		}
-		var p probe
+		var p sealProbe
 		if err := json.NewDecoder(io.LimitReader(r.Body, maxProbeSize)).Decode(&p); err != nil || len(p.Copies) > maxProbeCopies {
 			http.Error(w, "the list of seals is malformed", http.StatusBadRequest)
 			return
 		}
 		result := probeResult{NodeSeals: s.node.SealReport(), Failures: make([]string, len(p.Copies))}
-		for i, err := range p.try(r.Context(), s.node.ConfiguredSeals()) {
+		for i, err := range p.unwrapCopies(r.Context(), s.node.ConfiguredSeals()) {
 			if err != nil {
 				result.Failures[i] = err.Error()
 			}
 		}
-		member.WriteAnswer(w, result)
+		member.WriteResponse(w, result)
 	})
 }
 
@@ -133,7 +133,7 @@ type peerResponse struct {
 }
 
 // askPeers sends p to all peers concurrently.
-func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p probe, timeout time.Duration) []peerResponse {
+func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p sealProbe, timeout time.Duration) []peerResponse {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	out := make([]peerResponse, len(peers))
@@ -148,7 +148,7 @@ func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p
 	return out
 }
 
-func askPeer(ctx context.Context, m *member.Member, addr string, p probe) (result probeResult, err error) {
+func askPeer(ctx context.Context, m *member.Member, addr string, p sealProbe) (result probeResult, err error) {
 	body, err := json.Marshal(p)
 	if err != nil {
 		return result, err
@@ -157,33 +157,33 @@ func askPeer(ctx context.Context, m *member.Member, addr string, p probe) (resul
 	if err != nil {
 		return result, err
 	}
-	resp, err := m.Peer(addr).RoundTrip(req)
+	resp, err := m.PeerTransport(addr).RoundTrip(req)
 	if err != nil {
 		return result, err
 	}
 	if resp.StatusCode == http.StatusNotFound {
 		resp.Body.Close()
-		st, _ := m.AskState(ctx, addr) // without it, the version stays empty
+		st, _ := m.FetchPeerState(ctx, addr) // without it, the version stays empty
 		result.Version, result.Sealed = st.Version, st.Sealed
 		return result, errOldRelease
 	}
-	if err = member.ReadAnswer(resp, &result); err == nil && len(result.Failures) != len(p.Copies) {
+	if err = member.ReadResponse(resp, &result); err == nil && len(result.Failures) != len(p.Copies) {
 		err = errors.New("the node's response does not match the request")
 	}
 	return result, err
 }
 
 // checkPeers refuses a set of seals that would lock a member out. It returns warnings about members that lack only some seals.
-func checkPeers(ctx context.Context, m *member.Member, p probe, plan sealPlan) (warnings []string, err error) {
-	peers := m.Others()
+func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPlan) (warnings []string, err error) {
+	peers := m.OtherMembers()
 	var refusals []string
 	for _, r := range askPeers(ctx, m, peers, p, probeTimeout) {
-		warning, refusal := r.judge(p, plan)
+		warning, refusal := r.checkCanUnseal(p, plan)
 		if warnings = append(warnings, warning...); refusal != "" {
 			refusals = append(refusals, refusal)
 		}
 	}
-	for _, now := range m.Others() {
+	for _, now := range m.OtherMembers() {
 		if !slices.ContainsFunc(peers, func(asked raftstore.Server) bool { return asked.ID == now.ID }) {
 			refusals = append(refusals, fmt.Sprintf("Node %q has just joined and was not checked: try again.", now.ID))
 		}
@@ -194,8 +194,8 @@ func checkPeers(ctx context.Context, m *member.Member, p probe, plan sealPlan) (
 	return warnings, nil
 }
 
-// judge decides whether the member could unseal after a power cut right after the commit.
-func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal string) {
+// checkCanUnseal decides whether the member could unseal after a power cut right after the commit.
+func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []string, refusal string) {
 	switch {
 	case errors.Is(r.err, errOldRelease):
 		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.", r.NodeID, r.Version)
@@ -211,7 +211,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 			continue
 		}
 		// A new per-node seal does not count: the member writes its copy only after the commit.
-		opens = opens || !c.PerNode || plan.keeps(c.Name) && hasCopy(r.NodeSeals, c.Name)
+		opens = opens || !c.PerNode || plan.keepsSeal(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
 	if !opens {
 		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal stanzas and keys as the active node. Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))
@@ -231,7 +231,7 @@ func (s *SealChange) Report(ctx context.Context) (sys.ClusterSeals, error) {
 		return sys.ClusterSeals{}, err
 	}
 	out := sys.ClusterSeals{Nodes: []sys.NodeSeals{s.node.SealReport()}}
-	for _, r := range askPeers(ctx, m, m.Others(), probe{}, reportTimeout) {
+	for _, r := range askPeers(ctx, m, m.OtherMembers(), sealProbe{}, reportTimeout) {
 		if r.err != nil {
 			r.Error = r.err.Error()
 		}

@@ -114,13 +114,13 @@ func (p sealPlan) String() string {
 	return strings.Join(steps, "; ")
 }
 
-func (p sealPlan) has(actions ...string) bool {
+func (p sealPlan) hasAction(actions ...string) bool {
 	return slices.ContainsFunc(p, func(s sys.SealStep) bool { return slices.Contains(actions, s.Action) })
 }
 
-func (p sealPlan) changes() bool { return p.has(sys.SealAdd, sys.SealRemove, sys.SealRekey) }
+func (p sealPlan) hasChanges() bool { return p.hasAction(sys.SealAdd, sys.SealRemove, sys.SealRekey) }
 
-func (p sealPlan) keeps(name string) bool {
+func (p sealPlan) keepsSeal(name string) bool {
 	return slices.ContainsFunc(p, func(s sys.SealStep) bool { return s.Name == name && s.Action == sys.SealKeep })
 }
 
@@ -128,7 +128,7 @@ func (p sealPlan) keeps(name string) bool {
 func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPlan, error) {
 	enrolled := slices.Clone(s.enrollment.Seals)
 	if s.config.Type != seal.Multi {
-		enrolled = []seal.Enrolled{s.identify(ctx, configured)}
+		enrolled = []seal.Enrolled{s.identifySingleSeal(ctx, configured)}
 	}
 	var plan sealPlan
 	for _, n := range seal.Enabled(configured) {
@@ -154,9 +154,9 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 	return plan, nil
 }
 
-// identify finds the only seal of a cluster among the configured ones, because its stored form has neither name nor key.
+// identifySingleSeal finds the only seal of a cluster among the configured ones, because its stored form has neither name nor key.
 // The key is empty unless that seal opens the cluster with its current key.
-func (s storedSeals) identify(ctx context.Context, configured []seal.Named) seal.Enrolled {
+func (s storedSeals) identifySingleSeal(ctx context.Context, configured []seal.Named) seal.Enrolled {
 	e := seal.Enrolled{Name: s.config.Type, Type: s.config.Type}
 	sameType := slices.DeleteFunc(slices.Clone(configured), func(n seal.Named) bool { return n.Type != e.Type })
 	for _, n := range sameType {
@@ -187,7 +187,7 @@ func unusableSeal(err error) error {
 // hostWarnings names the service of each seal that gets a new copy, because anybody's server can have a key of the same name.
 func (p sealPlan) hostWarnings(configured []seal.Named) (out []string) {
 	for _, n := range seal.Enabled(configured) {
-		if n.Host != "" && !p.keeps(n.Name) {
+		if n.Host != "" && !p.keepsSeal(n.Name) {
 			out = append(out, fmt.Sprintf("Seal %q uses the service at %q. Check that this is the right service.", n.Name, n.Host))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // holdVerification locks the ceremonies, and returns the rekey that awaits verification, or nil.
 func (k *Rekey) holdVerification(recovery bool) (m *member.Member, r *rekey, release func(), err error) {
-	m, _, release, err = k.hold(recovery)
+	m, _, release, err = k.lockCeremonies(recovery)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -67,7 +67,7 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 	if err := k.leadership.checkNonce("rekey verification", nonce, r.verifyStatus().Nonce, rekeyAgain); err != nil {
 		return sys.VerifyStatus{}, err
 	}
-	held, err := take(&r.verified, share, r.to.Threshold)
+	held, err := collectShare(&r.verified, share, r.to.Threshold)
 	if err != nil || held == nil {
 		return r.verifyStatus(), err
 	}
@@ -77,5 +77,5 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 	}
 	done := r.verifyStatus()
 	done.Complete, done.Progress = true, r.to.Threshold
-	return done, k.finish(ctx, m, r)
+	return done, k.commitKey(ctx, m, r)
 }

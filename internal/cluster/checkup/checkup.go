@@ -91,7 +91,7 @@ func (c *Collector) Run(ctx context.Context) {
 			r, session := c.last.Load(), c.Node.Session()
 			if session != nil && (r == nil || r.session != session || !r.began.After(req.since) || r.maxAge > req.maxAge) {
 				r = &result{began: time.Now(), maxAge: req.maxAge, session: session}
-				r.Report = doctor.Evaluate(c.collect(ctx, session, req.maxAge))
+				r.Report = doctor.Evaluate(c.collectFacts(ctx, session, req.maxAge))
 			}
 			if session == nil || session != c.Node.Session() {
 				r = nil

@@ -17,15 +17,15 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
-// collect gathers the facts of the whole cluster. The network checks run concurrently.
-func (c *Collector) collect(ctx context.Context, s *active.Session, maxAge time.Duration) doctor.Facts {
+// collectFacts gathers the facts of the whole cluster. The network checks run concurrently.
+func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge time.Duration) doctor.Facts {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	m := c.Node.Member()
 	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile}
 	var keysErr, policiesErr, schedulesErr error
 	var checks sync.WaitGroup
-	checks.Go(func() { f.Members = c.members(ctx, m, maxAge) })
+	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
 	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge) })
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
@@ -50,7 +50,7 @@ func describeKeys(ctx context.Context, m *member.Member) (k doctor.Keys, err err
 	return k, err
 }
 
-func (c *Collector) members(ctx context.Context, m *member.Member, maxAge time.Duration) []doctor.Member {
+func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge time.Duration) []doctor.Member {
 	servers := m.Store.Servers()
 	pilot, _ := c.Membership.AutopilotState(ctx) // without it, every standby's health is unknown
 	all := make([]doctor.Member, len(servers))
@@ -63,7 +63,7 @@ func (c *Collector) members(ctx context.Context, m *member.Member, maxAge time.D
 		}
 		if s.ID == c.Files.NodeID {
 			d.Active, d.Responds, d.Autopilot, d.APIAddr, d.Version = true, true, doctor.OK, c.APIAddr, c.Version
-			asked.Go(func() { d.Local = new(c.local(ctx, m, maxAge)) })
+			asked.Go(func() { d.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
 			continue
 		}
 		if health, known := pilot.Servers[s.ID]; health.Healthy {
@@ -80,14 +80,14 @@ func (c *Collector) members(ctx context.Context, m *member.Member, maxAge time.D
 
 // askMember asks for the state first, because every release has it, and its short timeout finds a node that hangs.
 func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge time.Duration) {
-	st, err := m.AskState(ctx, d.Address)
+	st, err := m.FetchPeerState(ctx, d.Address)
 	if err != nil || st.NodeID != d.ID {
 		return
 	}
 	d.Responds, d.Sealed, d.APIAddr, d.Version = true, st.Sealed, st.APIAddr, st.Version
 	var resp response
 	sent := time.Now()
-	err = m.Ask(ctx, reportTimeout, http.MethodPost, d.Address, Path+"?max_age="+maxAge.String(), nil, &resp)
+	err = m.CallPeer(ctx, reportTimeout, http.MethodPost, d.Address, Path+"?max_age="+maxAge.String(), nil, &resp)
 	if status, ok := errors.AsType[*member.StatusError](err); ok {
 		d.Outdated = status.Code == http.StatusNotFound
 	}

@@ -16,14 +16,16 @@ import (
 
 // All processes share the kernel's clock, so the peer is a cluster port that shifts its timestamps.
 func TestClockSkewIsMeasured(t *testing.T) {
-	m, _, _ := membertest.Lead(t, seal.Shamir)
+	m, _, _ := membertest.StartLeader(t, seal.Shamir)
 	for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
 		mux := http.NewServeMux()
-		mux.HandleFunc(member.StatePath, func(w http.ResponseWriter, _ *http.Request) { member.WriteAnswer(w, member.PeerState{NodeID: "peer"}) })
-		mux.HandleFunc(Path, func(w http.ResponseWriter, _ *http.Request) {
-			member.WriteAnswer(w, response{Received: time.Now().Add(skew), Sent: time.Now().Add(skew)})
+		mux.HandleFunc(member.StatePath, func(w http.ResponseWriter, _ *http.Request) {
+			member.WriteResponse(w, member.PeerState{NodeID: "peer"})
 		})
-		port, err := cluster.Listen(cluster.Config{Listen: "127.0.0.1:0", Advertise: "127.0.0.1:1", Identity: m.Port.Identity(), Handler: mux, Admit: m.Admits, Logger: hclog.NewNullLogger()})
+		mux.HandleFunc(Path, func(w http.ResponseWriter, _ *http.Request) {
+			member.WriteResponse(w, response{Received: time.Now().Add(skew), Sent: time.Now().Add(skew)})
+		})
+		port, err := cluster.Listen(cluster.Config{Listen: "127.0.0.1:0", Advertise: "127.0.0.1:1", Identity: m.Port.Identity(), Handler: mux, Admit: m.CheckCertificate, Logger: hclog.NewNullLogger()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,19 +36,19 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this node is starting, or max_age is invalid", http.StatusServiceUnavailable)
 		return
 	}
-	local := c.local(r.Context(), m, maxAge)
-	member.WriteAnswer(w, response{local, received, time.Now()})
+	local := c.checkLocalNode(r.Context(), m, maxAge)
+	member.WriteResponse(w, response{local, received, time.Now()})
 }
 
-// local checks this node. Each goroutine sets different fields.
-func (c *Collector) local(ctx context.Context, m *member.Member, maxAge time.Duration) (l doctor.Local) {
+// checkLocalNode checks this node. Each goroutine sets different fields.
+func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge time.Duration) (l doctor.Local) {
 	ctx, cancel := context.WithTimeout(ctx, localTimeout)
 	defer cancel()
 	since := time.Now().Add(-maxAge)
 	var checks sync.WaitGroup
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
-	l.Unreachable, l.AddressWarning = unreachable(ctx, m), c.Membership.Addresses.Warning()
+	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
 		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
@@ -63,13 +63,13 @@ func (c *Collector) local(ctx context.Context, m *member.Member, maxAge time.Dur
 	return l
 }
 
-func unreachable(ctx context.Context, m *member.Member) []string {
-	others := m.Others()
+func unreachableMembers(ctx context.Context, m *member.Member) []string {
+	others := m.OtherMembers()
 	ids := make([]string, len(others))
 	var asked sync.WaitGroup
 	for i, s := range others {
 		asked.Go(func() {
-			if st, err := m.AskState(ctx, s.Address); err != nil || st.NodeID != s.ID {
+			if st, err := m.FetchPeerState(ctx, s.Address); err != nil || st.NodeID != s.ID {
 				ids[i] = s.ID
 			}
 		})
@@ -125,8 +125,8 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Local) {
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
-		_, err := os.Stat(c.Files.Identity())
-		l.DataMissing = err != nil || !raftstore.Present(c.Files.Raft())
+		_, err := os.Stat(c.Files.IdentityPath())
+		l.DataMissing = err != nil || !raftstore.Present(c.Files.RaftDir())
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		usage, err := disk.UsageWithContext(ctx, dir)

@@ -80,13 +80,13 @@ func TestDeclaredWaitsForAudit(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	plan := awaiting(s, declare.Request{Path: "secret/data/a", Data: map[string]any{"data": map[string]any{"k": "v"}}, AllowFailure: true},
 		declare.Request{Path: "secret/data/b", Data: map[string]any{"data": map[string]any{"k": "v"}}})
-	c.Refuse(func(string) bool { return true })
+	c.RejectRecords(func(string) bool { return true })
 	for range 2 {
 		if err := plan.Run(t.Context(), s.Store, s.Session, hclog.NewNullLogger()); err == nil || isFailure(err) {
 			t.Fatalf("without an audit device: %v", err)
 		}
 	}
-	c.Refuse(nil)
+	c.RejectRecords(nil)
 	if err := plan.Run(t.Context(), s.Store, s.Session, hclog.NewNullLogger()); err != nil {
 		t.Fatal(err)
 	}

@@ -28,24 +28,24 @@ type vaultData struct {
 // checkpoint identifies one version of Vault's data. The checkpoint changes whenever Vault writes.
 type checkpoint struct {
 	Source string `json:"source"`
-	position
+	logPosition
 	Digest string `json:"digest,omitempty"` // hash of all records; set only for the file backend
 }
 
-// position identifies an entry of Vault's Raft log.
-type position struct {
+// logPosition identifies an entry of Vault's Raft log.
+type logPosition struct {
 	Term  uint64 `json:"term"`
 	Index uint64 `json:"index"`
 }
 
 // after reports whether p is more up to date than other, by the rule that Raft elections use.
-func (p position) after(other position) bool {
+func (p logPosition) after(other logPosition) bool {
 	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
 }
 
 // raftState is one node's view of Vault's Raft cluster.
 type raftState struct {
-	Last    position     `json:"last"`
+	Last    logPosition  `json:"last"`
 	NoLog   bool         `json:"no_log,omitempty"` // Vault's Raft log cannot be read, and may have entries after Last
 	Members []raftMember `json:"members"`
 }
@@ -71,7 +71,7 @@ func readVaultData(root string) (*vaultData, error) {
 		return nil, nil
 	}
 	d := &vaultData{root: root, storage: dir.Kind, seal: sealConfig(dir.Seal, dir.Recovery),
-		raft: raftState{Last: position{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog}}
+		raft: raftState{Last: logPosition{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog}}
 	for _, s := range dir.Servers {
 		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
 	}
@@ -106,7 +106,7 @@ func sealConfig(barrier, recovery vaultstorage.Seal) seal.Config {
 }
 
 func readCheckpoint(dir *vaultstorage.Dir) (checkpoint, error) {
-	m := checkpoint{Source: dir.Fingerprint, position: position{dir.Applied.Term, dir.Applied.Index}}
+	m := checkpoint{Source: dir.Fingerprint, logPosition: logPosition{dir.Applied.Term, dir.Applied.Index}}
 	if dir.Kind == vaultstorage.Raft {
 		return m, nil
 	}
@@ -125,8 +125,8 @@ func (d *vaultData) keyType() string {
 
 var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
 
-// stream passes Vault's encrypted records to consume, in the format of a Vault snapshot.
-func (d *vaultData) stream(consume func(io.Reader) error) error {
+// streamRecords passes Vault's encrypted records to consume, in the format of a Vault snapshot.
+func (d *vaultData) streamRecords(consume func(io.Reader) error) error {
 	dir, err := vaultstorage.ReadDir(d.root)
 	if err != nil {
 		return err
@@ -136,7 +136,7 @@ func (d *vaultData) stream(consume func(io.Reader) error) error {
 	if err != nil {
 		return err
 	}
-	if current != d.checkpoint || (position{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
+	if current != d.checkpoint || (logPosition{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
 		return errChanged
 	}
 	snapshot, err := dir.Stream()

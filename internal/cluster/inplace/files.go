@@ -34,7 +34,7 @@ func readNodeID(dir string) (string, error) {
 // Resume runs at startup. If this node is a cluster member, Resume finishes setting up v.Dir(), in case the previous process
 // crashed right after saving the node's identity.
 func (v *Volume) Resume() error {
-	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
+	if v.InRoot() || v.stale || !exists(v.files().IdentityPath()) {
 		return nil
 	}
 	if v.readErr == nil && !exists(v.path(positionFile)) {
@@ -51,15 +51,15 @@ func (v *Volume) Prepare(nodeID string) error {
 		return nil
 	}
 	if exists(v.path(importingFile)) {
-		if err := os.RemoveAll(v.files().Raft()); err != nil {
+		if err := os.RemoveAll(v.files().RaftDir()); err != nil {
 			return fmt.Errorf("inplace: remove an interrupted import: %w", err)
 		}
 		if err := v.FinishImport(); err != nil {
 			return err
 		}
 	}
-	if exists(v.files().Raft()) {
-		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().Identity())
+	if exists(v.files().RaftDir()) {
+		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().IdentityPath())
 	}
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), atomicfile.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)
@@ -95,10 +95,10 @@ func (v *Volume) FinishImport() error {
 // AbortImport cleans up after a failed import. It removes the files that BeginImport and the import created. It leaves all other
 // files in place.
 func (v *Volume) AbortImport() error {
-	if exists(v.files().Identity()) || !exists(v.path(importingFile)) {
+	if exists(v.files().IdentityPath()) || !exists(v.path(importingFile)) {
 		return nil
 	}
-	if err := os.RemoveAll(v.files().Raft()); err != nil {
+	if err := os.RemoveAll(v.files().RaftDir()); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	err := errors.Join(v.FinishImport(), os.Remove(v.path(positionFile)), os.Remove(v.path(nodeIDFile)))

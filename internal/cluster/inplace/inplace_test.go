@@ -39,7 +39,7 @@ func TestStoredFormsMatchTheDocs(t *testing.T) {
 
 // A deposed leader can have a longer log than the current leader, but the extra entries were never committed.
 func TestLaterTermBeatsLongerLog(t *testing.T) {
-	deposed, current := position{Term: 3, Index: 90}, position{Term: 4, Index: 60}
+	deposed, current := logPosition{Term: 3, Index: 90}, logPosition{Term: 4, Index: 60}
 	if deposed.after(current) || !current.after(deposed) || current.after(current) {
 		t.Error("logs are not ordered by term first")
 	}
@@ -58,7 +58,7 @@ func TestRiskCountsOnlyVotersWithALog(t *testing.T) {
 		"one voter, and another's log": {map[string]peer{"a": down, "b": noLog}, true},
 		"the non-voter, and a log":     {map[string]peer{"d": down, "b": noLog}, false},
 	} {
-		s := survey{newest: peer{status: status{raftState: raftState{Members: members}}}, responses: c.replies}
+		s := peerSurvey{newest: peer{status: status{raftState: raftState{Members: members}}}, responses: c.replies}
 		if text, loses := s.assessDataLoss(); loses != c.loses {
 			t.Errorf("%s: %s", name, text)
 		}

@@ -85,7 +85,7 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 
 // Listen serves peers at address until stop is called. When a peer announces that it has created the new cluster, the listener calls
 // join with that peer's API address.
-func (v *Volume) Listen(address string, self Self, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
+func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
 	if address == "" || v == nil || v.data == nil || v.data.storage != vaultstorage.Raft {
 		return func() {}, nil
 	}
@@ -101,7 +101,7 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(v.status(self)) })
 	mux.HandleFunc("GET "+dataPath, func(w http.ResponseWriter, _ *http.Request) {
 		http.NewResponseController(w).Flush()
-		if err := v.data.stream(func(r io.Reader) error { _, err := io.Copy(w, r); return err }); err != nil {
+		if err := v.data.streamRecords(func(r io.Reader) error { _, err := io.Copy(w, r); return err }); err != nil {
 			panic(http.ErrAbortHandler)
 		}
 	})
@@ -125,11 +125,11 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 	}, nil
 }
 
-type Self struct{ NodeID, ClusterAddr string }
+type LocalNode struct{ NodeID, ClusterAddr string }
 
 // status describes this node. It reports the node ID from Vault's Raft configuration, even if this server is configured with a
 // different ID.
-func (v *Volume) status(self Self) status {
+func (v *Volume) status(self LocalNode) status {
 	s := status{NodeID: self.NodeID, Importing: v.importing.Load(), Stale: v.stale, raftState: v.data.raft}
 	if s.hasMember(self.NodeID) {
 		return s

@@ -36,7 +36,7 @@ type Source struct {
 	MayLoseWrites bool // the lost nodes may have acknowledged writes that Snapshot lacks
 
 	volume *Volume
-	survey *survey
+	survey *peerSurvey
 }
 
 // Authorize checks that the given keys match the Vault data on this node. Unauthenticated clients can trigger this check, so
@@ -102,10 +102,10 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *vaultstorage.Snapshot,
 // FindNewest polls the other members of Vault's cluster for the newest data. lost lists the IDs of permanently
 // lost nodes. From before the poll until the Source is closed, this node tells its peers that it is importing. So
 // at most one of two concurrent imports proceeds.
-func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
+func (v *Volume) FindNewest(ctx context.Context, self LocalNode, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
-	if err := s.survey.check(lost); err != nil {
+	if err := s.survey.checkSafeToImport(lost); err != nil {
 		s.Close()
 		return nil, err
 	}
@@ -126,8 +126,8 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 		return err
 	}
 	if newest.self {
-		err = d.stream(receive)
-	} else if err = d.fetch(ctx, newest.Address, receive); err != nil {
+		err = d.streamRecords(receive)
+	} else if err = d.fetchFromPeer(ctx, newest.Address, receive); err != nil {
 		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying the data failed (%v). Run the command on that node", newest.ID, err)
 	}
 	if err != nil {
@@ -195,8 +195,8 @@ func (s *Source) Close() {
 // before it starts sending.
 const stallTimeout = 5 * time.Minute
 
-// fetch downloads the data of the peer at address and passes it to consume.
-func (d *vaultData) fetch(ctx context.Context, address string, consume func(io.Reader) error) error {
+// fetchFromPeer downloads the data of the peer at address and passes it to consume.
+func (d *vaultData) fetchFromPeer(ctx context.Context, address string, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(stallTimeout, cancel)

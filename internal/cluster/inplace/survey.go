@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// survey holds the responses of the members of Vault's cluster.
-type survey struct {
+// peerSurvey holds the responses of the members of Vault's cluster.
+type peerSurvey struct {
 	newest    peer
 	responses map[string]peer // by node ID, including this node
 }
@@ -30,9 +30,9 @@ type peer struct {
 
 // pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date. So if a
 // peer has newer data, pollMembers also polls the members on that peer's list.
-func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
+func (v *Volume) pollMembers(ctx context.Context, self LocalNode) *peerSurvey {
 	local := v.status(self)
-	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
+	s := &peerSurvey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
 	s.responses = map[string]peer{local.NodeID: s.newest}
 	if len(local.Members) == 1 { // a sole member can only be this node, even if the node's ID has changed
 		s.responses[local.Members[0].ID] = s.newest
@@ -61,8 +61,8 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	}
 }
 
-// check returns an error if the import might miss newer data or create a second cluster. lost lists the -lost-node IDs.
-func (s *survey) check(lost []string) error {
+// checkSafeToImport returns an error if the import might miss newer data or create a second cluster. lost lists the -lost-node IDs.
+func (s *peerSurvey) checkSafeToImport(lost []string) error {
 	var blockers, missing, flags []string
 	dataDiffers := false
 	for _, p := range s.sortedPeers() {
@@ -116,7 +116,7 @@ func (p peer) blockingReason() string {
 
 // assessDataLoss describes which writes would be lost if the import proceeded without the nodes that did not respond. Raft
 // acknowledges a write once a majority of the voters have logged it, so any majority includes a node that has the write.
-func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
+func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
 		if p := s.responses[m.ID]; !m.NonVoter {
@@ -137,7 +137,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.", present, voters), false
 }
 
-func (s *survey) sortedPeers() []peer {
+func (s *peerSurvey) sortedPeers() []peer {
 	var peers []peer
 	for _, p := range s.responses {
 		peers = append(peers, p)
@@ -146,9 +146,9 @@ func (s *survey) sortedPeers() []peer {
 	return peers
 }
 
-// Announce sends the new cluster's address to the peers, so that they can join without a retry_join block. A peer that misses the
+// AnnounceCluster sends the new cluster's address to the peers, so that they can join without a retry_join block. A peer that misses the
 // message can still join through retry_join or "vault operator raft join".
-func (s *Source) Announce(ctx context.Context, apiAddr string) {
+func (s *Source) AnnounceCluster(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // encoding a string cannot fail
 	var wg sync.WaitGroup
 	for _, p := range s.survey.responses {

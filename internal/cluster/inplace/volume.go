@@ -51,7 +51,7 @@ type joinRefusal struct {
 // Open inspects root, the storage directory, and changes nothing. It returns nil if this server's data is already at the top
 // level of root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.Identity()) { // an earlier release may have stored the member's data next to Vault's files
+	if root == "" || exists(member.Files{Dir: root}.IdentityPath()) { // an earlier release may have stored the member's data next to Vault's files
 		return nil, nil
 	}
 	v := &Volume{root: root}
@@ -63,7 +63,7 @@ func Open(root string) (*Volume, error) {
 		return v, nil
 	}
 	v.data, v.readErr = readVaultData(root)
-	if !v.hasVaultData() || !exists(v.files().Identity()) {
+	if !v.hasVaultData() || !exists(v.files().IdentityPath()) {
 		return v, nil
 	}
 	content, err := os.ReadFile(v.path(positionFile))
@@ -81,7 +81,7 @@ func Open(root string) (*Volume, error) {
 // DataDir returns the directory that holds this server's data: either root or root/strongroom. Unlike Open, it does not open or lock
 // Vault's files.
 func DataDir(root string) string {
-	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.Identity()) && exists(filepath.Join(sub, nodeIDFile)) {
+	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.IdentityPath()) && exists(filepath.Join(sub, nodeIDFile)) {
 		return sub
 	}
 	return root
@@ -117,9 +117,9 @@ func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
 
 func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.readErr != nil) }
 
-// Unreadable returns the error from reading Vault's data, or nil. The error can contain the paths of Vault's records, so log it and
+// ReadError returns the error from reading Vault's data, or nil. The error can contain the paths of Vault's records, so log it and
 // do not send it to clients.
-func (v *Volume) Unreadable() error { return v.readErr }
+func (v *Volume) ReadError() error { return v.readErr }
 
 // Stale reports whether Vault has used this directory since the node became a Strongroom member. If so, the node must not open
 // Strongroom's data, which may be out of date.

@@ -63,7 +63,7 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 	if resp.StatusCode != http.StatusOK {
 		return readError(resp)
 	}
-	return member.ReadAnswer(resp, &struct {
+	return member.ReadResponse(resp, &struct {
 		Data any `json:"data"`
 	}{out})
 }

@@ -20,17 +20,17 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}
-		release, err := j.lock.Acquire(ctx) // Enter's invitation must not expire while it runs
+		release, err := j.lock.Acquire(ctx) // AcceptInvitation's invitation must not expire while it runs
 		if err != nil {
 			return
 		}
-		if j.node.Member() != nil || j.Look(ctx) || ctx.Err() != nil {
+		if j.node.Member() != nil || j.PollTargets(ctx) || ctx.Err() != nil {
 			misses = 0
 		} else if misses++; misses == renewalMisses {
 			misses = 0
 			j.pending.Store(nil)
 			j.config.Logger.Warn("the cluster to join no longer responds; searching for it again")
-			j.node.Go(j.Seek)
+			j.node.Go(j.AwaitInvitation)
 		}
 		release()
 	}

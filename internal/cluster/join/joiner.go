@@ -58,8 +58,8 @@ type Config struct {
 type Node interface {
 	// Member is nil while the node belongs to no cluster.
 	Member() *member.Member
-	// Enter starts the node as a member.
-	Enter(*cluster.Identity) (*member.Member, error)
+	// StartAsMember starts the node as a member.
+	StartAsMember(*cluster.Identity) (*member.Member, error)
 	// Go runs task until the node stops.
 	Go(task func(context.Context))
 }
@@ -76,10 +76,10 @@ type Joiner struct {
 
 	pending atomic.Pointer[invitation]
 	order   atomic.Pointer[Order]  // set by sys/storage/raft/join
-	looked  atomic.Int64           // time of the last failed Look, in Unix nanoseconds
+	looked  atomic.Int64           // time of the last failed PollTargets, in Unix nanoseconds
 	failed  atomic.Pointer[string] // the last logged failure to resolve a target
 	refused atomic.Pointer[string] // the last logged reason to refuse an invitation
-	waiting atomic.Pointer[string] // a target that had Vault's data at the last Look
+	waiting atomic.Pointer[string] // a target that had Vault's data at the last PollTargets
 }
 
 func New(node Node, lock member.Lock, c Config) *Joiner {
@@ -94,8 +94,8 @@ func (j *Joiner) Invitation() (seal.Config, bool) {
 	return seal.Config{}, false
 }
 
-// Opens reports whether key is the unseal key of the cluster that invited this node.
-func (j *Joiner) Opens(key seal.Key) bool {
+// IsUnsealKey reports whether key is the unseal key of the cluster that invited this node.
+func (j *Joiner) IsUnsealKey(key seal.Key) bool {
 	inv := j.pending.Load()
 	if inv == nil {
 		return false
@@ -141,8 +141,8 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 	case err == nil:
 		j.pending.Store(inv)
 		return true, nil
-	case !again: // Seek is not running yet
-		j.node.Go(j.Seek)
+	case !again: // AwaitInvitation is not running yet
+		j.node.Go(j.AwaitInvitation)
 	}
 	j.config.Logger.Warn("the cluster to join is not responding yet; retrying in the background", "error", err)
 	return false, nil
@@ -159,7 +159,7 @@ func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 	}
 	err := errors.New("no nodes were found")
 	for _, t := range targets {
-		inv, failed := j.ask(ctx, t)
+		inv, failed := j.requestInvitation(ctx, t)
 		if failed == nil {
 			return inv, nil
 		}
@@ -175,8 +175,8 @@ func (j *Joiner) targets() []Target {
 	return j.config.Targets
 }
 
-// resolve expands each auto_join in named.
-func (j *Joiner) resolve(ctx context.Context, named []Target) []Target {
+// resolveAutoJoin expands each auto_join in named.
+func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 	var targets []Target
 	for _, t := range named {
 		if t.Resolve == nil {
@@ -204,11 +204,11 @@ func (j *Joiner) wantsNoVote() bool {
 	return j.config.NonVoter || o != nil && o.NonVoter
 }
 
-// Seek polls until a cluster invites this node, or the node becomes a member.
-func (j *Joiner) Seek(ctx context.Context) {
+// AwaitInvitation polls until a cluster invites this node, or the node becomes a member.
+func (j *Joiner) AwaitInvitation(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
-	for j.node.Member() == nil && !j.Look(ctx) {
+	for j.node.Member() == nil && !j.PollTargets(ctx) {
 		j.Survey(ctx) // for NextStep
 		select {
 		case <-ctx.Done():
@@ -228,17 +228,17 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 	}
 	select {
 	case <-time.After(time.Until(time.Unix(0, j.looked.Load()).Add(250 * time.Millisecond))):
-		return j.Look(ctx)
+		return j.PollTargets(ctx)
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// Look asks all targets concurrently, and reports whether one invited this node.
-func (j *Joiner) Look(ctx context.Context) bool {
+// PollTargets asks all targets concurrently, and reports whether one invited this node.
+func (j *Joiner) PollTargets(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	targets := j.resolve(ctx, j.targets())
+	targets := j.resolveAutoJoin(ctx, j.targets())
 	answers := make(chan *invitation, len(targets))
 	asked := 0
 	var waiting atomic.Pointer[string]
@@ -247,8 +247,8 @@ func (j *Joiner) Look(ctx context.Context) bool {
 			continue
 		}
 		asked++
-		go func() { // exits with Look, or after 5 s
-			inv, err := j.ask(ctx, t)
+		go func() { // exits with PollTargets, or after 5 s
+			inv, err := j.requestInvitation(ctx, t)
 			if err != nil {
 				j.config.Logger.Debug("cannot get a join challenge from the cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
 			}
@@ -273,8 +273,8 @@ func (j *Joiner) isSelf(t Target) bool {
 	return strings.TrimSuffix(t.LeaderAPIAddr, "/") == strings.TrimSuffix(j.config.APIAddr, "/")
 }
 
-// ask requests an invitation from t.
-func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
+// requestInvitation requests an invitation from t.
+func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, error) {
 	if t.Err != nil {
 		return nil, t.Err
 	}
@@ -292,7 +292,7 @@ func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
 	return inv, nil
 }
 
-// VaultDataAt returns the address of a node that had unimported Vault data at the last Look, or "".
+// VaultDataAt returns the address of a node that had unimported Vault data at the last PollTargets, or "".
 func (j *Joiner) VaultDataAt() string {
 	if address := j.waiting.Load(); address != nil {
 		return *address
@@ -300,9 +300,9 @@ func (j *Joiner) VaultDataAt() string {
 	return ""
 }
 
-// Enter joins the inviting cluster with the unseal key.
-func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error) {
-	if !j.Look(ctx) { // the first challenge has probably expired
+// AcceptInvitation joins the inviting cluster with the unseal key.
+func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Member, error) {
+	if !j.PollTargets(ctx) { // the first challenge has probably expired
 		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable. The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
 	inv := j.pending.Load()
@@ -329,7 +329,7 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	if err := j.config.Files.SaveIdentity(identity); err != nil {
 		return nil, err
 	}
-	return j.node.Enter(identity)
+	return j.node.StartAsMember(identity)
 }
 
 // admitLimit is how long a node retries its solved challenge, so that people need not enter their shares again.
@@ -364,7 +364,7 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		if !m.CaughtUp() {
 			return false, nil
 		}
-		return m.Ask(ctx, time.Second, http.MethodPost, l.ClusterAddr, membership.VotePath, nil, nil) == nil, nil
+		return m.CallPeer(ctx, time.Second, http.MethodPost, l.ClusterAddr, membership.VotePath, nil, nil) == nil, nil
 	})
 	if err != nil && ctx.Err() == nil {
 		j.config.Logger.Error("this node has not been promoted to voter; restart it to try again", "error", err)

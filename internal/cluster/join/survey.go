@@ -38,7 +38,7 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	empty, asked := map[string]bool{j.emptyID: true}, map[string]bool{}
-	for _, t := range j.resolve(ctx, j.config.Targets) {
+	for _, t := range j.resolveAutoJoin(ctx, j.config.Targets) {
 		address := strings.TrimSuffix(t.LeaderAPIAddr, "/")
 		if asked[address] || j.isSelf(t) {
 			continue
@@ -105,7 +105,7 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	var status struct {
 		Initialized bool `json:"initialized"`
 	}
-	if err := member.ReadAnswer(resp, &status); err != nil || status.Initialized {
+	if err := member.ReadResponse(resp, &status); err != nil || status.Initialized {
 		return status.Initialized, "", err
 	}
 	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {
@@ -114,8 +114,8 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	return false, emptyID, nil
 }
 
-// Addresses returns the number of distinct addresses in retry_join. known is false if it uses auto_join.
-func (j *Joiner) Addresses() (n int, known bool) {
+// AddressCount returns the number of distinct addresses in retry_join. known is false if it uses auto_join.
+func (j *Joiner) AddressCount() (n int, known bool) {
 	seen := map[string]bool{}
 	for _, t := range j.config.Targets {
 		if t.Resolve != nil {

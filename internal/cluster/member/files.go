@@ -28,18 +28,18 @@ func (f Files) Path(name ...string) string {
 // RejoinSteps tells the operator how to reset a member. It must not suggest deleting Vault's files, which a rollback needs.
 const RejoinSteps = "stop the node, delete its data and start it again. If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
 
-// Raft returns the directory of the replicated state.
-func (f Files) Raft() string { return f.Path("raft") }
+// RaftDir returns the directory of the replicated state.
+func (f Files) RaftDir() string { return f.Path("raft") }
 
-// Identity returns the path of the file that makes the node a member after a restart.
-func (f Files) Identity() string { return f.Path("node-identity.pem") }
+// IdentityPath returns the path of the file that makes the node a member after a restart.
+func (f Files) IdentityPath() string { return f.Path("node-identity.pem") }
 
 // LoadIdentity returns nil if the node belongs to no cluster.
 func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	if f.Dir == "" {
 		return nil, nil
 	}
-	id, err := cluster.LoadIdentity(f.Identity())
+	id, err := cluster.LoadIdentity(f.IdentityPath())
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, nil
@@ -59,5 +59,5 @@ func (f Files) SaveIdentity(id *cluster.Identity) error {
 	if err := os.MkdirAll(f.Path(), 0o700); err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
-	return id.Save(f.Identity())
+	return id.Save(f.IdentityPath())
 }

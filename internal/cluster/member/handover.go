@@ -39,7 +39,7 @@ func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	if m.Port == nil {
 		return ErrNobodyElse
 	}
-	good, err := candidates(ctx, m, fit)
+	good, err := transferCandidates(ctx, m, fit)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	if m.drain != nil {
 		resume = m.drain(ctx)
 	}
-	if err := transfer(ctx, m, good); err != nil {
+	if err := transferToFirst(ctx, m, good); err != nil {
 		resume()
 		return err
 	}
@@ -58,14 +58,14 @@ func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	return nil
 }
 
-// transfer tries each node in order, until one accepts leadership.
-func transfer(ctx context.Context, m *Member, ids []string) error {
+// transferToFirst tries each node in order, until one accepts leadership.
+func transferToFirst(ctx context.Context, m *Member, ids []string) error {
 	for _, id := range ids {
 		if ctx.Err() != nil { // the drain may be incomplete
 			break
 		}
 		attempt, cancel := context.WithTimeout(ctx, transferLimit)
-		err := m.reads.Transfer(attempt, id)
+		err := m.reads.TransferLeadership(attempt, id)
 		cancel()
 		if err == nil || m.Term() == 0 {
 			return nil
@@ -80,33 +80,33 @@ func (m *Member) HandOverSealed(ctx context.Context) {
 	if m.Port == nil {
 		return
 	}
-	for _, s := range m.Others() {
+	for _, s := range m.OtherMembers() {
 		if !s.Voter {
 			continue
 		}
-		st, err := m.AskState(ctx, s.Address)
-		if err != nil || !CanServe(st) || !near(st, m.Store.Raft().LastIndex()) {
+		st, err := m.FetchPeerState(ctx, s.Address)
+		if err != nil || !CanServe(st) || !isCaughtUp(st, m.Store.Raft().LastIndex()) {
 			continue
 		}
 		m.logger.Info("this node is the leader but is sealed; transferring leadership", "to", s.ID)
-		if err := m.reads.Transfer(ctx, s.ID); err == nil {
+		if err := m.reads.TransferLeadership(ctx, s.ID); err == nil {
 			return
 		}
 	}
 }
 
-// near reports whether a node is close enough to the index last to take over quickly.
-func near(st PeerState, last uint64) bool { return st.LastIndex+lagLimit >= last }
+// isCaughtUp reports whether a node is close enough to the index last to take over quickly.
+func isCaughtUp(st PeerState, last uint64) bool { return st.LastIndex+lagLimit >= last }
 
-// candidates returns the responding voters that are fit and near, newest log first.
-func candidates(ctx context.Context, m *Member, fit func(PeerState) bool) ([]string, error) {
+// transferCandidates returns the responding voters that are fit and near, newest log first.
+func transferCandidates(ctx context.Context, m *Member, fit func(PeerState) bool) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, candidateLimit)
 	defer cancel()
-	others := slices.DeleteFunc(m.Others(), func(s raftstore.Server) bool { return !s.Voter })
+	others := slices.DeleteFunc(m.OtherMembers(), func(s raftstore.Server) bool { return !s.Voter })
 	answers := make(chan PeerState, len(others))
 	for _, s := range others {
 		go func() { // exits when ctx is done
-			st, err := m.AskState(ctx, s.Address)
+			st, err := m.FetchPeerState(ctx, s.Address)
 			if err != nil || st.NodeID != s.ID {
 				st = PeerState{Sealed: true, Leaving: true}
 			}
@@ -135,7 +135,7 @@ collect:
 	last := m.Store.Raft().LastIndex()
 	ids := make([]string, 0, len(good))
 	for _, st := range good {
-		if near(st, last) {
+		if isCaughtUp(st, last) {
 			ids = append(ids, st.NodeID)
 		}
 	}

@@ -9,7 +9,7 @@ func TestOnlyWhoIsNearMayLead(t *testing.T) {
 		has, last uint64
 		want      bool
 	}{{0, 0, true}, {0, lagLimit, true}, {5000, 5000, true}, {5001, 5000, true}, {5000, 5000 + lagLimit, true}, {5000, 5001 + lagLimit, false}, {0, 100_000, false}} {
-		if got := near(PeerState{LastIndex: c.has}, c.last); got != c.want {
+		if got := isCaughtUp(PeerState{LastIndex: c.has}, c.last); got != c.want {
 			t.Errorf("a log that ends at %d of %d: %v, want %v", c.has, c.last, got, c.want)
 		}
 	}

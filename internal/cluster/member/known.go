@@ -8,15 +8,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// known caches the decoded records that health checks read. Without it, Pebble and JSON dominated their cost.
-type known struct {
+// recordCache caches the decoded records that health checks read. Without it, Pebble and JSON dominated their cost.
+type recordCache struct {
 	names   *storage.Cache[Name]
 	leaders *storage.Cache[leaderRecord]
 	seals   *storage.Cache[seal.Config]
 }
 
-func newKnown() *known {
-	return &known{storage.NewCache[Name](2), storage.NewCache[leaderRecord](2), storage.NewCache[seal.Config](2)}
+func newRecordCache() *recordCache {
+	return &recordCache{storage.NewCache[Name](2), storage.NewCache[leaderRecord](2), storage.NewCache[seal.Config](2)}
 }
 
 // record returns the current value at path and its version, which is 0 if there is none.

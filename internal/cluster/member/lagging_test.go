@@ -47,7 +47,7 @@ func leaderAndFollower(t *testing.T) (leader *Member, lag *atomic.Uint64) {
 		must(t, leader.Store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: "k", Value: []byte("v")}}}))
 	}
 	follower := openInMemory(t, ca, "follower", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		WriteAnswer(w, PeerState{NodeID: "follower", LastIndex: leader.Store.Raft().LastIndex() - lag.Load()})
+		WriteResponse(w, PeerState{NodeID: "follower", LastIndex: leader.Store.Raft().LastIndex() - lag.Load()})
 	}))
 	must(t, leader.Store.AddVoter(t.Context(), "follower", follower.Port.Addr().String()))
 	return leader, lag
@@ -85,7 +85,7 @@ func TestSealedLeaderSkipsALaggingNode(t *testing.T) {
 	leader, lag := leaderAndFollower(t)
 	lag.Store(lagLimit + 1)
 	poll.Until(t, "the follower reports its state", func() bool {
-		_, err := leader.AskState(t.Context(), leader.Others()[0].Address)
+		_, err := leader.FetchPeerState(t.Context(), leader.OtherMembers()[0].Address)
 		return err == nil
 	})
 	leader.HandOverSealed(t.Context())

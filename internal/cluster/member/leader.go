@@ -83,8 +83,8 @@ func (m *Member) Leader() (Leader, bool) {
 	return info, true
 }
 
-// Leaderless returns how long this node has had no leader, or 0 if it has one.
-func (m *Member) Leaderless() time.Duration {
+// TimeWithoutLeader returns how long this node has had no leader, or 0 if it has one.
+func (m *Member) TimeWithoutLeader() time.Duration {
 	if m == nil {
 		return 0
 	}

@@ -53,16 +53,16 @@ type Member struct {
 	replaced atomic.Uint64 // Store.Replaced at the last call of StateReplaced
 
 	clusterID atomic.Pointer[knownID]
-	known     *known
+	known     *recordCache
 }
 
 // Open starts the cluster port, Raft and a sealed barrier. ctx is done when the node stops.
 func Open(ctx context.Context, c Config) (*Member, error) {
-	m := &Member{known: newKnown(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
+	m := &Member{known: newRecordCache(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
 	cfg := c.Raft
 	cfg.NodeID, cfg.Logger = m.id, c.Logger.Named("raft")
 	if c.Files.Dir != "" {
-		cfg.Dir = c.Files.Raft()
+		cfg.Dir = c.Files.RaftDir()
 		if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 			return nil, fmt.Errorf("node: %w", err)
 		}
@@ -73,7 +73,7 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 		_, cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(m.address))
 	} else {
 		port, err := cluster.Listen(cluster.Config{Listen: c.Bind, Advertise: c.Address, Identity: c.Identity,
-			Handler: c.Handler, Admit: m.Admits, ReadIndex: m.answerReadIndex, Logger: c.Logger.Named("cluster")})
+			Handler: c.Handler, Admit: m.CheckCertificate, ReadIndex: m.serveReadIndex, Logger: c.Logger.Named("cluster")})
 		if err != nil {
 			return nil, fmt.Errorf("node: cluster port: %w", err)
 		}
@@ -124,13 +124,13 @@ func (m *Member) StateReplaced() bool {
 	return m.replaced.Swap(at) != at
 }
 
-// Leads returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise
+// VerifyLeader returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise
 // it returns storage.ErrNotLeader or storage.ErrClosed.
-func (m *Member) Leads(ctx context.Context) error {
+func (m *Member) VerifyLeader(ctx context.Context) error {
 	if m == nil {
 		return storage.ErrNotLeader
 	}
-	return m.reads.Leads(ctx)
+	return m.reads.VerifyLeader(ctx)
 }
 
 // CatchUp returns nil once this standby has every write acknowledged before the call. After an error, ask the leader instead.
@@ -144,10 +144,10 @@ func (m *Member) CatchUp(ctx context.Context) error {
 // CaughtUp is like CatchUp, but waits up to a few seconds.
 func (m *Member) CaughtUp() bool { return m.reads.CaughtUp() }
 
-// answerReadIndex returns an index that covers every write acknowledged or read so far. It fails unless this node leads.
-func (m *Member) answerReadIndex(ctx context.Context) (uint64, error) {
+// serveReadIndex returns an index that covers every write acknowledged or read so far. It fails unless this node leads.
+func (m *Member) serveReadIndex(ctx context.Context) (uint64, error) {
 	if !m.opened.Load() { // the port opens just before the store
 		return 0, storage.ErrNotLeader
 	}
-	return m.reads.Current(ctx)
+	return m.reads.LeaderReadIndex(ctx)
 }

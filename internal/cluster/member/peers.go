@@ -44,8 +44,8 @@ func (p PeerState) Stats() autopilot.Stats {
 	return autopilot.Stats{LastContact: p.LastContact, LastTerm: p.LastTerm, LastIndex: p.LastIndex}
 }
 
-// Peer returns a transport to the cluster port at addr.
-func (m *Member) Peer(addr string) http.RoundTripper {
+// PeerTransport returns a transport to the cluster port at addr.
+func (m *Member) PeerTransport(addr string) http.RoundTripper {
 	if m == nil || m.Port == nil {
 		return noPeer{}
 	}
@@ -58,15 +58,15 @@ func (noPeer) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("node: this node has no cluster port")
 }
 
-// Others returns the other members in this node's Raft configuration.
-func (m *Member) Others() []raftstore.Server {
+// OtherMembers returns the other members in this node's Raft configuration.
+func (m *Member) OtherMembers() []raftstore.Server {
 	if m == nil {
 		return nil
 	}
 	return slices.DeleteFunc(m.Store.Servers(), func(s raftstore.Server) bool { return s.ID == m.id })
 }
 
-func (m *Member) Find(id string) (raftstore.Server, bool) {
+func (m *Member) FindMember(id string) (raftstore.Server, bool) {
 	servers := m.Store.Servers()
 	i := slices.IndexFunc(servers, func(s raftstore.Server) bool { return s.ID == id })
 	if i < 0 {
@@ -75,25 +75,25 @@ func (m *Member) Find(id string) (raftstore.Server, bool) {
 	return servers[i], true
 }
 
-// AskState fetches the state of the node at addr, with a timeout of one second.
-func (m *Member) AskState(ctx context.Context, addr string) (PeerState, error) {
+// FetchPeerState fetches the state of the node at addr, with a timeout of one second.
+func (m *Member) FetchPeerState(ctx context.Context, addr string) (PeerState, error) {
 	var st PeerState
-	return st, m.Ask(ctx, time.Second, http.MethodGet, addr, StatePath, nil, &st)
+	return st, m.CallPeer(ctx, time.Second, http.MethodGet, addr, StatePath, nil, &st)
 }
 
-// Ask sends body to the node at addr, with limit as the timeout. It decodes the response into out, unless out is nil.
-func (m *Member) Ask(ctx context.Context, limit time.Duration, method, addr, path string, body io.Reader, out any) error {
+// CallPeer sends body to the node at addr, with limit as the timeout. It decodes the response into out, unless out is nil.
+func (m *Member) CallPeer(ctx context.Context, limit time.Duration, method, addr, path string, body io.Reader, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+addr+path, body)
 	if err != nil {
 		return err
 	}
-	resp, err := m.Peer(addr).RoundTrip(req)
+	resp, err := m.PeerTransport(addr).RoundTrip(req)
 	if err != nil {
 		return err
 	}
-	return ReadAnswer(resp, out)
+	return ReadResponse(resp, out)
 }
 
 // StatusError is a node's response with a status other than 200.
@@ -104,8 +104,8 @@ type StatusError struct {
 
 func (e *StatusError) Error() string { return e.text }
 
-// ReadAnswer decodes up to 1 MiB of JSON into out, unless out is nil. Any status but 200 yields a *StatusError.
-func ReadAnswer(resp *http.Response, out any) error {
+// ReadResponse decodes up to 1 MiB of JSON into out, unless out is nil. Any status but 200 yields a *StatusError.
+func ReadResponse(resp *http.Response, out any) error {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if err != nil {
@@ -120,8 +120,8 @@ func ReadAnswer(resp *http.Response, out any) error {
 	return json.Unmarshal(body, out)
 }
 
-// WriteAnswer writes v as JSON. It ignores errors, because a peer that disconnected retries.
-func WriteAnswer(w http.ResponseWriter, v any) {
+// WriteResponse writes v as JSON. It ignores errors, because a peer that disconnected retries.
+func WriteResponse(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(v)
 }

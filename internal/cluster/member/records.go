@@ -60,9 +60,9 @@ func (rec Record) Revoke(tx *storage.Tx, id string) error {
 	return errors.Join(errs...)
 }
 
-// Admits returns cluster.ErrRemoved for a revoked certificate. It admits any other from the cluster's CAs, because
+// CheckCertificate returns cluster.ErrRemoved for a revoked certificate. It admits any other from the cluster's CAs, because
 // this node may not know the newest member yet. Other errors come from the store.
-func (m *Member) Admits(serial string) error {
+func (m *Member) CheckCertificate(serial string) error {
 	if !m.opened.Load() {
 		return nil // the port opens just before the store; Recheck follows
 	}
@@ -79,8 +79,8 @@ func (m *Member) NonVoter(ctx context.Context, id string) bool {
 	return err == nil && rec.NonVoter
 }
 
-// Trust reads the CAs that members trust.
-func (m *Member) Trust(ctx context.Context) (cluster.Trust, error) {
+// TrustedCAs reads the CAs that members trust.
+func (m *Member) TrustedCAs(ctx context.Context) (cluster.Trust, error) {
 	e, err := m.Store.Get(ctx, TrustPath)
 	if err != nil || !e.Exists() {
 		return cluster.Trust{}, err

@@ -49,11 +49,11 @@ func (a *Addresses) serve(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if _, ok := m.Find(id); !ok { // not a refusal: this node's list may be outdated
+	if _, ok := m.FindMember(id); !ok { // not a refusal: this node's list may be outdated
 		http.Error(w, "the sender is not a member", http.StatusServiceUnavailable)
 		return
 	}
-	if err := a.accept(ctx, m, id, request.Address); err != nil {
+	if err := a.acceptNewAddress(ctx, m, id, request.Address); err != nil {
 		status := statusRefused
 		if errors.Is(err, errDuplicate) {
 			status = statusDuplicate
@@ -68,17 +68,17 @@ func (a *Addresses) serve(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	member.WriteAnswer(w, addressResponse{Updated: leader.Self, LeaderAddr: leader.ClusterAddr})
+	member.WriteResponse(w, addressResponse{Updated: leader.Self, LeaderAddr: leader.ClusterAddr})
 }
 
-// accept verifies that the member id has moved to addr, and redirects Raft there.
-func (a *Addresses) accept(ctx context.Context, m *member.Member, id, addr string) error {
-	listed, err := a.check(m, id, addr)
+// acceptNewAddress verifies that the member id has moved to addr, and redirects Raft there.
+func (a *Addresses) acceptNewAddress(ctx context.Context, m *member.Member, id, addr string) error {
+	listed, err := a.checkMove(m, id, addr)
 	if err != nil || listed == addr {
 		return err
 	}
 	// The old address may still reach the sender, which then reports the new one.
-	if st, err := m.AskState(ctx, listed); err == nil && st.NodeID == id && st.Address != addr {
+	if st, err := m.FetchPeerState(ctx, listed); err == nil && st.NodeID == id && st.Address != addr {
 		return fmt.Errorf("%w %s. To move the node, stop that process and restart this one", errDuplicate, listed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
@@ -89,8 +89,8 @@ func (a *Addresses) accept(ctx context.Context, m *member.Member, id, addr strin
 	return nil
 }
 
-// check returns the listed address of the member id. It returns an error if the member list does not allow a change to addr.
-func (a *Addresses) check(m *member.Member, id, addr string) (listed string, err error) {
+// checkMove returns the listed address of the member id. It returns an error if the member list does not allow a change to addr.
+func (a *Addresses) checkMove(m *member.Member, id, addr string) (listed string, err error) {
 	for _, s := range m.Store.Servers() {
 		if s.ID == id {
 			listed = s.Address
@@ -119,7 +119,7 @@ func (a *Addresses) update(ctx context.Context, m *member.Member, id, addr strin
 	defer cancel()
 	a.roster.mu.Lock() // so that a member that is being removed is not added again
 	defer a.roster.mu.Unlock()
-	listed, err := a.check(m, id, addr)
+	listed, err := a.checkMove(m, id, addr)
 	if err != nil || listed == addr {
 		return err
 	}

@@ -70,8 +70,8 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	return next.Challenger, m, nil
 }
 
-// End invalidates all challenges when this node stops being active.
-func (a *Admission) End() {
+// InvalidateChallenges invalidates all challenges when this node stops being active.
+func (a *Admission) InvalidateChallenges() {
 	if c := a.current.Swap(nil); c != nil {
 		c.Close()
 	}
@@ -120,7 +120,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err != nil {
 		return nil, err
 	}
-	ca, trust, err := signer(ctx, m)
+	ca, trust, err := loadIssuingCA(ctx, m)
 	if err != nil {
 		return nil, err
 	}

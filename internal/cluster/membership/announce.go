@@ -64,14 +64,14 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 	if m == nil || m.Port == nil || a.removed() {
 		return nil
 	}
-	self, ok := m.Find(a.roster.id)
+	self, ok := m.FindMember(a.roster.id)
 	leader, hasLeader := m.Leader()
 	listed := self.Address == a.own
 	if !ok || listed && hasLeader { // without a leader, this node's copy of the list may be outdated
 		return nil
 	}
 	var peers []string
-	for _, s := range m.Others() {
+	for _, s := range m.OtherMembers() {
 		peers = append(peers, s.Address)
 	}
 	accepted, refusal := a.announce(ctx, m, peers)
@@ -104,7 +104,7 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 	var requests sync.WaitGroup
 	for i, addr := range addrs {
 		requests.Go(func() {
-			errs[i] = m.Ask(ctx, announceTimeout, http.MethodPost, addr, addressPath, bytes.NewReader(body), &responses[i])
+			errs[i] = m.CallPeer(ctx, announceTimeout, http.MethodPost, addr, addressPath, bytes.NewReader(body), &responses[i])
 		})
 	}
 	requests.Wait()

@@ -37,12 +37,12 @@ const maxCAAge = 365 * 24 * time.Hour
 // errForeignCA means that the stored CA came from another cluster's snapshot.
 var errForeignCA = engine.Errorf(engine.Unavailable, "the cluster CA is being replaced after a restore: try again in a moment")
 
-// Authority replaces the CA of the cluster port while this node is active.
-type Authority struct {
+// CARotator replaces the CA of the cluster port while this node is active.
+type CARotator struct {
 	node    Node
 	changes *sync.Mutex // Roster.mu
-	echoes  *echoes
-	poke    func() // wakes Tend
+	echoes  *peerReports
+	poke    func() // wakes RunMaintenance
 	logger  hclog.Logger
 }
 
@@ -55,27 +55,27 @@ func readCA(ctx context.Context, r storage.Reader, path string) (*cluster.CA, er
 	return cluster.ParseCA(e.Value)
 }
 
-// signer returns the issuing CA and the trusted CAs.
-func signer(ctx context.Context, m *member.Member) (*cluster.CA, cluster.Trust, error) {
+// loadIssuingCA returns the issuing CA and the trusted CAs.
+func loadIssuingCA(ctx context.Context, m *member.Member) (*cluster.CA, cluster.Trust, error) {
 	ca, err := readCA(ctx, m.Barrier, member.CAPath)
 	if err != nil {
 		return nil, cluster.Trust{}, err
 	}
-	trust, err := m.Trust(ctx)
+	trust, err := m.TrustedCAs(ctx)
 	if err == nil && (ca == nil || !trust.Has(ca.ID())) {
 		err = errForeignCA
 	}
 	return ca, trust, err
 }
 
-// caState is the input of step: the versions of the stored records, and the issuing CA's creation time.
+// caState is the input of stepRotation: the versions of the stored records, and the issuing CA's creation time.
 type caState struct {
 	issuing, next, trust uint64
 	made                 time.Time
 }
 
-// tend calls step, unless nothing has changed since it was last idle. That avoids reading the CA's key every second.
-func (a *Authority) tend(ctx context.Context, m *member.Member, idle *caState) error {
+// stepIfChanged calls stepRotation, unless nothing has changed since it was last idle. That avoids reading the CA's key every second.
+func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *caState) error {
 	now := caState{made: idle.made}
 	var errs [3]error
 	now.issuing, errs[0] = m.Barrier.Version(ctx, member.CAPath)
@@ -87,7 +87,7 @@ func (a *Authority) tend(ctx context.Context, m *member.Member, idle *caState) e
 	if now == *idle && time.Since(idle.made) < maxCAAge {
 		return nil
 	}
-	st, err := a.step(ctx, m)
+	st, err := a.stepRotation(ctx, m)
 	*idle = caState{}
 	if err == nil && st.Phase == "idle" {
 		now.made = st.Made
@@ -96,8 +96,8 @@ func (a *Authority) tend(ctx context.Context, m *member.Member, idle *caState) e
 	return err
 }
 
-// step starts or advances a CA replacement if one is due, and returns its status.
-func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, error) {
+// stepRotation starts or advances a CA replacement if one is due, and returns its status.
+func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.ClusterCA, error) {
 	a.changes.Lock()
 	defer a.changes.Unlock()
 	issuing, err := readCA(ctx, m.Barrier, member.CAPath)
@@ -108,7 +108,7 @@ func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, 
 	if err != nil {
 		return sys.ClusterCA{}, err
 	}
-	trust, err := m.Trust(ctx)
+	trust, err := m.TrustedCAs(ctx)
 	if err != nil {
 		return sys.ClusterCA{}, err
 	}
@@ -117,11 +117,11 @@ func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, 
 		st.Issuing, st.Made = issuing.ID(), issuing.Made()
 	}
 	switch {
-	case next != nil && !trust.Has(next.ID()), // interrupted in begin, or restored from a snapshot
+	case next != nil && !trust.Has(next.ID()), // interrupted in beginRotation, or restored from a snapshot
 		next == nil && (issuing == nil || !trust.Has(issuing.ID())), // restored from another cluster
 		next == nil && len(trust.IDs()) == 1 && time.Since(issuing.Made()) > maxCAAge:
 		st.Phase = "trusting"
-		return st, a.begin(ctx, m, trust)
+		return st, a.beginRotation(ctx, m, trust)
 	case next == nil && len(trust.IDs()) == 1:
 		return st, nil
 	}
@@ -129,13 +129,13 @@ func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, 
 	if next == nil {
 		st.Phase = "renewing"
 	}
-	st.WaitingFor, err = a.advance(ctx, m, issuing, next, trust)
+	st.WaitingFor, err = a.advanceRotation(ctx, m, issuing, next, trust)
 	return st, err
 }
 
-// advance takes the next step of a replacement, or returns the nodes that it must wait for.
-func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust) (waiting []string, err error) {
-	told := a.echoes.survey(ctx, m)
+// advanceRotation takes the next step of a replacement, or returns the nodes that it must wait for.
+func (a *CARotator) advanceRotation(ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust) (waiting []string, err error) {
+	told := a.echoes.pollMembers(ctx, m)
 	late := func(done func(member.PeerState) bool) []string {
 		ids := []string{}
 		for _, s := range m.Store.Servers() {
@@ -151,19 +151,19 @@ func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next
 	case len(waiting) > 0:
 		return waiting, nil
 	case next != nil:
-		return waiting, a.promote(ctx, m, next, trust)
+		return waiting, a.promoteCA(ctx, m, next, trust)
 	case trust.Issuing() != issuing.ID(): // an active node crashed during promote
-		return waiting, a.publish(ctx, m, trust.First(issuing))
+		return waiting, a.publishTrust(ctx, m, trust.First(issuing))
 	}
 	if waiting = late(func(p member.PeerState) bool { return p.Issuer == issuing.ID() }); len(waiting) > 0 {
 		return waiting, nil
 	}
 	a.logger.Info("the cluster CA was replaced", "ca", issuing.ID())
-	return waiting, a.publish(ctx, m, cluster.Only(issuing))
+	return waiting, a.publishTrust(ctx, m, cluster.Only(issuing))
 }
 
-// begin creates a new CA and adds it to the trusted set.
-func (a *Authority) begin(ctx context.Context, m *member.Member, trust cluster.Trust) error {
+// beginRotation creates a new CA and adds it to the trusted set.
+func (a *CARotator) beginRotation(ctx context.Context, m *member.Member, trust cluster.Trust) error {
 	next, err := cluster.NewCA()
 	if err != nil {
 		return err
@@ -179,11 +179,11 @@ func (a *Authority) begin(ctx context.Context, m *member.Member, trust cluster.T
 		return fmt.Errorf("node: store the next CA: %w", err)
 	}
 	a.logger.Info("replacing the cluster CA", "ca", next.ID())
-	return a.publish(ctx, m, trust.Add(next))
+	return a.publishTrust(ctx, m, trust.Add(next))
 }
 
-// promote makes next the issuing CA. Every member must already trust it.
-func (a *Authority) promote(ctx context.Context, m *member.Member, next *cluster.CA, trust cluster.Trust) error {
+// promoteCA makes next the issuing CA. Every member must already trust it.
+func (a *CARotator) promoteCA(ctx context.Context, m *member.Member, next *cluster.CA, trust cluster.Trust) error {
 	text, err := next.Marshal()
 	if err != nil {
 		return err
@@ -195,11 +195,11 @@ func (a *Authority) promote(ctx context.Context, m *member.Member, next *cluster
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: store the issuing CA: %w", err)
 	}
-	return a.publish(ctx, m, trust.First(next))
+	return a.publishTrust(ctx, m, trust.First(next))
 }
 
-// publish stores t as the trusted set, and deletes the certificate records of all other CAs.
-func (a *Authority) publish(ctx context.Context, m *member.Member, t cluster.Trust) error {
+// publishTrust stores t as the trusted set, and deletes the certificate records of all other CAs.
+func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluster.Trust) error {
 	tx := storage.Begin(m.Store)
 	tx.Put(member.TrustPath, t.PEM())
 	for key, err := range m.Store.Keys(ctx, member.RecordPrefix, "") {
@@ -239,7 +239,7 @@ func (a *Authority) publish(ctx context.Context, m *member.Member, t cluster.Tru
 }
 
 // ClusterCA implements sys.Members.
-func (a *Authority) ClusterCA(ctx context.Context) (sys.ClusterCA, error) {
+func (a *CARotator) ClusterCA(ctx context.Context) (sys.ClusterCA, error) {
 	m, err := a.node.Active()
 	if err != nil {
 		return sys.ClusterCA{}, err
@@ -247,11 +247,11 @@ func (a *Authority) ClusterCA(ctx context.Context) (sys.ClusterCA, error) {
 	if m.Port == nil {
 		return sys.ClusterCA{}, ErrAlone
 	}
-	return a.step(ctx, m)
+	return a.stepRotation(ctx, m)
 }
 
 // RotateClusterCA implements sys.Members.
-func (a *Authority) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) {
+func (a *CARotator) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) {
 	st, err := a.ClusterCA(ctx)
 	if err != nil {
 		return st, err
@@ -265,11 +265,11 @@ func (a *Authority) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) 
 	}
 	a.changes.Lock()
 	defer a.changes.Unlock()
-	trust, err := m.Trust(ctx)
+	trust, err := m.TrustedCAs(ctx)
 	if err != nil {
 		return st, err
 	}
-	if err := a.begin(ctx, m, trust); err != nil {
+	if err := a.beginRotation(ctx, m, trust); err != nil {
 		return st, err
 	}
 	st.Phase = "trusting"

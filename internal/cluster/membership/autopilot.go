@@ -22,7 +22,7 @@ const AutopilotPath = "core/autopilot"
 type Autopilot struct {
 	node        Node
 	roster      *Roster
-	echoes      *echoes
+	echoes      *peerReports
 	clusterAddr string // of this node
 	logger      hclog.Logger
 
@@ -35,7 +35,7 @@ func (a *Autopilot) start(ctx context.Context, m *member.Member) {
 		return
 	}
 	a.echoes.reset()
-	a.pilot.Store(autopilot.Start(m.Store.Raft(), piloted{a, ctx, m}, 0, 0, a.logger))
+	a.pilot.Store(autopilot.Start(m.Store.Raft(), autopilotCluster{a, ctx, m}, 0, 0, a.logger))
 }
 
 func (a *Autopilot) stop() {
@@ -44,18 +44,18 @@ func (a *Autopilot) stop() {
 	}
 }
 
-// piloted implements autopilot.Cluster.
-type piloted struct {
+// autopilotCluster implements autopilot.Cluster.
+type autopilotCluster struct {
 	a   *Autopilot
 	ctx context.Context // done when the node stops
 	m   *member.Member
 }
 
 // Config implements autopilot.Cluster.
-func (p piloted) Config() autopilot.Config { return configuration(p.m, p.a.logger) }
+func (p autopilotCluster) Config() autopilot.Config { return loadAutopilotConfig(p.m, p.a.logger) }
 
-// configuration returns the stored configuration, or the defaults.
-func configuration(m *member.Member, logger hclog.Logger) autopilot.Config {
+// loadAutopilotConfig returns the stored configuration, or the defaults.
+func loadAutopilotConfig(m *member.Member, logger hclog.Logger) autopilot.Config {
 	c := autopilot.Default()
 	e, err := m.Store.Get(context.Background(), AutopilotPath)
 	if err != nil || !e.Exists() {
@@ -69,7 +69,7 @@ func configuration(m *member.Member, logger hclog.Logger) autopilot.Config {
 }
 
 // Members implements autopilot.Cluster.
-func (p piloted) Members() []autopilot.Member {
+func (p autopilotCluster) Members() []autopilot.Member {
 	var out []autopilot.Member
 	for _, s := range p.m.Store.Servers() {
 		m := autopilot.Member{ID: s.ID, NonVoter: p.m.NonVoter(context.Background(), s.ID)}
@@ -86,10 +86,10 @@ func (p piloted) Members() []autopilot.Member {
 }
 
 // Ask implements autopilot.Cluster.
-func (p piloted) Ask(ctx context.Context) { p.a.echoes.survey(ctx, p.m) }
+func (p autopilotCluster) Ask(ctx context.Context) { p.a.echoes.pollMembers(ctx, p.m) }
 
 // Remove implements autopilot.Cluster.
-func (p piloted) Remove(id string) {
+func (p autopilotCluster) Remove(id string) {
 	p.a.logger.Warn("autopilot is removing a member that has been unreachable for too long", "node_id", id)
 	go func() { // autopilot must not block
 		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
@@ -122,7 +122,7 @@ func (a *Autopilot) AutopilotState(context.Context) (autopilot.State, error) {
 // AutopilotConfig implements sys.Members.
 func (a *Autopilot) AutopilotConfig(context.Context) (autopilot.Config, error) {
 	m := a.node.Member()
-	return configuration(m, a.logger), nil
+	return loadAutopilotConfig(m, a.logger), nil
 }
 
 // SetAutopilotConfig implements sys.Members.
@@ -149,7 +149,7 @@ func (a *Autopilot) HANodes(ctx context.Context) ([]sys.HANode, error) {
 	if m.Port == nil {
 		return out, nil
 	}
-	a.echoes.survey(ctx, m)
+	a.echoes.pollMembers(ctx, m)
 	for _, s := range m.Store.Servers() {
 		e, ok := a.echoes.get(s.ID)
 		if s.ID == a.roster.id || !ok {

@@ -27,8 +27,8 @@ type credentials struct {
 	mu sync.Mutex // serializes changes to the identity
 }
 
-// follow adopts a newer set of trusted CAs.
-func (c *credentials) follow(ctx context.Context, m *member.Member) error {
+// adoptTrust adopts a newer set of trusted CAs.
+func (c *credentials) adoptTrust(ctx context.Context, m *member.Member) error {
 	now := m.Port.Identity()
 	v, err := m.Store.Version(ctx, member.TrustPath)
 	if err != nil || v <= now.Trust().Version {
@@ -36,7 +36,7 @@ func (c *credentials) follow(ctx context.Context, m *member.Member) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	trust, err := m.Trust(ctx)
+	trust, err := m.TrustedCAs(ctx)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 		return errors.New("no leader is known")
 	}
 	// The cluster records every certificate, so check that the file is writable before requesting one.
-	if err := c.resave(m); err != nil {
+	if err := c.resaveIdentity(m); err != nil {
 		return err
 	}
 	key, csr, err := cluster.NewCSR(c.files.NodeID)
@@ -77,7 +77,7 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	if l.Self {
 		cert, err = c.certify(ctx, c.files.NodeID, csr)
 	} else {
-		cert, err = askCertificate(ctx, m, l.ClusterAddr, csr)
+		cert, err = requestCertificate(ctx, m, l.ClusterAddr, csr)
 	}
 	if err != nil {
 		return err
@@ -92,14 +92,14 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	return c.set(m, id)
 }
 
-func (c *credentials) resave(m *member.Member) error {
+func (c *credentials) resaveIdentity(m *member.Member) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.files.SaveIdentity(m.Port.Identity())
 }
 
-func askCertificate(ctx context.Context, m *member.Member, addr string, csr []byte) ([]byte, error) {
+func requestCertificate(ctx context.Context, m *member.Member, addr string, csr []byte) ([]byte, error) {
 	var out struct{ Cert []byte }
-	err := m.Ask(ctx, 5*time.Second, http.MethodPost, addr, certificatePath, bytes.NewReader(csr), &out)
+	err := m.CallPeer(ctx, 5*time.Second, http.MethodPost, addr, certificatePath, bytes.NewReader(csr), &out)
 	return out.Cert, err
 }

@@ -49,14 +49,14 @@ type Departure struct {
 	seal    func(context.Context) error
 	logger  hclog.Logger
 
-	removed atomic.Bool               // the cluster has confirmed the removal
-	leaving atomic.Bool               // this node is about to stop, or to leave the cluster
-	intent  atomic.Pointer[intention] // an earlier process's request to leave; nil if there is none or its outcome is known
+	removed atomic.Bool                 // the cluster has confirmed the removal
+	leaving atomic.Bool                 // this node is about to stop, or to leave the cluster
+	intent  atomic.Pointer[leaveIntent] // an earlier process's request to leave; nil if there is none or its outcome is known
 }
 
-// Prepare tells the others that this node is about to stop or leave, so that none of them transfers
+// Announce tells the others that this node is about to stop or leave, so that none of them transfers
 // leadership to it.
-func (d *Departure) Prepare() { d.leaving.Store(true) }
+func (d *Departure) Announce() { d.leaving.Store(true) }
 
 // Leave removes this node from its cluster, if it has one, and retries until ctx is done. After it succeeds, only closing the node
 // remains. After an error, the node assumes that it is still a member, and checks at its next start.
@@ -78,7 +78,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 	if voters == 0 {
 		return errLastVoter
 	}
-	in := intention{NodeID: d.files.NodeID, Serial: m.Port.Identity().Serial(), Time: time.Now().UTC()}
+	in := leaveIntent{NodeID: d.files.NodeID, Serial: m.Port.Identity().Serial(), Time: time.Now().UTC()}
 	if err := d.files.saveIntention(in); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 
 // askToLeave makes one attempt. It returns nil if the cluster confirms that this node is removed.
 func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
-	if errors.Is(m.Admits(m.Port.Identity().Serial()), cluster.ErrRemoved) {
+	if errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaveLimit)
@@ -124,7 +124,7 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 		}
 		return errors.New("leadership is being transferred to another node")
 	}
-	err := m.Ask(ctx, leaveLimit, http.MethodPost, l.ClusterAddr, leavePath, nil, nil)
+	err := m.CallPeer(ctx, leaveLimit, http.MethodPost, l.ClusterAddr, leavePath, nil, nil)
 	if err == nil {
 		return nil
 	}
@@ -138,23 +138,23 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 // Removed reports whether this node knows that it was removed from its cluster.
 func (d *Departure) Removed() bool { return d.removed.Load() }
 
-// notice detects this node's removal from its own state or, if it has no leader, by asking other members.
-func (d *Departure) notice(ctx context.Context, m *member.Member) {
+// detectRemoval detects this node's removal from its own state or, if it has no leader, by asking other members.
+func (d *Departure) detectRemoval(ctx context.Context, m *member.Member) {
 	if d.removed.Load() || d.leaving.Load() {
 		return
 	}
-	if errors.Is(m.Admits(m.Port.Identity().Serial()), cluster.ErrRemoved) {
-		d.leave(ctx)
+	if errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved) {
+		d.stopServing(ctx)
 		return
 	}
 	servers := m.Store.Servers()
 	_, _, led := m.Store.Leader()
 	if led && slices.ContainsFunc(servers, isServer(d.files.NodeID)) {
-		d.stays()
+		d.cancelLeaveRequest()
 		return
 	}
 	if d.toldRemoved(ctx, m) {
-		d.leave(ctx)
+		d.stopServing(ctx)
 	}
 }
 
@@ -171,8 +171,8 @@ func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 	return false
 }
 
-// leave permanently stops serving after this node was removed.
-func (d *Departure) leave(ctx context.Context) {
+// stopServing permanently stops serving after this node was removed.
+func (d *Departure) stopServing(ctx context.Context) {
 	if d.endToRejoin() {
 		return
 	}
@@ -189,7 +189,7 @@ func (d *Departure) leave(ctx context.Context) {
 
 // mayRejoin reports whether this node has retry_join, and no peers.json asks to recover a cluster from its data.
 func (d *Departure) mayRejoin() bool {
-	_, err := os.Stat(filepath.Join(d.files.Raft(), "peers.json"))
+	_, err := os.Stat(filepath.Join(d.files.RaftDir(), "peers.json"))
 	return d.rejoins && errors.Is(err, fs.ErrNotExist)
 }
 
@@ -245,8 +245,8 @@ func (d *Departure) endToRejoin() bool {
 	return true
 }
 
-// stays drops an earlier process's unconfirmed request to leave, because this node is still a member.
-func (d *Departure) stays() {
+// cancelLeaveRequest drops an earlier process's unconfirmed request to leave, because this node is still a member.
+func (d *Departure) cancelLeaveRequest() {
 	if d.intent.Swap(nil) == nil {
 		return
 	}

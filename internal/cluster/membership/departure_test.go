@@ -36,12 +36,12 @@ func departed(t *testing.T, left bool) *Departure {
 	if err := d.files.SaveIdentity(id); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir(d.files.Raft(), 0o700); err != nil {
+	if err := os.Mkdir(d.files.RaftDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	put(t, filepath.Join(d.files.Raft(), "log"), "entries")
+	put(t, filepath.Join(d.files.RaftDir(), "log"), "entries")
 	put(t, d.files.markerFile(), "{}")
-	if err := d.files.saveIntention(intention{NodeID: "n0", Serial: id.Serial(), Time: time.Now(), Left: left}); err != nil {
+	if err := d.files.saveIntention(leaveIntent{NodeID: "n0", Serial: id.Serial(), Time: time.Now(), Left: left}); err != nil {
 		t.Fatal(err)
 	}
 	return d
@@ -94,10 +94,10 @@ func TestSetAsideIsFinished(t *testing.T) {
 // A folder that was emptied of all but the word that the node has left is an empty one.
 func TestSetAsideOfNothing(t *testing.T) {
 	d := departed(t, true)
-	if err := os.RemoveAll(d.files.Raft()); err != nil {
+	if err := os.RemoveAll(d.files.RaftDir()); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(d.files.Identity()); err != nil {
+	if err := os.Remove(d.files.IdentityPath()); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.Resume(); err != nil || there(d, leavingFile) {
@@ -124,7 +124,7 @@ func TestIntentionsThatCountForNothing(t *testing.T) {
 	if err := d.Resume(); err != nil || !there(d, "raft/log", "node-identity.pem", leavingFile) || d.intent.Load() == nil {
 		t.Errorf("an unanswered question: %v", err)
 	}
-	d.stays()
+	d.cancelLeaveRequest()
 	if there(d, leavingFile) || d.endToRejoin() {
 		t.Error("the question of a member is not forgotten")
 	}

@@ -15,8 +15,8 @@ import (
 
 type leavingFiles struct{ member.Files }
 
-// intention is the content of leavingFile.
-type intention struct {
+// leaveIntent is the content of leavingFile.
+type leaveIntent struct {
 	NodeID string    `json:"node_id"`
 	Serial string    `json:"serial"` // of its certificate at the time
 	Time   time.Time `json:"time"`
@@ -39,12 +39,12 @@ func (f leavingFiles) setAside(begin bool) error {
 		return err
 	}
 	if begin {
-		err := os.Rename(f.Identity(), filepath.Join(aside, filepath.Base(f.Identity())))
+		err := os.Rename(f.IdentityPath(), filepath.Join(aside, filepath.Base(f.IdentityPath())))
 		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // must be durable first
 			return err
 		}
 	}
-	for _, path := range []string{f.Raft(), f.markerFile()} {
+	for _, path := range []string{f.RaftDir(), f.markerFile()} {
 		if err := os.Rename(path, filepath.Join(aside, filepath.Base(path))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -52,7 +52,7 @@ func (f leavingFiles) setAside(begin bool) error {
 	return errors.Join(atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path()))
 }
 
-func (f leavingFiles) loadIntention() (*intention, error) {
+func (f leavingFiles) loadIntention() (*leaveIntent, error) {
 	text, err := os.ReadFile(f.Path(leavingFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -67,8 +67,8 @@ func (f leavingFiles) loadIntention() (*intention, error) {
 	return in, nil
 }
 
-func parseIntention(text []byte) (*intention, error) {
-	var in intention
+func parseIntention(text []byte) (*leaveIntent, error) {
+	var in leaveIntent
 	if err := json.Unmarshal(text, &in); err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func parseIntention(text []byte) (*intention, error) {
 }
 
 // saveIntention records durably that this node is leaving.
-func (f leavingFiles) saveIntention(in intention) error {
+func (f leavingFiles) saveIntention(in leaveIntent) error {
 	if f.Dir == "" {
 		return nil
 	}

@@ -14,5 +14,5 @@ func TestStored(t *testing.T) {
 	config := autopilot.Default()
 	storagetest.Vectors(t, "../../../docs/format/vectors/cluster.txt",
 		&config,
-		&intention{NodeID: "vault-2", Serial: "1f", Time: at, Left: true})
+		&leaveIntent{NodeID: "vault-2", Serial: "1f", Time: at, Left: true})
 }

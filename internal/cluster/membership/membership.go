@@ -20,7 +20,7 @@ import (
 
 const (
 	tendEvery = time.Second
-	// followEvery rate-limits Follow, because the state changes constantly under load.
+	// followEvery rate-limits SyncTrust, because the state changes constantly under load.
 	followEvery = 100 * time.Millisecond
 )
 
@@ -49,7 +49,7 @@ type Config struct {
 // Membership manages this node's membership and, while it is active, that of the others.
 type Membership struct {
 	*Roster
-	*Authority
+	*CARotator
 	*Autopilot
 	Admission *Admission
 	Departure *Departure
@@ -57,19 +57,19 @@ type Membership struct {
 
 	config      Config
 	credentials *credentials
-	poked       chan struct{} // wakes Tend
+	poked       chan struct{} // wakes RunMaintenance
 }
 
 func New(node Node, c Config) *Membership {
 	m := &Membership{config: c, poked: make(chan struct{}, 1)}
-	heard := &echoes{own: m.state}
+	heard := &peerReports{own: m.state}
 	m.Roster = &Roster{node: node, id: c.Files.NodeID, echoes: heard, logger: c.Logger}
-	m.Authority = &Authority{node: node, changes: &m.Roster.mu, echoes: heard, poke: m.poke, logger: c.Logger}
+	m.CARotator = &CARotator{node: node, changes: &m.Roster.mu, echoes: heard, poke: m.wakeMaintenance, logger: c.Logger}
 	m.Autopilot = &Autopilot{node: node, roster: m.Roster, echoes: heard, clusterAddr: c.ClusterAddr, logger: c.Logger}
 	m.Admission = &Admission{roster: m.Roster}
 	m.Departure = &Departure{node: node, files: leavingFiles{c.Files}, rejoins: c.Rejoins, seal: c.Seal, logger: c.Logger}
 	m.Addresses = &Addresses{roster: m.Roster, own: c.ClusterAddr, podByAddress: c.PodByAddress, removed: m.Departure.Removed}
-	m.credentials = &credentials{files: c.Files, removed: m.Departure.Removed, certify: m.certify, logger: c.Logger}
+	m.credentials = &credentials{files: c.Files, removed: m.Departure.Removed, certify: m.signCSR, logger: c.Logger}
 	return m
 }
 
@@ -81,7 +81,7 @@ func (m *Membership) Serve(mux *http.ServeMux) {
 			http.Error(w, "this node is starting", http.StatusServiceUnavailable)
 			return
 		}
-		member.WriteAnswer(w, m.state(now))
+		member.WriteResponse(w, m.state(now))
 	})
 	mux.HandleFunc("POST "+certificatePath, m.serveCertificate)
 	mux.HandleFunc("POST "+leavePath, m.serveLeave)
@@ -115,8 +115,8 @@ func lastTerm(m *member.Member) uint64 {
 	return term
 }
 
-// Follow keeps the cluster port's trusted CAs and revoked certificates in sync with the state, until ctx is done.
-func (m *Membership) Follow(ctx context.Context) {
+// SyncTrust keeps the cluster port's trusted CAs and revoked certificates in sync with the state, until ctx is done.
+func (m *Membership) SyncTrust(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
@@ -125,7 +125,7 @@ func (m *Membership) Follow(ctx context.Context) {
 		}
 		written := now.Store.NextApplied()
 		now.Port.Recheck()
-		if err := m.credentials.follow(ctx, now); err != nil {
+		if err := m.credentials.adoptTrust(ctx, now); err != nil {
 			m.config.Logger.Error("cannot apply a change of the cluster CA", "error", err)
 		}
 		select {
@@ -137,8 +137,8 @@ func (m *Membership) Follow(ctx context.Context) {
 	}
 }
 
-// Tend runs the periodic tasks that need the network, until ctx is done.
-func (m *Membership) Tend(ctx context.Context) {
+// RunMaintenance runs the periodic tasks that need the network, until ctx is done.
+func (m *Membership) RunMaintenance(ctx context.Context) {
 	defer m.Autopilot.stop()
 	var idle caState
 	for wait.Pause(ctx, clocktick.Until(tendEvery), m.poked) {
@@ -146,7 +146,7 @@ func (m *Membership) Tend(ctx context.Context) {
 		if now == nil || now.Port == nil {
 			continue
 		}
-		m.Departure.notice(ctx, now)
+		m.Departure.detectRemoval(ctx, now)
 		if err := m.credentials.renew(ctx, now); err != nil {
 			m.config.Logger.Debug("cannot renew this node's certificate yet", "error", err)
 		}
@@ -158,14 +158,14 @@ func (m *Membership) Tend(ctx context.Context) {
 		if err := m.dropStrays(ctx, now); err != nil {
 			m.config.Logger.Warn("cannot revoke the certificate of a node that was removed", "error", err)
 		}
-		if err := m.Authority.tend(ctx, now, &idle); err != nil {
+		if err := m.CARotator.stepIfChanged(ctx, now, &idle); err != nil {
 			m.config.Logger.Warn("cannot continue replacing the cluster CA", "error", err)
 		}
 	}
 }
 
-// poke wakes Tend.
-func (m *Membership) poke() {
+// wakeMaintenance wakes RunMaintenance.
+func (m *Membership) wakeMaintenance() {
 	select {
 	case m.poked <- struct{}{}:
 	default:

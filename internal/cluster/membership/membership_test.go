@@ -35,18 +35,18 @@ func (fakeNode) Fail(error) {}
 // No background loop runs, so only the test changes the node's identity and its file.
 func withoutLoops(t *testing.T) (*Membership, *member.Member) {
 	t.Helper()
-	m, files, _ := membertest.Lead(t, seal.Shamir)
+	m, files, _ := membertest.StartLeader(t, seal.Shamir)
 	return New(fakeNode{m}, Config{Files: files, ClusterAddr: "127.0.0.1:1", Seal: func(context.Context) error { m.Barrier.Seal(); return nil }, Logger: hclog.NewNullLogger()}), m
 }
 
-// one returns such a membership, and runs Follow and Tend until the test ends.
+// one returns such a membership, and runs SyncTrust and RunMaintenance until the test ends.
 func one(t *testing.T) (*Membership, *member.Member) {
 	t.Helper()
 	n, m := withoutLoops(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
-	done.Go(func() { n.Follow(ctx) })
-	done.Go(func() { n.Tend(ctx) })
+	done.Go(func() { n.SyncTrust(ctx) })
+	done.Go(func() { n.RunMaintenance(ctx) })
 	t.Cleanup(func() {
 		stop()
 		done.Wait()
@@ -59,7 +59,7 @@ func one(t *testing.T) (*Membership, *member.Member) {
 func TestForeignCA(t *testing.T) {
 	t.Parallel()
 	n, m := one(t)
-	before, err := m.Trust(t.Context())
+	before, err := m.TrustedCAs(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestForeignCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	poll.Until(t, "a CA of its own", func() bool {
-		now, err := m.Trust(t.Context())
+		now, err := m.TrustedCAs(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,12 +109,12 @@ func TestRemovalIsCompleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	poll.Until(t, "the revocation", func() bool {
-		return errors.Is(m.Admits("abc"), cluster.ErrRemoved) && errors.Is(m.Admits("def"), cluster.ErrRemoved)
+		return errors.Is(m.CheckCertificate("abc"), cluster.ErrRemoved) && errors.Is(m.CheckCertificate("def"), cluster.ErrRemoved)
 	})
 	if _, known, err := member.ReadRecord(t.Context(), m.Store, "ghost"); err != nil || known {
 		t.Errorf("the record is still there: %v", err)
 	}
-	if err := m.Admits(m.Port.Identity().Serial()); err != nil {
+	if err := m.CheckCertificate(m.Port.Identity().Serial()); err != nil {
 		t.Errorf("the node refuses itself: %v", err)
 	}
 }
@@ -135,7 +135,7 @@ func TestTrustDoesNotGoBack(t *testing.T) {
 	n.credentials.mu.Lock()
 	m.Port.SetIdentity(m.Port.Identity().With(newer))
 	n.credentials.mu.Unlock()
-	if err := n.credentials.follow(t.Context(), m); err != nil {
+	if err := n.credentials.adoptTrust(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
 	if !m.Port.Identity().Trust().Has(other.ID()) {
@@ -148,7 +148,7 @@ func TestTrustDoesNotGoBack(t *testing.T) {
 func TestUnknownIsNotRemoved(t *testing.T) {
 	t.Parallel()
 	n, m := one(t)
-	ca, trust, err := signer(t.Context(), m)
+	ca, trust, err := loadIssuingCA(t.Context(), m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +178,7 @@ func TestUnknownIsNotRemoved(t *testing.T) {
 	if out, err := other.Removed(t.Context(), m.Port.Addr().String()); err == nil || out {
 		t.Errorf("by a node that cannot know: removed %t, %v", out, err)
 	}
-	n.Departure.notice(t.Context(), m)
+	n.Departure.detectRemoval(t.Context(), m)
 	if n.Departure.Removed() {
 		t.Error("a node that cannot read its own state takes itself for removed")
 	}
@@ -216,10 +216,10 @@ func TestRemovedIsNotPromoted(t *testing.T) {
 func TestCertificateThatCannotBeKept(t *testing.T) {
 	t.Parallel()
 	n, m := withoutLoops(t)
-	if err := os.Remove(n.config.Files.Identity()); err != nil {
+	if err := os.Remove(n.config.Files.IdentityPath()); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(filepath.Join(n.config.Files.Identity(), "x"), 0o700); err != nil { // nothing takes its place
+	if err := os.MkdirAll(filepath.Join(n.config.Files.IdentityPath(), "x"), 0o700); err != nil { // nothing takes its place
 		t.Fatal(err)
 	}
 	before, _, err := member.ReadRecord(t.Context(), m.Store, "n0")

@@ -35,7 +35,7 @@ const maxCSR = 16 << 10
 type Roster struct {
 	node   Node
 	id     string // of this node
-	echoes *echoes
+	echoes *peerReports
 	logger hclog.Logger
 
 	mu sync.Mutex // serializes admissions, removals and CA replacement steps
@@ -142,24 +142,24 @@ func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
 // serveLeave removes the member that asks, and no other.
 func (r *Roster) serveLeave(w http.ResponseWriter, req *http.Request) {
 	id, _ := cluster.PeerID(req.Context())
-	if err := r.dismiss(req.Context(), id); err != nil {
+	if err := r.removeOnRequest(req.Context(), id); err != nil {
 		r.logger.Warn("cannot remove a node that asked to leave the cluster", "node_id", id, "error", err)
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
 }
 
-// dismiss removes id at its own request, unless the others would lack a responding majority. Such a removal would
+// removeOnRequest removes id at its own request, unless the others would lack a responding majority. Such a removal would
 // take effect, but could be neither committed nor undone.
-func (r *Roster) dismiss(ctx context.Context, id string) error {
+func (r *Roster) removeOnRequest(ctx context.Context, id string) error {
 	m := r.node.Member()
 	if m == nil || m.Term() == 0 { // a sealed leader will do: none of this is behind the barrier
 		return storage.ErrNotLeader
 	}
-	leaver, ok := m.Find(id)
+	leaver, ok := m.FindMember(id)
 	if !ok { // already removed, but its certificate may still be valid
 		return r.dropStrays(ctx, m)
 	}
-	told := r.echoes.survey(ctx, m)
+	told := r.echoes.pollMembers(ctx, m)
 	voters, well := 0, 0
 	for _, s := range m.Store.Servers() {
 		if !s.Voter || s.ID == id {
@@ -218,17 +218,17 @@ func (r *Roster) serveCertificate(w http.ResponseWriter, req *http.Request) {
 	csr, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxCSR))
 	var cert []byte
 	if err == nil {
-		cert, err = r.certify(req.Context(), id, csr)
+		cert, err = r.signCSR(req.Context(), id, csr)
 	}
 	if err != nil {
 		r.logger.Warn("cannot renew the certificate of a node", "node_id", id, "error", err)
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	member.WriteAnswer(w, struct{ Cert []byte }{cert})
+	member.WriteResponse(w, struct{ Cert []byte }{cert})
 }
 
-func (r *Roster) certify(ctx context.Context, id string, csr []byte) ([]byte, error) {
+func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, error) {
 	m, err := r.node.Active()
 	if err != nil {
 		return nil, err
@@ -238,7 +238,7 @@ func (r *Roster) certify(ctx context.Context, id string, csr []byte) ([]byte, er
 	if !slices.ContainsFunc(m.Store.Servers(), isServer(id)) {
 		return nil, fmt.Errorf("%q is not a member of the cluster", id)
 	}
-	ca, _, err := signer(ctx, m)
+	ca, _, err := loadIssuingCA(ctx, m)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 const (
 	auditScanPath    = "/cluster/v1/audit-scan"
 	auditScanTimeout = 5 * time.Second
-	maxAuditScanBody = 8 << 20 // a Scan has up to 5 MiB of records, in base64; Member.Ask accepts only 1 MiB
+	maxAuditScanBody = 8 << 20 // a Scan has up to 5 MiB of records, in base64; Member.CallPeer accepts only 1 MiB
 )
 
 // auditScan carries the parts of an audit search between members.
@@ -36,14 +36,14 @@ func (a auditScan) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			result = scan
 		}
 	}
-	member.WriteAnswer(w, result)
+	member.WriteResponse(w, result)
 }
 
 var _ audit.Peers = system{}
 
 // PeerIDs implements audit.Peers.
 func (a auditScan) PeerIDs() (ids []string) {
-	for _, peer := range a.node.Member().Others() {
+	for _, peer := range a.node.Member().OtherMembers() {
 		ids = append(ids, peer.ID)
 	}
 	return ids
@@ -52,7 +52,7 @@ func (a auditScan) PeerIDs() (ids []string) {
 // ScanAudit implements audit.Peers.
 func (a auditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest) audit.Scan {
 	m := a.node.Member()
-	peer, ok := m.Find(id)
+	peer, ok := m.FindMember(id)
 	if !ok {
 		return audit.Scan{Failure: audit.Unreachable}
 	}
@@ -77,7 +77,7 @@ func fetchAuditScan(ctx context.Context, m *member.Member, addr string, r audit.
 	if err != nil {
 		return scan, err
 	}
-	resp, err := m.Peer(addr).RoundTrip(req)
+	resp, err := m.PeerTransport(addr).RoundTrip(req)
 	if err != nil {
 		return scan, err
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// declaring applies the initialize stanzas while this node is active. Only the loop uses it.
-type declaring struct {
+// stanzaRunner applies the initialize stanzas while this node is active. Only the loop uses it.
+type stanzaRunner struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-func (d *declaring) end() {
+func (d *stanzaRunner) stopRun() {
 	if d.stop != nil {
 		d.stop()
 		d.done.Wait()
@@ -29,8 +29,8 @@ func (d *declaring) end() {
 // declareAgain is the pause after a temporary failure.
 const declareAgain = time.Second
 
-// start applies plan through s in the background, until end is called or ctx is done.
-func (d *declaring) start(ctx context.Context, plan *declare.Plan, store storage.Store, s Session, logger hclog.Logger) {
+// start applies plan through s in the background, until stopRun is called or ctx is done.
+func (d *stanzaRunner) start(ctx context.Context, plan *declare.Plan, store storage.Store, s Session, logger hclog.Logger) {
 	ctx, d.stop = context.WithCancel(ctx)
 	d.done.Go(func() {
 		for {

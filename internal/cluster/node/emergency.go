@@ -111,7 +111,7 @@ func (e emergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Byt
 	if err != nil {
 		return nil, err
 	}
-	if err := m.Ask(ctx, emergencyTimeout, http.MethodPost, leader.ClusterAddr, emergencyPath, bytes.NewReader(box), &box); err != nil {
+	if err := m.CallPeer(ctx, emergencyTimeout, http.MethodPost, leader.ClusterAddr, emergencyPath, bytes.NewReader(box), &box); err != nil {
 		return nil, err
 	}
 	return m.Barrier.Decrypt(emergencyPath+"/response/"+id, box)
@@ -139,7 +139,7 @@ func (e emergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	member.WriteAnswer(w, box)
+	member.WriteResponse(w, box)
 }
 
 // issue creates the token on the active node, and returns it only if the audit log has recorded that.

@@ -20,7 +20,7 @@ import (
 // every write acknowledged before the call. Export returns storage.ErrNotLeader unless this node is active. After any other
 // error, the output is incomplete and must be discarded.
 func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfile.Recipients) error {
-	m, err := s.leading(ctx)
+	m, err := s.activeMember(ctx)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	if err != nil {
 		return err
 	}
-	stream := &held{from: state}
+	stream := &closableStream{from: state}
 	defer stream.Close()
 	defer context.AfterFunc(s.ctx, func() { stream.Close() })() // see Snapshot
 	mounts, err := loadMountLabels(ctx, m.Barrier)

@@ -27,8 +27,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Founding configures how a new cluster is created.
-type Founding struct {
+// InitConfig configures how a new cluster is created.
+type InitConfig struct {
 	ClusterName string // "" generates one
 	RootToken   string // for development servers: the initial root token
 	// Declared is applied to a new cluster, and may be nil. If it is set, a Founder with an auto seal also initializes the cluster.
@@ -41,8 +41,8 @@ type Founding struct {
 
 // founder creates a new single-node cluster.
 type founder struct {
-	Founding
-	node     home
+	InitConfig
+	node     founderNode
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
 	restorer *restore.Restorer
@@ -52,15 +52,15 @@ type founder struct {
 	logger   hclog.Logger
 }
 
-// home is what a founder needs of the node.
-type home interface {
+// founderNode is what a founder needs of the node.
+type founderNode interface {
 	Member() *member.Member
 	open(*cluster.Identity) (*member.Member, error)
-	adopt(*member.Member)
+	adoptMember(*member.Member)
 }
 
-// expected reports whether this cluster initializes itself.
-func (f *founder) expected() bool {
+// selfInitializes reports whether this cluster initializes itself.
+func (f *founder) selfInitializes() bool {
 	return f.unsealer.Seals().Type() != seal.Shamir && !f.Declared.Empty()
 }
 
@@ -69,7 +69,7 @@ func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 	if err := f.restorer.AllowInit(ctx); err != nil {
 		return nil, err
 	}
-	if !r.alone && f.expected() { // otherwise anyone faster than the founder would own the cluster
+	if !r.alone && f.selfInitializes() { // otherwise anyone faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
 	release, err := f.lock.Acquire(ctx)
@@ -104,27 +104,27 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	if err != nil {
 		return nil, err
 	}
-	res, err := f.fill(ctx, made, seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}, to)
+	res, err := f.writeInitialData(ctx, made, seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}, to)
 	if err != nil {
-		f.abandon(made)
+		f.rollBackInit(made)
 		return nil, fmt.Errorf("node: initialization failed and was undone: %w", err)
 	}
 	f.logger.Info("initialized", "seal", c.Type, "shares", c.Shares, "threshold", c.Threshold)
 	return res, nil
 }
 
-// founding is a cluster that is being created.
-type founding struct {
+// pendingCluster is a cluster that is being created.
+type pendingCluster struct {
 	*member.Member
 	ca       *cluster.CA
 	identity *cluster.Identity
 }
 
 // bootstrap starts Raft on this node, under an identity that is not saved yet.
-func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
+func (f *founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if f.files.Dir != "" {
-		if _, err := os.Stat(f.files.Raft()); err == nil {
-			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.Raft())
+		if _, err := os.Stat(f.files.RaftDir()); err == nil {
+			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.RaftDir())
 		}
 	}
 	ca, err := cluster.NewCA()
@@ -139,9 +139,9 @@ func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &founding{Member: m, ca: ca, identity: identity}
+	made := &pendingCluster{Member: m, ca: ca, identity: identity}
 	if err := m.Bootstrap(); err != nil {
-		f.abandon(made)
+		f.rollBackInit(made)
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
@@ -154,28 +154,28 @@ func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 				return made, nil
 			}
 		case <-ctx.Done():
-			f.abandon(made)
+			f.rollBackInit(made)
 			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: check its log to see why Raft did not start")
 		}
 	}
 }
 
-// abandon undoes a failed initialization. It deletes the identity first: a node with an identity but no data would act as a member.
-func (f *founder) abandon(made *founding) {
+// rollBackInit undoes a failed initialization. It deletes the identity first: a node with an identity but no data would act as a member.
+func (f *founder) rollBackInit(made *pendingCluster) {
 	made.Close()
 	if f.files.Dir == "" {
 		return
 	}
-	if err := os.Remove(f.files.Identity()); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(f.files.IdentityPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		f.logger.Error("cannot undo a failed initialization: move the directory elsewhere and try again", "folder", f.files.Path(), "error", err)
 		return
 	}
-	os.RemoveAll(f.files.Raft())
+	os.RemoveAll(f.files.RaftDir())
 	os.Remove(f.files.Path(unseal.NodeKeysFile))
 }
 
-// fill writes the initial data. It saves the identity last, because that commits the node as a member.
-func (f *founder) fill(ctx context.Context, made *founding, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
+// writeInitialData writes the initial data. It saves the identity last, because that commits the node as a member.
+func (f *founder) writeInitialData(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
 		return nil, err
@@ -204,17 +204,17 @@ func (f *founder) fill(ctx context.Context, made *founding, keys seal.EnrollRequ
 	if err := f.files.SaveIdentity(made.identity); err != nil {
 		return nil, err
 	}
-	f.node.adopt(made.Member)
+	f.node.adoptMember(made.Member)
 	return res, nil
 }
 
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
 // unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
-func (f *founder) writeCluster(ctx context.Context, made *founding, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
+func (f *founder) writeCluster(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
 	keys.RootKey = rootKey
-	sealing, err := f.enroll(ctx, keys)
+	sealing, err := f.enrollSeals(ctx, keys)
 	defer sealing.Zero()
 	if err != nil {
 		return err
@@ -224,7 +224,7 @@ func (f *founder) writeCluster(ctx context.Context, made *founding, keys seal.En
 	if err != nil {
 		return err
 	}
-	if err := active.Fill(ctx, made.Barrier); err != nil {
+	if err := active.WriteInitialState(ctx, made.Barrier); err != nil {
 		return err
 	}
 	inside := storage.Begin(made.Barrier)
@@ -260,8 +260,8 @@ func (f *founder) writeCluster(ctx context.Context, made *founding, keys seal.En
 	return outside.Commit(ctx)
 }
 
-// enroll protects the root key with every enabled seal, and stores this node's keys for the per-node ones.
-func (f *founder) enroll(ctx context.Context, keys seal.EnrollRequest) (seal.Sealing, error) {
+// enrollSeals protects the root key with every enabled seal, and stores this node's keys for the per-node ones.
+func (f *founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (seal.Sealing, error) {
 	sealing, err := seal.Enroll(ctx, keys)
 	if err == nil {
 		err = f.unsealer.InitNodeKeys(ctx, seal.Enabled(keys.Seals), sealing.Enrollment)

@@ -9,9 +9,9 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
-// gauges emits a node's gauges, whatever its state.
+// emitGauges emits a node's gauges, whatever its state.
 // https://developer.hashicorp.com/vault/docs/internals/telemetry/metrics/core-system
-func gauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.Report, m *member.Member, session Session) {
+func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.Report, m *member.Member, session Session) {
 	var labels []metrics.Label
 	if st.ClusterName != "" {
 		labels = []metrics.Label{{Name: "cluster", Value: st.ClusterName}}

@@ -33,7 +33,7 @@ type clusterHistory struct{ node *Node }
 
 func (h clusterHistory) run(ctx context.Context) {
 	var done sync.WaitGroup
-	done.Go(func() { h.node.config.History.Poll(ctx, func() { h.collect(ctx) }) })
+	done.Go(func() { h.node.config.History.Poll(ctx, func() { h.syncPeerHistories(ctx) }) })
 	h.node.config.History.Run(ctx, h.gauges)
 	done.Wait()
 }
@@ -54,7 +54,7 @@ func (h clusterHistory) gauges(ctx context.Context) history.Gauges {
 		var done sync.WaitGroup
 		done.Go(func() { g.Leases = s.CountLeases(ctx) })
 		m := h.node.Member()
-		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.Others(), &h.node.config.History.Peers, m.AskState)
+		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.OtherMembers(), &h.node.config.History.Peers, m.FetchPeerState)
 		done.Wait()
 	}
 	return g
@@ -95,17 +95,17 @@ func (h clusterHistory) serve(mux *http.ServeMux) {
 		if m := h.node.Member(); m != nil {
 			series.LastIndex = m.Store.Stats().LastIndex
 		}
-		member.WriteAnswer(w, historyResponse{h.node.config.NodeID, h.state(), series})
+		member.WriteResponse(w, historyResponse{h.node.config.NodeID, h.state(), series})
 	})
 	mux.HandleFunc("GET "+historyCopyPath, func(w http.ResponseWriter, r *http.Request) {
-		member.WriteAnswer(w, recorder.Peers.Series(r.FormValue("node")))
+		member.WriteResponse(w, recorder.Peers.Series(r.FormValue("node")))
 	})
 }
 
 // report merges the histories of all members.
 func (h clusterHistory) report(ctx context.Context) history.Report {
 	recorder := h.node.config.History
-	ids, states := h.collect(ctx)
+	ids, states := h.syncPeerHistories(ctx)
 	nodes := []history.Node{{ID: h.node.config.NodeID, State: h.state(), Series: recorder.Series(), Received: time.Now()}}
 	for i, id := range ids {
 		nodes = append(nodes, history.Node{ID: id, State: states[i], Series: recorder.Peers.Series(id), Received: time.Now()})
@@ -113,30 +113,30 @@ func (h clusterHistory) report(ctx context.Context) history.Report {
 	return recorder.Merge(nodes)
 }
 
-// collect updates the copies of the other members' histories, and returns those members.
-func (h clusterHistory) collect(ctx context.Context) (ids, states []string) {
+// syncPeerHistories updates the copies of the other members' histories, and returns those members.
+func (h clusterHistory) syncPeerHistories(ctx context.Context) (ids, states []string) {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	m := h.node.Member()
-	peers := m.Others()
+	peers := m.OtherMembers()
 	ids, states = make([]string, len(peers)), make([]string, len(peers))
 	var done sync.WaitGroup
 	for i, peer := range peers {
-		done.Go(func() { ids[i], states[i] = peer.ID, h.fetch(ctx, m, peer) })
+		done.Go(func() { ids[i], states[i] = peer.ID, h.fetchSamples(ctx, m, peer) })
 	}
 	done.Wait()
 	h.node.config.History.Peers.Retain(ids)
 	return ids, states
 }
 
-// fetch copies the new samples of peer, and returns its state.
-func (h clusterHistory) fetch(ctx context.Context, m *member.Member, peer raftstore.Server) string {
+// fetchSamples copies the new samples of peer, and returns its state.
+func (h clusterHistory) fetchSamples(ctx context.Context, m *member.Member, peer raftstore.Server) string {
 	copies, path := &h.node.config.History.Peers, historyPath
 	if have := copies.Series(peer.ID).Samples; len(have) > 0 {
 		path += "?after=" + strconv.FormatInt(have[len(have)-1].Time, 10)
 	}
 	var resp historyResponse
-	err := m.Ask(ctx, historyTimeout, http.MethodGet, peer.Address, path, nil, &resp)
+	err := m.CallPeer(ctx, historyTimeout, http.MethodGet, peer.Address, path, nil, &resp)
 	if lacksHistoryRoute(err) {
 		return history.Unsupported
 	}
@@ -144,7 +144,7 @@ func (h clusterHistory) fetch(ctx context.Context, m *member.Member, peer raftst
 		return history.Unreachable
 	}
 	if resp.LastIndex == 0 { // an earlier release
-		if st, err := m.AskState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
+		if st, err := m.FetchPeerState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
 			resp.LastIndex = st.LastIndex
 		}
 	}
@@ -161,7 +161,7 @@ func (h clusterHistory) restore(ctx context.Context, m *member.Member, peer raft
 			continue
 		}
 		var series history.Series
-		if err := m.Ask(ctx, historyTimeout, http.MethodGet, peer.Address, historyCopyPath+"?node="+url.QueryEscape(s.ID), nil, &series); err != nil {
+		if err := m.CallPeer(ctx, historyTimeout, http.MethodGet, peer.Address, historyCopyPath+"?node="+url.QueryEscape(s.ID), nil, &series); err != nil {
 			return lacksHistoryRoute(err)
 		}
 		if s.ID == h.node.config.NodeID {

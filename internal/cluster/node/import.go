@@ -34,7 +34,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	s.logger.Info("importing a snapshot from Vault or OpenBao", "records", snapshot.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)
-	return report, lost(asRequestError(err))
+	return report, preventForwarding(asRequestError(err))
 }
 
 // checkMembersCanMerge returns an error if a member runs a release that does not support atomic imports. That member would halt at
@@ -42,8 +42,8 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 // halts at that entry until it is upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()
-	for _, peer := range m.Others() {
-		if state, err := m.AskState(ctx, peer.Address); err == nil && !state.Merges {
+	for _, peer := range m.OtherMembers() {
+		if state, err := m.FetchPeerState(ctx, peer.Address); err == nil && !state.Merges {
 			return engine.Invalidf("nothing was imported: the node %q runs an earlier release; upgrade all nodes first", peer.ID)
 		}
 	}

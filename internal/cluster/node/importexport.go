@@ -22,7 +22,7 @@ import (
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
 func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
-	m, err := s.leading(ctx)
+	m, err := s.activeMember(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -38,15 +38,15 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	defer file.Close()
 	report := takeover.NewReport(o.DryRun)
 	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
-		return nil, lost(asRequestError(err))
+		return nil, preventForwarding(asRequestError(err))
 	}
 	switch {
 	case o.Namespace != "":
-		report, err = session.Place(ctx, decryptedRecords(m, file), o)
+		report, err = session.ImportRecords(ctx, decryptedRecords(m, file), o)
 	case !o.DryRun:
 		err = s.replaceData(ctx, m, file, callerToken)
 	}
-	return report, lost(err)
+	return report, preventForwarding(err)
 }
 
 // tempFile creates an unlinked temporary file, so that nothing is left on disk when the process exits.

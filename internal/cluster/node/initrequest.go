@@ -60,19 +60,19 @@ func (r InitRequest) parse(seals *unseal.Seals) (c seal.Config, to recipients, e
 // shareCounts is always used as a pair: mixing secret_* and recovery_* values would give a threshold that nobody asked for.
 type shareCounts struct{ shares, threshold int }
 
-// chosen reports whether the user set the counts. Vault's CLI sends 5 and 3 by default.
-func (c shareCounts) chosen() bool { return c != shareCounts{} && c != shareCounts{5, 3} }
+// isSet reports whether the user set the counts. Vault's CLI sends 5 and 3 by default.
+func (c shareCounts) isSet() bool { return c != shareCounts{} && c != shareCounts{5, 3} }
 
 // mergeShareParameters moves the secret_* parameters to the recovery_* ones, for a cluster whose one set of shares is both kinds of key.
 // recovery reports which kind the client has asked for.
 func (r InitRequest) mergeShareParameters() (merged InitRequest, recovery bool, err error) {
 	asUnseal, asRecovery := shareCounts{r.Shares, r.Threshold}, shareCounts{r.RecoveryShares, r.RecoveryThreshold}
-	if asUnseal.chosen() && asRecovery.chosen() && asUnseal != asRecovery || len(r.PGPKeys) > 0 && len(r.RecoveryPGPKeys) > 0 {
+	if asUnseal.isSet() && asRecovery.isSet() && asUnseal != asRecovery || len(r.PGPKeys) > 0 && len(r.RecoveryPGPKeys) > 0 {
 		return r, false, engine.Invalidf("when seal \"shamir\" is combined with other seals, the unseal keys are also the recovery keys: " +
 			"use only one group of parameters, either (secret_shares, secret_threshold, pgp_keys) or recovery_*")
 	}
 	counts := asRecovery
-	if asUnseal.chosen() || asRecovery == (shareCounts{}) {
+	if asUnseal.isSet() || asRecovery == (shareCounts{}) {
 		counts = asUnseal
 	}
 	recovery = len(r.PGPKeys) == 0 && counts == asRecovery || len(r.RecoveryPGPKeys) > 0

@@ -51,15 +51,15 @@ func (p *InPlace) start() (waiting bool, err error) {
 	if notice == nil {
 		return false, nil
 	}
-	if err := p.volume.Unreadable(); err != nil {
+	if err := p.volume.ReadError(); err != nil {
 		p.node.logger.Error("cannot read Vault's data", "error", err)
 	}
 	p.node.logger.Warn(notice.Text)
 	return true, p.listen()
 }
 
-func (p *InPlace) self() inplace.Self {
-	return inplace.Self{NodeID: p.node.config.NodeID, ClusterAddr: p.node.config.ClusterAddr}
+func (p *InPlace) self() inplace.LocalNode {
+	return inplace.LocalNode{NodeID: p.node.config.NodeID, ClusterAddr: p.node.config.ClusterAddr}
 }
 
 func (p *InPlace) listen() (err error) {
@@ -82,7 +82,7 @@ func (p *InPlace) releasePort() {
 
 // requestInvitation requests an invitation to join from the peer that created the cluster.
 func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
-	if p.node.Joiner.Look(ctx) || apiAddr == "" {
+	if p.node.Joiner.PollTargets(ctx) || apiAddr == "" {
 		return
 	}
 	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
@@ -112,7 +112,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 		p.node.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
 		ctx = context.WithoutCancel(ctx) // both steps have their own timeouts
 		p.node.Unsealer.AwaitActive(ctx, p.node.Member())
-		source.Announce(ctx, p.node.config.APIAddr)
+		source.AnnounceCluster(ctx, p.node.config.APIAddr)
 	}
 	return report, nil
 }
@@ -155,7 +155,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if err := p.volume.Authorize(ctx, keys); err != nil {
 		return nil, nil, err
 	}
-	if n.Joiner.Look(ctx) {
+	if n.Joiner.PollTargets(ctx) {
 		return nil, nil, errInvited
 	}
 	source, err := p.volume.FindNewest(ctx, p.self(), r.LostNodes)
@@ -206,7 +206,7 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 	}
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
 	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
-		config := over(p.node.config.Session, created.Barrier, true)
+		config := configForStore(p.node.config.Session, created.Barrier, true)
 		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
 			return err
 		}
@@ -217,11 +217,11 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 	}
 	if err != nil || r.DryRun {
 		created.Barrier.Seal()
-		f.abandon(created)
+		f.rollBackInit(created)
 		return report, err
 	}
-	p.node.Unsealer.Forget()
-	p.node.adopt(created.Member)
+	p.node.Unsealer.DiscardShares()
+	p.node.adoptMember(created.Member)
 	return report, nil
 }
 

@@ -36,7 +36,7 @@ func (k kvReads) store(ctx context.Context, report stale.Report) error {
 	if err != nil {
 		return err
 	}
-	return m.Ask(ctx, kvReadsTimeout, http.MethodPost, leader.ClusterAddr, kvReadsPath, bytes.NewReader(body), nil)
+	return m.CallPeer(ctx, kvReadsTimeout, http.MethodPost, leader.ClusterAddr, kvReadsPath, bytes.NewReader(body), nil)
 }
 
 // ServeHTTP stores a standby's report, and responds once it is committed.
@@ -48,7 +48,7 @@ func (k kvReads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	err := storage.ErrNotLeader
 	// A deposed leader may lack a new secret, and would acknowledge its read without a write.
-	if s := k.node.Session(); s != nil && k.node.Member().Leads(r.Context()) == nil {
+	if s := k.node.Session(); s != nil && k.node.Member().VerifyLeader(r.Context()) == nil {
 		err = s.Stale.StoreReport(r.Context(), report)
 	}
 	if err != nil {
@@ -72,7 +72,7 @@ func (k kvReads) flushBeforeExit() {
 		if err == nil {
 			return
 		}
-		if ctx.Err() != nil || len(k.node.Member().Others()) == 0 {
+		if ctx.Err() != nil || len(k.node.Member().OtherMembers()) == 0 {
 			k.node.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date", "error", err)
 			return
 		}

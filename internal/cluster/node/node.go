@@ -41,7 +41,7 @@ type Config struct {
 	ClusterAddr string           // advertised host:port
 	APIAddr     string           // advertised URL
 	Raft        raftstore.Config // timeouts only; the rest is filled in
-	Founding    Founding
+	Founding    InitConfig
 	Join        join.Options
 	Unseal      unseal.Options
 	Checkup     checkup.Options
@@ -71,7 +71,7 @@ type Node struct {
 	Snapshots  *Snapshots
 	Unsealer   *unseal.Unsealer
 
-	tasks
+	taskGroup
 	config  Config
 	logger  hclog.Logger
 	founder *founder
@@ -83,7 +83,7 @@ type Node struct {
 	reader  atomic.Pointer[active.Session] // serves reads on an unsealed standby
 	flags
 
-	loop
+	loopState
 	watch  watch
 	failed chan error // see Failed
 }
@@ -94,27 +94,27 @@ type flags struct {
 	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
 }
 
-// loop is the state of the goroutine that owns the Session.
-type loop struct {
+// loopState is the state of the goroutine that owns the Session.
+type loopState struct {
 	changed chan struct{} // wakes the loop
 	retryAt time.Time     // when to try again to become active
 
-	declaring declaring
+	declaring stanzaRunner
 }
 
-// tasks tracks the goroutines that stop with the node.
-type tasks struct {
+// taskGroup tracks the goroutines that stop with the node.
+type taskGroup struct {
 	ctx  context.Context
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
 // Go runs task until the node stops.
-func (t *tasks) Go(task func(context.Context)) { t.done.Go(func() { task(t.ctx) }) }
+func (t *taskGroup) Go(task func(context.Context)) { t.done.Go(func() { task(t.ctx) }) }
 
 // New creates a node. Call Start to run it.
 func New(config Config) *Node {
-	n := &Node{config: config, logger: config.Logger, loop: loop{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
+	n := &Node{config: config, logger: config.Logger, loopState: loopState{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
 	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Logger: n.logger}
@@ -130,7 +130,7 @@ func New(config Config) *Node {
 		Restore: pending, Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, ceremonyNode{n}, n.Active, n.logger)
 	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
-	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
+	n.founder = &founder{InitConfig: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
 	n.Restorer = newRestorer(n, pending)
 	n.founder.restorer = n.Restorer
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
@@ -139,7 +139,7 @@ func New(config Config) *Node {
 	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
-	n.config.Session.Scratch = func() (active.Scratch, error) { return stage.OpenScratch(files.Path()) }
+	n.config.Session.Scratch = func() (active.StagingStore, error) { return stage.OpenScratch(files.Path()) }
 	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}, auditScan{n}}, n.logger
 	if config.History != nil {
 		n.config.Session.History = clusterHistory{n}.report
@@ -147,7 +147,9 @@ func New(config Config) *Node {
 	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer})
 	n.config.Session.Inspect.Doctor = n.checkup.Report
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { n.checkup.EmitGauges(n.ctx, emit) })
-	config.Session.Metrics.Watch(func(emit metrics.Emit) { gauges(n.ctx, emit, n.State(), n.Unsealer.Report(), n.Member(), n.Session()) })
+	config.Session.Metrics.Watch(func(emit metrics.Emit) {
+		emitGauges(n.ctx, emit, n.State(), n.Unsealer.Report(), n.Member(), n.Session())
+	})
 	return n
 }
 
@@ -166,7 +168,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		return err
 	}
 	if identity != nil {
-		if _, err := n.Enter(identity); err != nil {
+		if _, err := n.StartAsMember(identity); err != nil {
 			return err
 		}
 		if err := stage.RemoveLeftovers(n.config.files().Path()); err != nil { // now that this process has locked the directory
@@ -178,13 +180,13 @@ func (n *Node) Start(forwarded http.Handler) error {
 		return err
 	}
 	if identity == nil && len(n.config.Join.Targets) > 0 {
-		n.Go(n.Joiner.Seek)
+		n.Go(n.Joiner.AwaitInvitation)
 	}
 	n.Go(n.Unsealer.Run)
 	if !waits {
 		n.Go(n.Restorer.Run)
 	}
-	if n.founder.expected() && !waits {
+	if n.founder.selfInitializes() && !waits {
 		n.Go(n.founder.selfInitialize)
 	}
 	if n.config.Founding.EmergencyTokenFile != "" {
@@ -193,8 +195,8 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(n.run)
 	n.Go(n.checkup.Run)
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
-	n.Go(n.Membership.Follow)
-	n.Go(n.Membership.Tend)
+	n.Go(n.Membership.SyncTrust)
+	n.Go(n.Membership.RunMaintenance)
 	n.Go(n.Membership.Addresses.Run)
 	if n.config.History != nil {
 		n.Go(clusterHistory{n}.run)
@@ -265,16 +267,16 @@ func (n *Node) Changed() {
 	}
 }
 
-// Enter starts this node as a member with identity.
-func (n *Node) Enter(identity *cluster.Identity) (*member.Member, error) {
+// StartAsMember starts this node as a member with identity.
+func (n *Node) StartAsMember(identity *cluster.Identity) (*member.Member, error) {
 	m, err := n.open(identity)
 	if err == nil {
-		n.adopt(m)
+		n.adoptMember(m)
 	}
 	return m, err
 }
 
-func (n *Node) adopt(m *member.Member) {
+func (n *Node) adoptMember(m *member.Member) {
 	n.member.Store(m)
 	n.Changed()
 }

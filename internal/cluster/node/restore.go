@@ -16,7 +16,7 @@ type restoreTarget struct{ *Node }
 func newRestorer(n *Node, pending *restore.Pending) *restore.Restorer {
 	f := n.founder
 	return restore.New(n.ctx, restore.Config{Node: restoreTarget{n}, Joiner: n.Joiner, Pending: pending, Files: f.files, Volume: f.volume, Lock: f.lock, Seals: n.Unsealer,
-		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.expected()})
+		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.selfInitializes()})
 }
 
 // Found implements restore.Node. It creates a new membership, and the active node replaces the snapshot's CA after
@@ -28,7 +28,7 @@ func (t restoreTarget) Found(ctx context.Context, open func() (io.Reader, error)
 	}
 	defer func() {
 		if err != nil {
-			t.founder.abandon(made)
+			t.founder.rollBackInit(made)
 		}
 	}()
 	if err := made.Store.Restore(ctx, open, isMembership); err != nil {
@@ -47,7 +47,7 @@ func (t restoreTarget) Found(ctx context.Context, open func() (io.Reader, error)
 	if err := t.founder.files.SaveIdentity(made.identity); err != nil {
 		return err
 	}
-	t.Unsealer.Forget()
-	t.adopt(made.Member)
+	t.Unsealer.DiscardShares()
+	t.adoptMember(made.Member)
 	return nil
 }

@@ -54,7 +54,7 @@ func isKeyMaterial(key string) bool {
 //
 // On a node that is not active, the error is storage.ErrNotLeader, and nothing was read.
 func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warning string, err error) {
-	m, err := s.leading(ctx)
+	m, err := s.activeMember(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -72,11 +72,11 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warni
 	}
 	defer release()
 	warning, err = s.restoreFile(ctx, m, file, force)
-	return warning, lost(err)
+	return warning, preventForwarding(err)
 }
 
-// lost replaces an error that would forward the request to another node, because the body is already consumed.
-func lost(err error) error {
+// preventForwarding replaces an error that would forward the request to another node, because the body is already consumed.
+func preventForwarding(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
 		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the active node: nothing was changed; send the snapshot again")
 	}

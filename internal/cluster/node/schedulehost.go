@@ -21,7 +21,9 @@ func scheduleHost(current func() *member.Member, files member.Files, block *rest
 			name, err := current().Name(ctx)
 			return name.ID, err
 		},
-		Verify: func(ctx context.Context, file io.ReadSeeker) error { return verify.Rehearse(ctx, current(), file) },
+		Verify: func(ctx context.Context, file io.ReadSeeker) error {
+			return verify.CheckRestorable(ctx, current(), file)
+		},
 	}
 	if block != nil {
 		host.SelectRestore = block.Select

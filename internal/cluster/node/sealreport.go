@@ -21,7 +21,7 @@ func (c ceremonyNode) SealReport() sys.NodeSeals {
 	report := sys.NodeSeals{NodeID: c.node.config.NodeID, Version: st.Version, Active: st.Active, Sealed: st.Sealed}
 	for _, h := range c.node.Unsealer.Health() {
 		s := sys.NodeSeal{Name: h.Name, Type: h.Type, Priority: h.Priority, Configured: h.Configured, Enrolled: h.Enrolled, Disabled: h.Disabled,
-			KeyChanged: h.KeyChanged, Healthy: h.Healthy, Problem: h.Problem, LastCheck: timestamp(h.LastCheck), UnhealthySince: timestamp(h.UnhealthySince)}
+			KeyChanged: h.KeyChanged, Healthy: h.Healthy, Problem: h.Problem, LastCheck: formatTime(h.LastCheck), UnhealthySince: formatTime(h.UnhealthySince)}
 		if i := slices.IndexFunc(configured, func(n seal.Named) bool { return n.Name == h.Name && n.Disabled == h.Disabled }); i >= 0 && h.Configured {
 			s.Key = configured[i].Key
 		}
@@ -33,8 +33,8 @@ func (c ceremonyNode) SealReport() sys.NodeSeals {
 	return report
 }
 
-// timestamp formats t as RFC 3339, or returns "" for the zero time.
-func timestamp(t time.Time) string {
+// formatTime formats t as RFC 3339, or returns "" for the zero time.
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}

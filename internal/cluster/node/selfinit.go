@@ -30,7 +30,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
 			return
 		}
-		if !f.restorer.Expected() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
+		if !f.restorer.MayRestore() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
 			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
 			if err == nil {
 				secret.Bytes(res.Shares[0]).Zero()
@@ -49,9 +49,9 @@ func (f *founder) selfInitialize(ctx context.Context) {
 
 // warnOfUnlistedMembers logs once if the cluster outgrows this node's retry_join. It returns then, or when ctx is done.
 func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
-	listed, known := f.joiner.Addresses()
+	listed, known := f.joiner.AddressCount()
 	for known && wait.Pause(ctx, peerGrace, nil) {
-		if m := f.node.Member(); m != nil && len(m.Others()) >= max(listed, 1) {
+		if m := f.node.Member(); m != nil && len(m.OtherMembers()) >= max(listed, 1) {
 			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: add a retry_join block for each member, with this node first")
 			return
 		}
@@ -60,7 +60,7 @@ func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
 
 // allPeersEmpty is false with auto_join, which may not find every node yet.
 func (f *founder) allPeersEmpty(ctx context.Context) bool {
-	_, known := f.joiner.Addresses()
+	_, known := f.joiner.AddressCount()
 	s := f.joiner.Survey(ctx)
 	return known && !s.DataSeen && s.Empty >= f.countNodes(s)
 }
@@ -68,7 +68,7 @@ func (f *founder) allPeersEmpty(ctx context.Context) bool {
 // countNodes returns the size of the cluster that retry_join describes, if no node has data.
 func (f *founder) countNodes(s join.Survey) int {
 	nodes := s.Empty + len(s.Unknown)
-	if addresses, known := f.joiner.Addresses(); known {
+	if addresses, known := f.joiner.AddressCount(); known {
 		return min(nodes, addresses) // the first address is this node's own, even if it does not respond
 	}
 	return nodes
@@ -76,7 +76,7 @@ func (f *founder) countNodes(s join.Survey) int {
 
 // checkPeers refuses to create a second cluster beside one that exists, or may exist.
 func (f *founder) checkPeers(ctx context.Context, r InitRequest) error {
-	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
+	if _, invited := f.joiner.Invitation(); invited || f.joiner.PollTargets(ctx) {
 		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster. To create a separate cluster, remove retry_join and restart this node")
 	}
 	if address := f.joiner.VaultDataAt(); address != "" {

@@ -45,14 +45,14 @@ func (n *Node) run(ctx context.Context) {
 		case <-clocktick.Next(every):
 		}
 		if m != nil {
-			n.settle(ctx, m)
+			n.reconcileSessions(ctx, m)
 		}
-		n.watch.tell(n.condition())
+		n.watch.notifyWatchers(n.condition())
 	}
 }
 
-// settle opens or closes the Sessions to match leadership and the seal.
-func (n *Node) settle(ctx context.Context, m *member.Member) {
+// reconcileSessions opens or closes the Sessions to match leadership and the seal.
+func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	n.followRestore(ctx, m)
 	leads, sealed := m.Term() != 0, m.Barrier.Sealed()
 	n.settleReader(ctx, m, !leads && !sealed)
@@ -79,7 +79,7 @@ func (n *Node) settleReader(ctx context.Context, m *member.Member, wanted bool) 
 	case has && !wanted:
 		n.reader.Store(nil) // no Close: it has no background work, and requests in flight finish by themselves
 	case !has && wanted && m.Port != nil:
-		s, err := active.Open(ctx, over(n.config.Session, m.Barrier, true))
+		s, err := active.Open(ctx, configForStore(n.config.Session, m.Barrier, true))
 		if err != nil { // this node is probably still catching up
 			n.logger.Debug("cannot serve reads yet", "error", err)
 			return
@@ -97,7 +97,7 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	if err := m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr); err != nil {
 		return err
 	}
-	s, err := active.Open(ctx, over(n.config.Session, m.Barrier, false))
+	s, err := active.Open(ctx, configForStore(n.config.Session, m.Barrier, false))
 	if err != nil {
 		return err
 	}
@@ -112,9 +112,9 @@ func (n *Node) endSession() {
 	if s == nil {
 		return
 	}
-	n.Membership.Admission.End()
-	n.Ceremonies.End()
-	n.declaring.end()
+	n.Membership.Admission.InvalidateChallenges()
+	n.Ceremonies.CancelAll()
+	n.declaring.stopRun()
 	s.Close()
 	n.logger.Info("this node is no longer active", "node_id", n.config.NodeID)
 }
@@ -146,7 +146,7 @@ func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 	open := !m.Barrier.Sealed()
 	followKeyring(ctx, m, n.logger)
 	if open && m.Barrier.Sealed() {
-		n.Unsealer.Forget()
+		n.Unsealer.DiscardShares()
 		n.logger.Warn("this node is sealed, because the restored data uses different keys; unseal it with the keys of the cluster that took the snapshot", "node_id", n.config.NodeID)
 	}
 }
@@ -161,8 +161,8 @@ func followKeyring(ctx context.Context, m *member.Member, logger hclog.Logger) {
 	}
 }
 
-// over returns c for a Session that serves from store.
-func over(c active.Config, store storage.Store, standby bool) active.Config {
+// configForStore returns c for a Session that serves from store.
+func configForStore(c active.Config, store storage.Store, standby bool) active.Config {
 	c.Store, c.Standby = store, standby
 	return c
 }

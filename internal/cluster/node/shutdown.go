@@ -35,7 +35,7 @@ const revocationGrace = 2 * time.Second
 // A snapshot needs a quorum, and all nodes may be stopping at once, in any order. So a standby also asks the active
 // node for the backup, and keeps voting until it is done.
 func Drain(n *Node, stopServing func()) {
-	n.Membership.Departure.Prepare()
+	n.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
 	defer cancel()
 	err := finalBackup{n}.run(ctx)
@@ -66,7 +66,7 @@ func (b finalBackup) run(ctx context.Context) error {
 	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
 		return err
 	}
-	if m.Barrier.Sealed() && len(m.Others()) == 0 { // there is nobody to ask
+	if m.Barrier.Sealed() && len(m.OtherMembers()) == 0 { // there is nobody to ask
 		if b.node.sealedWithPending.Load() {
 			return errNoActiveNode
 		}
@@ -88,7 +88,7 @@ func (b finalBackup) attempt(ctx context.Context, m *member.Member) error {
 	if !ok || leader.Self {
 		return errNoActiveNode
 	}
-	err := m.Ask(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, finalBackupPath, nil, nil)
+	err := m.CallPeer(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, finalBackupPath, nil, nil)
 	if refused, ok := errors.AsType[*member.StatusError](err); err == nil || ok && refused.Code != http.StatusServiceUnavailable {
 		return err
 	}

@@ -37,19 +37,19 @@ type restorer interface {
 	restore(ctx context.Context, m *member.Member, replace func() error) error
 }
 
-// leading returns the member if this node is active as of the call.
-func (s *Snapshots) leading(ctx context.Context) (*member.Member, error) {
+// activeMember returns the member if this node is active as of the call.
+func (s *Snapshots) activeMember(ctx context.Context) (*member.Member, error) {
 	m, err := s.node.Active()
 	if err != nil {
 		return nil, err
 	}
-	return m, m.Leads(ctx)
+	return m, m.VerifyLeader(ctx)
 }
 
 // Snapshot writes a snapshot with every write acknowledged before the call. It returns storage.ErrNotLeader unless
 // this node is active. After any other error, the output must be discarded.
 func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
-	m, err := s.leading(ctx)
+	m, err := s.activeMember(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	stream := &held{from: state}
+	stream := &closableStream{from: state}
 	defer stream.Close()
 	// A slow client must not delay shutdown.
 	defer context.AfterFunc(s.ctx, func() { stream.Close() })()
@@ -70,14 +70,14 @@ func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
 	return snapshot.Write(w, meta, whileAlive{ctx, stream}, func(sums []byte) ([]byte, error) { return m.Barrier.EncryptFirst(snapshot.SealPath, sums) })
 }
 
-// held is a stream that another goroutine may close between reads.
-type held struct {
+// closableStream is a stream that another goroutine may close between reads.
+type closableStream struct {
 	mu     sync.Mutex
 	from   io.ReadCloser
 	closed bool
 }
 
-func (h *held) Read(p []byte) (int, error) {
+func (h *closableStream) Read(p []byte) (int, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
@@ -86,7 +86,7 @@ func (h *held) Read(p []byte) (int, error) {
 	return h.from.Read(p)
 }
 
-func (h *held) Close() error {
+func (h *closableStream) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {

@@ -38,8 +38,8 @@ func (n *Node) condition() Condition {
 	return c
 }
 
-// tell wakes the watchers if the condition has changed.
-func (w *watch) tell(now Condition) {
+// notifyWatchers wakes the watchers if the condition has changed.
+func (w *watch) notifyWatchers(now Condition) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if now != w.last {

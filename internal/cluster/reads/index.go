@@ -24,22 +24,22 @@ var ErrBehind = errors.New("node: this node's state may be stale")
 // readIndex batches read index requests. Reads that arrive while one is in flight share the next.
 type readIndex struct {
 	mu    sync.Mutex
-	next  *question // not sent yet; nil if no read is waiting
-	asker bool      // the run goroutine is active
+	next  *indexRequest // not sent yet; nil if no read is waiting
+	asker bool          // the run goroutine is active
 }
 
-type question struct {
+type indexRequest struct {
 	answered chan struct{}
 	index    uint64
 	err      error
 }
 
-// join returns the next request, which is sent only after this call begins.
-func (r *readIndex) join(ask func() (uint64, error)) *question {
+// joinNextRequest returns the next request, which is sent only after this call begins.
+func (r *readIndex) joinNextRequest(ask func() (uint64, error)) *indexRequest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
-		r.next = &question{answered: make(chan struct{})}
+		r.next = &indexRequest{answered: make(chan struct{})}
 	}
 	q := r.next
 	if !r.asker {
@@ -69,7 +69,7 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	if g.Port == nil {
 		return ErrBehind
 	}
-	q := g.index.join(g.askLeader)
+	q := g.index.joinNextRequest(g.askLeader)
 	select {
 	case <-q.answered:
 	case <-ctx.Done():
@@ -97,7 +97,7 @@ func (g *Guard) CaughtUp() bool {
 	return g.Store.WaitApplied(ctx, index) == nil
 }
 
-// askLeader returns the leader's Current index, which covers every write acknowledged or read so far.
+// askLeader returns the leader's read index, which covers every write acknowledged or read so far.
 func (g *Guard) askLeader() (uint64, error) {
 	id, addr, ok := g.Store.Leader()
 	if !ok || id == g.NodeID || g.Port == nil {

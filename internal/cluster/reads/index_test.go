@@ -26,7 +26,7 @@ func TestReadIndexBatches(t *testing.T) {
 			wg.Go(func() {
 				time.Sleep(time.Duration(i) * 10 * time.Microsecond)
 				came := uint64(time.Since(start))
-				q := r.join(ask)
+				q := r.joinNextRequest(ask)
 				<-q.answered
 				if q.err != nil || q.index < came {
 					t.Errorf("a reader that came at %d was answered by the question of %d, %v", came, q.index, q.err)

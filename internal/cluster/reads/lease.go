@@ -26,8 +26,8 @@ type lease struct {
 	doubted uint64
 }
 
-// holds reports whether the confirmation is younger than length by both clocks: the monotonic clock stops while a VM is paused.
-func (l *lease) holds(now time.Time, length time.Duration) bool {
+// isValid reports whether the confirmation is younger than length by both clocks: the monotonic clock stops while a VM is paused.
+func (l *lease) isValid(now time.Time, length time.Duration) bool {
 	begun := l.begun.Load()
 	if begun == nil {
 		return false
@@ -36,8 +36,8 @@ func (l *lease) holds(now time.Time, length time.Duration) bool {
 	return now.Sub(*begun) < length && wall >= 0 && wall < length
 }
 
-// void suspends the lease until restore is called with the term in which the transfer failed, or 0.
-func (l *lease) void() (restore func(failed uint64)) {
+// suspend suspends the lease until restore is called with the term in which the transfer failed, or 0.
+func (l *lease) suspend() (restore func(failed uint64)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.voided = true
@@ -52,10 +52,10 @@ func (l *lease) void() (restore func(failed uint64)) {
 	}
 }
 
-// Transfer suspends the lease, and transfers leadership to the node id.
-func (g *Guard) Transfer(ctx context.Context, id string) error {
+// TransferLeadership suspends the lease, and transfers leadership to the node id.
+func (g *Guard) TransferLeadership(ctx context.Context, id string) error {
 	term := g.Term()
-	restore := g.lease.void()
+	restore := g.lease.suspend()
 	err := g.Store.Transfer(ctx, id)
 	if err == nil {
 		term = 0
@@ -64,16 +64,16 @@ func (g *Guard) Transfer(ctx context.Context, id string) error {
 	return err
 }
 
-// Leads returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise it returns
+// VerifyLeader returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise it returns
 // storage.ErrNotLeader or storage.ErrClosed. It is free while the lease is valid, and otherwise costs one log entry.
-func (g *Guard) Leads(ctx context.Context) error {
-	_, err := g.Current(ctx)
+func (g *Guard) VerifyLeader(ctx context.Context) error {
+	_, err := g.LeaderReadIndex(ctx)
 	return err
 }
 
-// Current is Leads, and also returns the read index.
-func (g *Guard) Current(ctx context.Context) (uint64, error) {
-	if err := g.confirm(ctx); err != nil {
+// LeaderReadIndex is VerifyLeader, and also returns the read index.
+func (g *Guard) LeaderReadIndex(ctx context.Context) (uint64, error) {
+	if err := g.ensureLease(ctx); err != nil {
 		return 0, err
 	}
 	// A standby may already have served entries that this node is still applying.
@@ -86,10 +86,10 @@ func leaseFor(heartbeat time.Duration) time.Duration {
 	return min(cmp.Or(heartbeat, raftstore.DefaultHeartbeat), raftstore.DefaultHeartbeat) / 2
 }
 
-// confirm renews the lease if it has expired.
-func (g *Guard) confirm(ctx context.Context) error {
+// ensureLease renews the lease if it has expired.
+func (g *Guard) ensureLease(ctx context.Context) error {
 	length := leaseFor(g.Heartbeat)
-	if g.lease.holds(time.Now(), length) {
+	if g.lease.isValid(time.Now(), length) {
 		return nil
 	}
 	g.lease.mu.Lock()
@@ -98,7 +98,7 @@ func (g *Guard) confirm(ctx context.Context) error {
 	switch {
 	case g.lease.voided:
 		return storage.ErrNotLeader
-	case g.lease.holds(begun, length):
+	case g.lease.isValid(begun, length):
 		return nil
 	}
 	if err := g.Store.Confirm(ctx); err != nil {

@@ -14,7 +14,7 @@ func TestLeaseHolds(t *testing.T) {
 	const length = 300 * time.Millisecond
 	holds := func(after time.Duration, want bool) {
 		t.Helper()
-		if got := l.holds(now.Add(after), length); got != want {
+		if got := l.isValid(now.Add(after), length); got != want {
 			t.Errorf("%s after the confirmation began: holds is %t, want %t", after, got, want)
 		}
 	}
@@ -24,7 +24,7 @@ func TestLeaseHolds(t *testing.T) {
 	holds(length-1, true)
 	holds(length, false)
 	holds(-time.Second, false) // a clock that was set back proves nothing
-	restore := l.void()
+	restore := l.suspend()
 	holds(0, false)
 	restore(0)
 	holds(0, false)
@@ -47,7 +47,7 @@ func TestNoLeaseAfterAFailedHandover(t *testing.T) {
 	leadership.Store(term)
 	leads := func(want bool) {
 		t.Helper()
-		if err := g.Leads(t.Context()); err != nil {
+		if err := g.VerifyLeader(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if got := g.lease.begun.Load() != nil; got != want {
@@ -55,7 +55,7 @@ func TestNoLeaseAfterAFailedHandover(t *testing.T) {
 		}
 	}
 	leads(true)
-	if err := g.Transfer(t.Context(), "nobody"); err == nil {
+	if err := g.TransferLeadership(t.Context(), "nobody"); err == nil {
 		t.Fatal("leadership went to a node that does not exist")
 	}
 	leads(false)

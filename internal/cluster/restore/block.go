@@ -63,7 +63,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}
 	if r.ctx.Err() == nil && r.config.Node.Member() == nil {
-		r.progress.selected(err)
+		r.progress.recordSelection(err)
 	}
 	return s, err
 }
@@ -77,7 +77,7 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 		}
 	}
 	if waited { // otherwise a retry keeps showing why the last attempt failed
-		r.progress.report(reasonRestoring, nil)
+		r.progress.setReason(reasonRestoring, nil)
 	}
 	s, err := r.selectSnapshot(ctx) // again: a peer may have uploaded a newer one before it lost its data
 	if err != nil {
@@ -90,10 +90,10 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	a, err := r.download(ctx, s)
 	if err == nil {
 		defer a.file.Close()
-		err = r.install(ctx, a, fromBucket, func() error { return r.checkPeers(ctx) })
+		err = r.installSnapshot(ctx, a, fromBucket, func() error { return r.checkPeers(ctx) })
 	}
 	if err != nil && ctx.Err() == nil && !r.hasCluster() && !errors.Is(err, errPeers) {
-		r.progress.report(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
+		r.progress.setReason(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
 	}
 	return err
 }
@@ -113,7 +113,7 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		sender.CloseWithError(catalog.Download(ctx, s, sender, nil))
 	}()
 	source := &failureReader{from: body}
-	a, err := receive(ctx, r.config.Files.Path(), source)
+	a, err := receiveSnapshot(ctx, r.config.Files.Path(), source)
 	cancel()
 	body.Close()
 	<-done
@@ -126,7 +126,7 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		return nil, err
 	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who can write to the bucket can choose the object names
 		a.file.Close()
-		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
+		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s", offsite.ErrNoMatch, sanitizeText(a.Meta.ClusterID))
 	}
 	return a, nil
 }

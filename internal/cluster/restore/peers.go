@@ -25,7 +25,7 @@ var errPeers = errors.New("a peer may have data")
 // checkPeers allows a restore from the bucket only if every node has confirmed that it is empty, and reports why not.
 // A majority is not enough: the one node that is down may have the only copy of the newest writes.
 func (r *Restorer) checkPeers(ctx context.Context) error {
-	addresses, known := r.config.Joiner.Addresses()
+	addresses, known := r.config.Joiner.AddressCount()
 	want := cmp.Or(r.config.Source.Nodes, addresses)
 	var reason string
 	var details error
@@ -43,6 +43,6 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 	default:
 		return nil
 	}
-	r.progress.report(reason, details)
+	r.progress.setReason(reason, details)
 	return details
 }

@@ -60,11 +60,11 @@ type record struct {
 
 func newRecord(c *snapshot.Checked, source string) *record {
 	m := c.Meta
-	return &record{Snapshot{printable(m.ID), m.Created.UTC(), printable(m.ClusterID), printable(m.ClusterName), source}, c.Sums, c.Sealed}
+	return &record{Snapshot{sanitizeText(m.ID), m.Created.UTC(), sanitizeText(m.ClusterID), sanitizeText(m.ClusterName), source}, c.Sums, c.Sealed}
 }
 
-// printable makes a string from an unverified snapshot safe for logs and terminals.
-func printable(text string) string {
+// sanitizeText makes a string from an unverified snapshot safe for logs and terminals.
+func sanitizeText(text string) string {
 	return fmt.Sprintf("%.64s", strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return '?'
@@ -111,7 +111,7 @@ func (p *Pending) resume() error {
 		return err
 	}
 	defer unlock()
-	if !exists(p.files.Identity()) {
+	if !exists(p.files.IdentityPath()) {
 		p.logger.Warn("a restore was interrupted; removing its data, which leaves this server uninitialized")
 		return p.abort()
 	}
@@ -164,10 +164,10 @@ func (p *Pending) begin(r *record) (unlock func(), err error) {
 // abort removes the Raft data of a restore that did not complete, and then its record.
 func (p *Pending) abort() error {
 	if p.files.Dir != "" {
-		if exists(p.files.Identity()) {
-			return fmt.Errorf("restore: cannot remove %s", p.files.Identity())
+		if exists(p.files.IdentityPath()) {
+			return fmt.Errorf("restore: cannot remove %s", p.files.IdentityPath())
 		}
-		if err := errors.Join(os.RemoveAll(p.files.Raft()), atomicfile.SyncDir(p.files.Path())); err != nil {
+		if err := errors.Join(os.RemoveAll(p.files.RaftDir()), atomicfile.SyncDir(p.files.Path())); err != nil {
 			return fmt.Errorf("restore: cannot remove the data of an incomplete restore: %w", err)
 		}
 	}

@@ -48,8 +48,8 @@ func newProgress(founder bool, logger hclog.Logger) *progress {
 	return &progress{founder: founder, logger: logger, wake: make(chan struct{}, 1), selecting: member.NewLock(), reason: reasonChecking}
 }
 
-// selected records the outcome of a selection.
-func (p *progress) selected(err error) {
+// recordSelection records the outcome of a selection.
+func (p *progress) recordSelection(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	hadFound, wasEmpty := p.found, p.empty
@@ -75,8 +75,8 @@ func (p *progress) selected(err error) {
 	}
 }
 
-// report sets the public reason. It logs the details, if any, when the reason changes, and every minute.
-func (p *progress) report(reason string, details error) {
+// setReason sets the public reason. It logs the details, if any, when the reason changes, and every minute.
+func (p *progress) setReason(reason string, details error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.reportLocked(reason, details)
@@ -118,8 +118,8 @@ func isDamaged(err error) bool {
 	return errors.Is(err, offsite.ErrDamaged) || errors.Is(err, snapshot.ErrDamaged)
 }
 
-// Expected reports whether the restore block may still restore a snapshot, as of its last check.
-func (r *Restorer) Expected() bool {
+// MayRestore reports whether the restore block may still restore a snapshot, as of its last check.
+func (r *Restorer) MayRestore() bool {
 	empty, _, _ := r.progress.get()
 	return r.config.Source != nil && !empty
 }

@@ -35,9 +35,9 @@ func (a *archive) state() (io.Reader, error) {
 	return state, err
 }
 
-// receive stores the snapshot from r in dir, and checks it as it arrives. The sender may be anyone, so receive stops at
+// receiveSnapshot stores the snapshot from r in dir, and checks it as it arrives. The sender may be anyone, so it stops at
 // the first wrong byte, and never uses more than a third of the free space.
-func receive(ctx context.Context, dir string, r io.Reader) (*archive, error) {
+func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, error) {
 	if dir == "" {
 		dir = os.TempDir()
 	}
@@ -50,7 +50,7 @@ func receive(ctx context.Context, dir string, r io.Reader) (*archive, error) {
 	}
 	a := &archive{file: file}
 	if err = os.Remove(file.Name()); err == nil {
-		a.Checked, err = check(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir)
+		a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir)
 	}
 	if err != nil {
 		file.Close()
@@ -59,7 +59,7 @@ func receive(ctx context.Context, dir string, r io.Reader) (*archive, error) {
 	return a, nil
 }
 
-func check(s *spool, dir string) (*snapshot.Checked, error) {
+func checkSnapshot(s *spool, dir string) (*snapshot.Checked, error) {
 	meta, _, err := snapshot.State(s)
 	if err != nil {
 		return nil, err

@@ -43,7 +43,7 @@ func TestUploadCannotFillTheDisk(t *testing.T) {
 		{head(100)[:10], "longer than its header specifies"},
 	} {
 		dir, rest := t.TempDir(), bytes.NewReader(emptyBlocks)
-		_, err := receive(t.Context(), dir, io.MultiReader(bytes.NewReader(c.start), rest))
+		_, err := receiveSnapshot(t.Context(), dir, io.MultiReader(bytes.NewReader(c.start), rest))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %s", err, c.want)
 		}
@@ -56,15 +56,15 @@ func TestUploadCannotFillTheDisk(t *testing.T) {
 func TestSecondServerLeavesARunningRestoreAlone(t *testing.T) {
 	files := member.Files{Dir: t.TempDir()}
 	unlock, err := NewPending(files, hclog.NewNullLogger()).begin(new(record))
-	if err = errors.Join(err, os.Mkdir(files.Raft(), 0o700)); err != nil {
+	if err = errors.Join(err, os.Mkdir(files.RaftDir(), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	second := NewPending(files, hclog.NewNullLogger())
-	if err := second.resume(); err == nil || !exists(files.Raft()) {
+	if err := second.resume(); err == nil || !exists(files.RaftDir()) {
 		t.Errorf("during the restore: %v", err)
 	}
 	unlock()
-	if err := second.resume(); err != nil || exists(files.Raft()) {
+	if err := second.resume(); err != nil || exists(files.RaftDir()) {
 		t.Errorf("after the restore was interrupted: %v", err)
 	}
 }

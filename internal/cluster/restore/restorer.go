@@ -91,7 +91,7 @@ func (r *Restorer) checkEmpty() error {
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
-	if c.Files.Dir != "" && exists(c.Files.Raft()) {
+	if c.Files.Dir != "" && exists(c.Files.RaftDir()) {
 		return engine.Invalidf("either this server is being initialized, or its data directory has Raft data but no identity file (node-identity.pem); nothing was changed. If no initialization is running, move the subdirectory \"raft\" out of the data directory")
 	}
 	return nil
@@ -112,13 +112,13 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 	}
 	receiving, cancel := context.WithTimeoutCause(ctx, uploadLimit, engine.Invalidf("the upload took more than an hour; nothing was changed. Send the snapshot from a machine closer to the server"))
 	defer cancel()
-	a, err := receive(receiving, r.config.Files.Path(), whileEmpty{r, body})
+	a, err := receiveSnapshot(receiving, r.config.Files.Path(), whileEmpty{r, body})
 	if err != nil {
 		return nil, err
 	}
 	defer a.file.Close()
 	var peers join.Survey
-	if err := r.install(ctx, a, fromUpload, func() error { peers = r.config.Joiner.Survey(ctx); return checkNoData(peers) }); err != nil {
+	if err := r.installSnapshot(ctx, a, fromUpload, func() error { peers = r.config.Joiner.Survey(ctx); return checkNoData(peers) }); err != nil {
 		return nil, err
 	}
 	if status := r.Status(); status != nil {
@@ -158,9 +158,9 @@ func (w whileEmpty) Read(p []byte) (int, error) {
 	return w.from.Read(p)
 }
 
-// install makes the node a sealed single-node cluster with the state in a. It calls checkPeers again under the
+// installSnapshot makes the node a sealed single-node cluster with the state in a. It calls checkPeers again under the
 // lock, because the transfer may have taken long.
-func (r *Restorer) install(ctx context.Context, a *archive, source string, checkPeers func() error) error {
+func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source string, checkPeers func() error) error {
 	c := r.config
 	release, err := c.Lock.Acquire(ctx)
 	if err != nil {
@@ -205,7 +205,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	several := r.config.Seals.MultiSeal() || c.Type == seal.Multi
 	if !several && c.Type != enabled[0].Type {
 		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
-			printable(c.Type), enabled[0].Type)
+			sanitizeText(c.Type), enabled[0].Type)
 	}
 	// Anyone who can write to the bucket can plant a snapshot sealed with their own shares. A server with only auto seals refuses it.
 	sharesSuffice := c.SharesUnseal() && (rec.Source == fromUpload || slices.ContainsFunc(enabled, func(n seal.Named) bool { return n.Type == seal.Shamir }))

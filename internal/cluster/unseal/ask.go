@@ -28,7 +28,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(lookEvery(u.node.Member())):
+		case <-clocktick.Next(pollInterval(u.node.Member())):
 		}
 		m := u.node.Member()
 		switch {
@@ -62,7 +62,7 @@ func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer st
 		if s.ID == u.id {
 			continue
 		}
-		if st, down := m.AskState(ctx, s.Address); down != nil || st.Sealed {
+		if st, down := m.FetchPeerState(ctx, s.Address); down != nil || st.Sealed {
 			continue
 		}
 		root, refused := u.askUnseal(ctx, m, s.Address)
@@ -94,12 +94,12 @@ func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := m.Peer(addr).RoundTrip(req)
+	resp, err := m.PeerTransport(addr).RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, member.ReadAnswer(resp, nil)
+		return nil, member.ReadResponse(resp, nil)
 	}
 	defer resp.Body.Close()
 	root := make(secret.Bytes, secret.KeySize)
@@ -127,7 +127,7 @@ func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secr
 	if u.sealings.Load() != seals { // sealed on purpose since the check above
 		return u.Seal(ctx)
 	}
-	u.Forget()
+	u.DiscardShares()
 	u.logger.Info("unsealed by a peer", "node_id", u.id, "peer", peer)
 	return nil
 }

@@ -16,7 +16,7 @@ const (
 	longestAlone = 30 * time.Second
 )
 
-func lookEvery(m *member.Member) time.Duration {
+func pollInterval(m *member.Member) time.Duration {
 	if m != nil && !m.Barrier.Sealed() {
 		return time.Second
 	}
@@ -34,7 +34,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(lookEvery(u.node.Member())):
+		case <-clocktick.Next(pollInterval(u.node.Member())):
 		}
 		in := u.currentInput()
 		if !in.equal(failed) {
@@ -48,7 +48,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 			continue
 		}
 		if in.member == nil && u.node.Member() == nil {
-			u.joiner.Look(ctx) // the cluster may have changed its seals since it invited this node
+			u.joiner.PollTargets(ctx) // the cluster may have changed its seals since it invited this node
 		}
 		pause = min(max(2*pause, lookAlone), longestAlone)
 		failed, next = in, time.Now().Add(pause)
@@ -105,7 +105,7 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	if u.sealings.Load() != sealings { // sealed on purpose while it was unsealing
 		return u.Seal(ctx)
 	}
-	u.Forget()
+	u.DiscardShares()
 	u.logger.Info("unsealed by an auto seal", "seal", got.seal.Name, "type", got.seal.Type)
 	return nil
 }

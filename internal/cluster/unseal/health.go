@@ -49,7 +49,7 @@ type checkResult struct {
 // Health returns the configured seals in order of priority, and then those that are only stored. It calls no seal.
 // A disabled seal without a copy is left out: nothing uses it.
 func (u *Unsealer) Health() []SealHealth {
-	c, _ := u.stored()
+	c, _ := u.storedSeal()
 	return u.healthOf(u.Seals().Configured, c)
 }
 

@@ -18,7 +18,7 @@ import (
 // nothing more comes.
 func TestJoinedInMidRekey(t *testing.T) {
 	t.Parallel()
-	m, _, _ := membertest.Lead(t, seal.Shamir)
+	m, _, _ := membertest.StartLeader(t, seal.Shamir)
 	u := New(Config{})
 	root := secret.NewKey()
 	put := func(key seal.Key) {

@@ -39,15 +39,15 @@ func (a *checkInput) equal(b *checkInput) bool {
 	return b != nil && a.seals == b.seals && a.member == b.member && a.session == b.session && a.sealed == b.sealed && reflect.DeepEqual(a.stored, b.stored)
 }
 
-// outdates reports whether the change from before to a requires a new check of n. Sealing the node does not.
-func (a *checkInput) outdates(before *checkInput, n seal.Named) bool {
+// requiresRecheck reports whether the change from before to a requires a new check of n. Sealing the node does not.
+func (a *checkInput) requiresRecheck(before *checkInput, n seal.Named) bool {
 	return before == nil || !reflect.DeepEqual(a.stored.AllCopies(), before.stored.AllCopies()) ||
 		a.session != nil && a.session != before.session || // it may have to rewrap
 		n.PerNode && !a.sealed && before.sealed // it may have to write its key
 }
 
-// stored returns the cluster's seal as this node knows it, from its own data or from an invitation.
-func (s *sealManager) stored() (seal.Config, *member.Member) {
+// storedSeal returns the cluster's seal as this node knows it, from its own data or from an invitation.
+func (s *sealManager) storedSeal() (seal.Config, *member.Member) {
 	m := s.node.Member()
 	if m == nil {
 		c, _ := s.joiner.Invitation()
@@ -59,7 +59,7 @@ func (s *sealManager) stored() (seal.Config, *member.Member) {
 
 func (s *sealManager) currentInput() *checkInput {
 	in := &checkInput{seals: s.Seals(), session: s.node.Session()}
-	in.stored, in.member = s.stored()
+	in.stored, in.member = s.storedSeal()
 	in.sealed = in.member == nil || in.member.Barrier.Sealed()
 	return in
 }
@@ -67,13 +67,13 @@ func (s *sealManager) currentInput() *checkInput {
 // keyCheck returns a local test for the unseal key. m is nil on a node that is only invited.
 func (s *sealManager) keyCheck(ctx context.Context, m *member.Member, c seal.Config) keyCheck {
 	if m == nil {
-		return s.joiner.Opens
+		return s.joiner.IsUnsealKey
 	}
 	return opensRootKey(ctx, c)
 }
 
-// schedule says when a seal is checked next. While running is set, the check owns the other fields.
-type schedule struct {
+// checkSchedule says when a seal is checked next. While running is set, the check owns the other fields.
+type checkSchedule struct {
 	running atomic.Bool
 	input   *checkInput
 	next    time.Time
@@ -85,20 +85,20 @@ func (s *sealManager) monitor(ctx context.Context) {
 	var checks sync.WaitGroup
 	defer checks.Wait()
 	var seals *Seals
-	var schedules []schedule
+	var schedules []checkSchedule
 	var pruned *checkInput
 	var since time.Time // see Recheck
 	for {
 		in := s.currentInput()
 		if in.seals != seals {
-			seals, schedules = in.seals, make([]schedule, len(in.seals.Configured))
+			seals, schedules = in.seals, make([]checkSchedule, len(in.seals.Configured))
 		}
 		for i, n := range seals.Configured {
 			due := &schedules[i]
 			if n.Auto == nil || due.running.Load() || in.member != nil && in.stored.Type == "" {
 				continue
 			}
-			outdated := in.outdates(due.input, n)
+			outdated := in.requiresRecheck(due.input, n)
 			if due.input = in; outdated {
 				due.pause = 0
 			} else if time.Now().Before(due.next) && !s.passedBefore(n, since) {
@@ -108,7 +108,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 			checks.Go(func() {
 				defer due.running.Store(false)
 				due.pause = min(max(2*due.pause, firstRecheck), longestRecheck)
-				if due.next = time.Now().Add(due.pause); s.maintain(ctx, n, in) {
+				if due.next = time.Now().Add(due.pause); s.repairAndCheck(ctx, n, in) {
 					due.next, due.pause = time.Now().Add(healthyPause), 0
 				}
 			})
@@ -122,15 +122,15 @@ func (s *sealManager) monitor(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case since = <-s.recheck:
-		case <-clocktick.Next(lookEvery(in.member)):
+		case <-clocktick.Next(pollInterval(in.member)):
 		}
 	}
 }
 
-// maintain repairs this node's key for a seal, and then checks the seal. The active node then rewraps a stale
+// repairAndCheck repairs this node's key for a seal, and then checks the seal. The active node then rewraps a stale
 // copy. It reports whether all of that succeeded.
-func (s *sealManager) maintain(ctx context.Context, n seal.Named, in *checkInput) bool {
-	r := s.check(ctx, n, in)
+func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *checkInput) bool {
+	r := s.checkSeal(ctx, n, in)
 	if ctx.Err() != nil || s.Seals() != in.seals { // the seal may have been closed during the check
 		return false
 	}
@@ -158,8 +158,8 @@ func (s *sealManager) maintain(ctx context.Context, n seal.Named, in *checkInput
 	return err == nil
 }
 
-// check opens the seal's copy. If no copy has its name, it tries the unclaimed copies of its type, and then a test key.
-func (s *sealManager) check(ctx context.Context, n seal.Named, in *checkInput) (r checkResult) {
+// checkSeal opens the seal's copy. If no copy has its name, it tries the unclaimed copies of its type, and then a test key.
+func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInput) (r checkResult) {
 	copies := copiesFor(n, in.stored.AllCopies())
 	named := len(copies) > 0 && copies[0].Name == n.Name
 	if named {
@@ -171,7 +171,7 @@ func (s *sealManager) check(ctx context.Context, n seal.Named, in *checkInput) (
 	}
 	var repairErr error
 	if n.PerNode && !in.sealed {
-		repairErr = s.nodeKeys.ensure(ctx, in.member, n)
+		repairErr = s.nodeKeys.ensureKey(ctx, in.member, n)
 	}
 	if len(copies) > 0 {
 		key, opened, err := s.unwrapAny(ctx, n, copies, s.keyCheck(ctx, in.member, in.stored))
@@ -189,7 +189,7 @@ func (s *sealManager) check(ctx context.Context, n seal.Named, in *checkInput) (
 	case errors.Is(r.copyErr, seal.ErrNoKey): // the test key would make a transit engine create a new key under the deleted one's name
 		r.probeErr = r.copyErr
 	default:
-		r.probeErr = probe(ctx, n.Auto)
+		r.probeErr = probeSeal(ctx, n.Auto)
 	}
 	return r
 }
@@ -202,7 +202,7 @@ func (s *sealManager) StoreNodeKeys(ctx context.Context) {
 	in := s.currentInput()
 	for _, n := range in.seals.Configured {
 		if n.PerNode && !in.sealed {
-			s.maintain(ctx, n, in)
+			s.repairAndCheck(ctx, n, in)
 		}
 	}
 }

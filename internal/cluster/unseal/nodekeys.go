@@ -125,8 +125,8 @@ func readEnrollment(ctx context.Context, m *member.Member) (e seal.Enrollment, e
 	return e, json.Unmarshal(entry.Value, &e)
 }
 
-// consented returns the entry with n's type and key. The name may differ: a renamed stanza is still the same seal.
-func consented(e seal.Enrollment, n seal.Named) (seal.Enrolled, bool) {
+// findConsentedEntry returns the entry with n's type and key. The name may differ: a renamed stanza is still the same seal.
+func findConsentedEntry(e seal.Enrollment, n seal.Named) (seal.Enrolled, bool) {
 	if found, ok := e.Find(n); ok {
 		return found, true
 	}
@@ -137,8 +137,8 @@ func consented(e seal.Enrollment, n seal.Named) (seal.Enrolled, bool) {
 	return e.Seals[i], true
 }
 
-// ensure writes or repairs this node's key for n, if the enrollment has that seal. m must be unsealed.
-func (k *nodeKeys) ensure(ctx context.Context, m *member.Member, n seal.Named) error {
+// ensureKey writes or repairs this node's key for n, if the enrollment has that seal. m must be unsealed.
+func (k *nodeKeys) ensureKey(ctx context.Context, m *member.Member, n seal.Named) error {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
 	release, err := k.writing.Acquire(ctx)
@@ -156,7 +156,7 @@ func (k *nodeKeys) ensure(ctx context.Context, m *member.Member, n seal.Named) e
 
 // write keeps a current entry. It test-unwraps a new entry before replacing the old one.
 func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enrollment) error {
-	enrolled, ok := consented(enrollment, n)
+	enrolled, ok := findConsentedEntry(enrollment, n)
 	if !ok || len(enrolled.NodeKey) == 0 {
 		return nil
 	}
@@ -213,7 +213,7 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 		if kept, err = stillEnrolled(ctx, m, entries); err != nil || len(kept) == len(entries) {
 			return err == nil
 		}
-		if m.Leads(ctx) != nil && !m.CaughtUp() {
+		if m.VerifyLeader(ctx) != nil && !m.CaughtUp() {
 			return false
 		}
 		if kept, err = stillEnrolled(ctx, m, entries); err != nil || len(kept) == len(entries) {

@@ -60,8 +60,8 @@ func refuseUnseal(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errRefused, fmt.Sprintf(format, args...))
 }
 
-// identify asks Kubernetes which pod token belongs to.
-func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
+// identifyPod asks Kubernetes which pod token belongs to.
+func (p *Peers) identifyPod(ctx context.Context, token string) (pod, error) {
 	var audiences []string
 	if p.Audience != "" {
 		audiences = []string{p.Audience}
@@ -91,8 +91,8 @@ func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
 	return who, nil
 }
 
-// wanted returns the identity that a peer must have. Its Name is the StatefulSet's.
-func (p *Peers) wanted(ctx context.Context) (pod, error) {
+// expectedIdentity returns the identity that a peer must have. Its Name is the StatefulSet's.
+func (p *Peers) expectedIdentity(ctx context.Context) (pod, error) {
 	want := pod{Namespace: p.Namespace, ServiceAccount: p.ServiceAccount, Name: p.StatefulSet}
 	if want.Namespace != "" && want.ServiceAccount != "" && want.Name != "" {
 		return want, nil
@@ -101,7 +101,7 @@ func (p *Peers) wanted(ctx context.Context) (pod, error) {
 	if err != nil {
 		return pod{}, err
 	}
-	own, err := p.identify(ctx, token)
+	own, err := p.identifyPod(ctx, token)
 	if err != nil {
 		return pod{}, fmt.Errorf("this node's own token: %w", err)
 	}
@@ -129,8 +129,8 @@ func statefulSet(podName string) (set string, ok bool) {
 	return podName[:i], err == nil && strconv.FormatUint(ordinal, 10) == podName[i+1:]
 }
 
-// check returns an error unless who is member's pod.
-func (p *Peers) check(who, want pod, member raftstore.Server) error {
+// checkPod returns an error unless who is member's pod.
+func (p *Peers) checkPod(who, want pod, member raftstore.Server) error {
 	set, ok := statefulSet(who.Name)
 	host, _, _ := net.SplitHostPort(member.Address)
 	label, _, _ := strings.Cut(host, ".")

@@ -41,7 +41,7 @@ func TestPodOfMember(t *testing.T) {
 		{"another address", Peers{PodByAddress: true}, at("vault-1", "vault-10.vault-internal:8201"), "cluster address"},
 		{"no address", Peers{PodByAddress: true}, at("vault-1", "vault-1"), "cluster address"},
 	} {
-		err := test.by.check(who, want, test.member)
+		err := test.by.checkPod(who, want, test.member)
 		if (err == nil) != (test.err == "") || err != nil && (!errors.Is(err, errRefused) || !strings.Contains(err.Error(), test.err)) {
 			t.Errorf("%s: %v", test.name, err)
 		}
@@ -129,15 +129,15 @@ func TestRealPods(t *testing.T) {
 	p := &Peers{Reviewer: client, Audience: audience, Token: func() (string, error) { return own, nil }}
 	member := raftstore.Server{ID: "vault-1", Address: "10.0.0.1:8201"}
 	decide := func(token string) error {
-		who, err := p.identify(t.Context(), token)
+		who, err := p.identifyPod(t.Context(), token)
 		if err != nil {
 			return err
 		}
-		want, err := p.wanted(t.Context())
+		want, err := p.expectedIdentity(t.Context())
 		if err != nil {
 			return err
 		}
-		return p.check(who, want, member)
+		return p.checkPod(who, want, member)
 	}
 	right := token("vault", "vault", "vault-1", "--audience="+audience)
 	if err := decide(right); err != nil {

@@ -36,7 +36,7 @@ type Report struct {
 
 // Report returns the state of the configured and the stored seals. It calls no seal.
 func (u *Unsealer) Report() Report {
-	c, m := u.stored()
+	c, m := u.storedSeal()
 	seals := u.Seals()
 	all, hasCluster := u.healthOf(seals.Configured, c), c.Type != ""
 	stranded := !slices.ContainsFunc(all, func(h SealHealth) bool { return h.Enrolled && h.Healthy })

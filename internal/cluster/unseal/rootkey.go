@@ -38,7 +38,7 @@ func (u *Unsealer) Serve(mux *http.ServeMux) {
 // serve responds with the raw root key.
 func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 	id, _ := cluster.PeerID(r.Context())
-	root, who, err := s.give(r.Context(), id, r.Body)
+	root, who, err := s.releaseRootKey(r.Context(), id, r.Body)
 	switch {
 	case err == nil:
 		defer root.Zero()
@@ -59,9 +59,9 @@ func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// give returns the root key for the member id, if body proves that it is
+// releaseRootKey returns the root key for the member id, if body proves that it is
 // asking from its own pod.
-func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (secret.Bytes, pod, error) {
+func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.Reader) (secret.Bytes, pod, error) {
 	p, m := s.peers, s.member()
 	switch {
 	case p == nil:
@@ -69,7 +69,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	case m == nil || m.Barrier.Sealed():
 		return nil, pod{}, barrier.ErrSealed
 	}
-	asker, ok := m.Find(id)
+	asker, ok := m.FindMember(id)
 	if !ok || id == s.id {
 		return nil, pod{}, refuseUnseal("%q is not one of the other members of the cluster", id)
 	}
@@ -80,22 +80,22 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	if err != nil {
 		return nil, pod{}, err
 	}
-	who, err := p.identify(ctx, request.Token)
+	who, err := p.identifyPod(ctx, request.Token)
 	if err != nil {
 		return nil, pod{}, err
 	}
-	want, err := p.wanted(ctx)
+	want, err := p.expectedIdentity(ctx)
 	if err != nil {
 		return nil, pod{}, err
 	}
-	if err := p.check(who, want, asker); err != nil {
+	if err := p.checkPod(who, want, asker); err != nil {
 		return nil, pod{}, err
 	}
 	// A lagging node may not know that the requester was removed.
-	if m.Leads(ctx) != nil && !m.CaughtUp() {
+	if m.VerifyLeader(ctx) != nil && !m.CaughtUp() {
 		return nil, pod{}, reads.ErrBehind
 	}
-	if _, ok := m.Find(id); !ok {
+	if _, ok := m.FindMember(id); !ok {
 		return nil, pod{}, refuseUnseal("%q was removed from the cluster", id)
 	}
 	// An older release cannot update the copies of the unseal key. After its rekey, the new key shares would not unseal.

@@ -39,14 +39,14 @@ type Joiner interface {
 	// Invited reports whether a cluster has invited this node. Invitation returns that cluster's seal.
 	Invited(context.Context) bool
 	Invitation() (seal.Config, bool)
-	// Look asks for a fresh invitation, and reports whether it got one.
-	Look(context.Context) bool
+	// PollTargets asks for a fresh invitation, and reports whether it got one.
+	PollTargets(context.Context) bool
 	// NextStep tells the owner of an uninitialized node what to do.
 	NextStep() string
-	// Opens reports whether the key is that cluster's unseal key.
-	Opens(seal.Key) bool
-	// Enter joins it with the unseal key.
-	Enter(context.Context, seal.Key) (*member.Member, error)
+	// IsUnsealKey reports whether the key is that cluster's unseal key.
+	IsUnsealKey(seal.Key) bool
+	// AcceptInvitation joins it with the unseal key.
+	AcceptInvitation(context.Context, seal.Key) (*member.Member, error)
 	// AskForVote asks the leader to promote this node to voter.
 	AskForVote(context.Context, *member.Member)
 }
@@ -114,8 +114,8 @@ func (u *Unsealer) Reset(source string) {
 	u.given.Forget(source)
 }
 
-// Forget drops all shares, after the barrier was unsealed or sealed.
-func (u *Unsealer) Forget() {
+// DiscardShares drops all shares, after the barrier was unsealed or sealed.
+func (u *Unsealer) DiscardShares() {
 	u.shares.Reset()
 	u.given.Reset()
 }
@@ -185,7 +185,7 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 			key := seal.Key(bytes.Clone(held))
 			u.node.Go(func(ctx context.Context) { u.migrate(ctx, m, configured, key) })
 		}
-		u.Forget()
+		u.DiscardShares()
 		return nil
 	}
 	if c.SharesUnseal() {
@@ -215,7 +215,7 @@ func heldKeyCheck(c seal.Config, isUnsealKey keyCheck) keyCheck {
 
 // openWithHeld is openWith for the key that the shares combine to. It calls seals only if shares do not unseal c.
 func (u *Unsealer) openWithHeld(ctx context.Context, m *member.Member, c seal.Config, seals []seal.Named, held seal.Key) (*member.Member, error) {
-	if m == nil && c.SharesUnseal() && u.joiner.Look(ctx) { // a seal change since the invitation may have replaced the unseal key
+	if m == nil && c.SharesUnseal() && u.joiner.PollTargets(ctx) { // a seal change since the invitation may have replaced the unseal key
 		if fresh, _ := u.joiner.Invitation(); fresh.SharesUnseal() {
 			c = fresh
 		}
@@ -239,7 +239,7 @@ func (u *Unsealer) openWith(ctx context.Context, m *member.Member, key, recovery
 		return nil, err
 	}
 	if m == nil {
-		if m, err = u.joiner.Enter(ctx, key); err != nil {
+		if m, err = u.joiner.AcceptInvitation(ctx, key); err != nil {
 			return nil, err
 		}
 		if c, err = u.joinedConfig(ctx, m, key); err != nil {
@@ -346,7 +346,7 @@ func (u *Unsealer) AwaitActive(ctx context.Context, m *member.Member) {
 		if !ok || l.Self {
 			return false, nil
 		}
-		st, err := m.AskState(ctx, l.ClusterAddr)
+		st, err := m.FetchPeerState(ctx, l.ClusterAddr)
 		return err == nil && st.Active, nil
 	})
 }
@@ -360,7 +360,7 @@ func (u *Unsealer) Seal(ctx context.Context) error {
 	u.sealings.Add(1)
 	u.byHand.Store(true) // otherwise it would unseal itself at once
 	m.Barrier.Seal()
-	u.Forget()
+	u.DiscardShares()
 	u.logger.Info("sealed", "node_id", u.id)
 	u.node.Changed()
 	// The node may be unsealed again at once, so wait until the Session, and any rekey in progress, is gone.

@@ -99,8 +99,8 @@ func isDown(err error) bool {
 	return errors.Is(err, seal.ErrUnreachable) || errors.Is(err, seal.ErrTimeout) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// attempt is the outcome of asking one seal for the unseal key.
-type attempt struct {
+// unwrapResult is the outcome of asking one seal for the unseal key.
+type unwrapResult struct {
 	seal seal.Named
 	key  seal.Key
 	err  error
@@ -108,14 +108,14 @@ type attempt struct {
 
 // firstKey asks seals in order, and returns the first attempt that succeeds. The next seal is asked when the one before
 // fails or has used its head start. Each seal must have a copy in c. report gets each failure.
-func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error)) (attempt, error) {
+func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error)) (unwrapResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan attempt)
+	results := make(chan unwrapResult)
 	ask := func(n seal.Named) {
 		key, _, err := s.unwrapAny(ctx, n, copiesFor(n, c.AllCopies()), isKey)
 		select {
-		case results <- attempt{n, key, err}:
+		case results <- unwrapResult{n, key, err}:
 		case <-ctx.Done():
 			clear(key)
 		}
@@ -132,7 +132,7 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 		}
 		select {
 		case <-ctx.Done():
-			return attempt{}, ctx.Err()
+			return unwrapResult{}, ctx.Err()
 		case <-slow:
 			s.logger.Warn("a seal is slow to respond; also trying the next seal", "seal", seals[asked-1].Name, "next", seals[asked].Name)
 		case a := <-results:
@@ -147,11 +147,11 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 		}
 	}
 	// A seal's own error can name its server and its key, so omit it: this error reaches unauthenticated clients.
-	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
+	return unwrapResult{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
 }
 
 // clusterKey is firstKey for the cluster's own seal c. m is nil on a node that is only invited.
-func (s *sealManager) clusterKey(ctx context.Context, m *member.Member, seals []seal.Named, c seal.Config) (attempt, error) {
+func (s *sealManager) clusterKey(ctx context.Context, m *member.Member, seals []seal.Named, c seal.Config) (unwrapResult, error) {
 	return s.firstKey(ctx, seals, c, s.keyCheck(ctx, m, c), func(n seal.Named, err error) {
 		// A seal that awaits consent cannot open another seal's copy, but may be healthy. Leave that to its health check.
 		if len(seals) == 1 || copiesFor(n, c.AllCopies())[0].Name == n.Name || isDown(err) {
@@ -172,8 +172,8 @@ func (s *sealManager) UnsealKey(ctx context.Context, c seal.Config) (seal.Key, e
 	return a.key, err
 }
 
-// probe checks a seal that has no copy, with a key that protects nothing.
-func probe(ctx context.Context, auto seal.Auto) error {
+// probeSeal checks a seal that has no copy, with a key that protects nothing.
+func probeSeal(ctx context.Context, auto seal.Auto) error {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
 	_, err := seal.WrapChecked(ctx, auto, secret.NewKey())

@@ -16,16 +16,16 @@ const maxListed = 20
 
 // Report says what a snapshot contains.
 type Report struct {
-	Created        time.Time   `json:"created"`
-	ClusterID      string      `json:"cluster_id"`
-	ClusterName    string      `json:"cluster_name"`
-	ServerVersion  string      `json:"server_version"`
-	Seal           SealReport  `json:"seal"`
-	KeyTerm        uint32      `json:"key_term"`
-	Records        int         `json:"records"`
-	DamagedRecords int         `json:"damaged_records"`
-	Damaged        []Damaged   `json:"damaged"` // the first maxListed
-	Namespaces     []Namespace `json:"namespaces"`
+	Created        time.Time       `json:"created"`
+	ClusterID      string          `json:"cluster_id"`
+	ClusterName    string          `json:"cluster_name"`
+	ServerVersion  string          `json:"server_version"`
+	Seal           SealReport      `json:"seal"`
+	KeyTerm        uint32          `json:"key_term"`
+	Records        int             `json:"records"`
+	DamagedRecords int             `json:"damaged_records"`
+	Damaged        []DamagedRecord `json:"damaged"` // the first maxListed
+	Namespaces     []Namespace     `json:"namespaces"`
 }
 
 // SealReport describes the seal. With an auto seal, the numbers are those of the recovery keys.
@@ -42,8 +42,8 @@ type NamedSeal struct {
 	Type string `json:"type"`
 }
 
-// Damaged is a record that does not decrypt.
-type Damaged struct {
+// DamagedRecord is a record that does not decrypt.
+type DamagedRecord struct {
 	Key   string `json:"key"`
 	Mount string `json:"mount,omitempty"` // with its namespace; "" if the record belongs to no mount
 }
@@ -166,7 +166,7 @@ func (v *inventory) addDamaged(key string) {
 }
 
 func (v *inventory) report() *Report {
-	r := &Report{Records: v.records, DamagedRecords: v.damagedCount, Damaged: []Damaged{}}
+	r := &Report{Records: v.records, DamagedRecords: v.damagedCount, Damaged: []DamagedRecord{}}
 	served := slices.DeleteFunc(slices.Clone(v.tree), func(n namespace.Namespace) bool { return n.Root() || n.Deleting })
 	mountPaths := map[string]string{} // by UUID
 	for _, n := range slices.Insert(served, 0, namespace.Namespace{ID: namespace.RootID}) {
@@ -188,7 +188,7 @@ func (v *inventory) report() *Report {
 	}
 	for _, key := range v.damaged {
 		_, id, _ := splitKey(key)
-		r.Damaged = append(r.Damaged, Damaged{Key: key, Mount: mountPaths[id]})
+		r.Damaged = append(r.Damaged, DamagedRecord{Key: key, Mount: mountPaths[id]})
 	}
 	return r
 }

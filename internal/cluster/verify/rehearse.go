@@ -11,9 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
-// Rehearse checks that the current keys and seals of m's cluster open a snapshot, and that its own keyring decrypts every record.
+// CheckRestorable checks that the current keys and seals of m's cluster open a snapshot, and that its own keyring decrypts every record.
 // A server never has the key shares. But if the snapshot wraps the root key exactly as the cluster does, they open both.
-func Rehearse(ctx context.Context, m *member.Member, file io.ReadSeeker) error {
+func CheckRestorable(ctx context.Context, m *member.Member, file io.ReadSeeker) error {
 	s, err := Open(ctx, file)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 )
 
 func TestRehearse(t *testing.T) {
-	m, _, _ := membertest.Lead(t, seal.Shamir)
+	m, _, _ := membertest.StartLeader(t, seal.Shamir)
 	other := newState(t)
 	other.put(member.RecoveryKeyPath, "another verifier")
 	for replaced, want := range map[string]string{
@@ -26,7 +26,7 @@ func TestRehearse(t *testing.T) {
 		if replaced != "" {
 			s.records[replaced] = other.records[replaced]
 		}
-		if err := Rehearse(t.Context(), m, bytes.NewReader(s.archive(t, nil))); !strings.Contains(fmt.Sprint(err), want) {
+		if err := CheckRestorable(t.Context(), m, bytes.NewReader(s.archive(t, nil))); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("with another cluster's %q: got %v, want %q", replaced, err, want)
 		}
 	}

@@ -33,7 +33,7 @@ func (e *TooFewKeysError) Error() string { return fmt.Sprintf("too few keys: %d"
 // UnsealWithShares opens the keyring with unseal keys in base64 or hex.
 // If enough of them match, it succeeds and returns the positions, from 1, of the others.
 func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejected []int, err error) {
-	held, rejected, err := combine(keys, s.Seal.Threshold, func(held seal.Key) bool {
+	held, rejected, err := combineShares(keys, s.Seal.Threshold, func(held seal.Key) bool {
 		key, err := s.Seal.UnsealKeyOf(held)
 		if err != nil {
 			return false
@@ -61,7 +61,7 @@ func (s *Snapshot) CheckRecoveryKeys(keys []string) (rejected []int, err error) 
 	if err != nil || s.Seal.Threshold < 1 {
 		return nil, ErrWrongKeys
 	}
-	key, rejected, err := combine(keys, s.Seal.Threshold, func(key seal.Key) bool { return key.Verify(verifier) })
+	key, rejected, err := combineShares(keys, s.Seal.Threshold, func(key seal.Key) bool { return key.Verify(verifier) })
 	clear(key)
 	return rejected, err
 }
@@ -72,8 +72,8 @@ type share struct {
 	value    []byte
 }
 
-// combine finds threshold shares whose key is valid, and then tests each other share against them.
-func combine(keys []string, threshold int, valid func(seal.Key) bool) (key seal.Key, rejected []int, err error) {
+// combineShares finds threshold shares whose key is valid, and then tests each other share against them.
+func combineShares(keys []string, threshold int, valid func(seal.Key) bool) (key seal.Key, rejected []int, err error) {
 	shares, problems := decodeShares(keys, threshold)
 	defer func() {
 		for _, s := range shares {
@@ -89,7 +89,7 @@ func combine(keys []string, threshold int, valid func(seal.Key) bool) (key seal.
 		return valid(key)
 	}
 	budget := maxCombinations
-	found := search(nil, shares, threshold, &budget, matches)
+	found := searchShareSets(nil, shares, threshold, &budget, matches)
 	if found == nil {
 		return nil, nil, ErrWrongKeys
 	}
@@ -104,8 +104,8 @@ func combine(keys []string, threshold int, valid func(seal.Key) bool) (key seal.
 	return keyOf(found), rejected, nil
 }
 
-// search extends chosen with shares from rest until a set of the given size matches. It returns nil if none does.
-func search(chosen, rest []share, size int, budget *int, matches func([]share) bool) []share {
+// searchShareSets extends chosen with shares from rest until a set of the given size matches. It returns nil if none does.
+func searchShareSets(chosen, rest []share, size int, budget *int, matches func([]share) bool) []share {
 	if len(chosen) == size {
 		if *budget--; matches(chosen) {
 			return chosen
@@ -113,7 +113,7 @@ func search(chosen, rest []share, size int, budget *int, matches func([]share) b
 		return nil
 	}
 	for i := 0; i <= len(rest)-(size-len(chosen)) && *budget > 0; i++ {
-		if found := search(append(chosen, rest[i]), rest[i+1:], size, budget, matches); found != nil {
+		if found := searchShareSets(append(chosen, rest[i]), rest[i+1:], size, budget, matches); found != nil {
 			return found
 		}
 	}

@@ -98,7 +98,7 @@ func TestDamagedRecordsAreNamed(t *testing.T) {
 	s.records["mount/u/s/plain"] = []byte(`{"v":"3"}`)
 	s.put("ns/other/mounts", "not a table")
 	report := must(s.verify(t, s.archive(t, nil)))
-	want := []Damaged{{"core/root-key", ""}, {"mount/u/s/a", "secret/"}, {"mount/u/s/moved", "secret/"}, {"mount/u/s/plain", "secret/"}, {"ns/other/mounts", ""}}
+	want := []DamagedRecord{{"core/root-key", ""}, {"mount/u/s/a", "secret/"}, {"mount/u/s/moved", "secret/"}, {"mount/u/s/plain", "secret/"}, {"ns/other/mounts", ""}}
 	if !slices.Equal(report.Damaged, want) || report.DamagedRecords != 5 || report.Namespaces[0].SecretsEngines[0].Contents["secrets"] != 1 {
 		t.Errorf("%+v", report)
 	}

@@ -70,7 +70,7 @@ func TestEverythingIsRecorded(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	want := func(lines ...string) {
 		t.Helper()
-		if got := said(t, c.Take()); !slices.Equal(got, lines) {
+		if got := said(t, c.DrainRecords()); !slices.Equal(got, lines) {
 			t.Errorf("recorded %q\nwant %q", got, lines)
 		}
 	}
@@ -93,7 +93,7 @@ func TestEverythingIsRecorded(t *testing.T) {
 		if _, err := s.Do(refused.token, refused.op, refused.path, ""); err == nil {
 			t.Errorf("%+v is served", refused)
 		}
-		got := said(t, c.Take())
+		got := said(t, c.DrainRecords())
 		if len(got) != 2 || !strings.HasPrefix(got[0], "request ") || !strings.HasPrefix(got[1], "response ") || !strings.HasSuffix(got[1], refused.path+" ERROR") {
 			t.Errorf("%+v: recorded %q", refused, got)
 		}
@@ -111,7 +111,7 @@ func TestEverythingIsRecorded(t *testing.T) {
 	if err := s.Session.Record(t.Context(), outside, func() (json.RawMessage, error) { acted++; return json.RawMessage(`{"keys":["a share"]}`), nil }); err != nil || acted != 1 {
 		t.Fatalf("acted %d times, %v", acted, err)
 	}
-	lines := c.Take()
+	lines := c.DrainRecords()
 	if got := records(t, lines); len(got) != 2 || got[1].Response.Data["keys"] == nil || got[0].Request.RemoteAddress != "10.0.0.9" || strings.Contains(strings.Join(lines, ""), "a share") {
 		t.Errorf("recorded %q", lines)
 	}
@@ -162,7 +162,7 @@ func TestEnableAndDisable(t *testing.T) {
 func TestUnrecordedIsNotServed(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	twice := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["root"],"num_uses":2}`).Auth.ClientToken
-	c.Refuse(func(string) bool { return true })
+	c.RejectRecords(func(string) bool { return true })
 	before := dump(t, s.Store)
 	for _, try := range []struct {
 		token string
@@ -190,12 +190,12 @@ func TestUnrecordedIsNotServed(t *testing.T) {
 		t.Errorf("something was written:\n%s\nbefore:\n%s", after, before)
 	}
 	// Requests are recorded, answers are not: what was done stays, and is not told.
-	c.Refuse(func(line string) bool { return strings.Contains(line, `"type":"response"`) })
+	c.RejectRecords(func(line string) bool { return strings.Contains(line, `"type":"response"`) })
 	s.Fails(engine.Internal, "no audit device could record the response, so the response was withheld", s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
 	s.Fails(engine.Internal, "no audit device could record the request", s.Root, engine.Read, "secret/data/app/db", "")
 	s.Fails(engine.Internal, "so the response was withheld", "", engine.Update, "auth/login/login", `{"policies":"reader"}`)
 	s.Fails(engine.Internal, "so the response was withheld", s.Root, engine.Delete, "sys/policy/default", "") // its error too
-	c.Refuse(nil)
+	c.RejectRecords(nil)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "secret/data/app/db", "")); got["data"].(map[string]any)["k"] != "w" {
 		t.Errorf("the write reads back as %v", got)
 	}
@@ -226,17 +226,17 @@ func dump(t *testing.T, store storage.Store) string {
 func TestStandbyRecords(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	tok, _ := s.Login(`{"policies":"reader"}`)
-	c.Take()
+	c.DrainRecords()
 	active := s.Session
 	standby := s.Config()
 	standby.Standby = true
 	s.Session = s.Open(standby)
 	s.Must(tok, engine.Read, "secret/data/app/db", "")
-	if got := said(t, c.Take()); !slices.Equal(got, []string{"request read secret/data/app/db", "response read secret/data/app/db"}) {
+	if got := said(t, c.DrainRecords()); !slices.Equal(got, []string{"request read secret/data/app/db", "response read secret/data/app/db"}) {
 		t.Errorf("recorded %q", got)
 	}
 	s.Fails(engine.Denied, "permission denied", tok, engine.Read, "secret/data/other", "")
-	if got := said(t, c.Take()); len(got) != 2 || !strings.HasSuffix(got[1], "ERROR") {
+	if got := said(t, c.DrainRecords()); len(got) != 2 || !strings.HasSuffix(got[1], "ERROR") {
 		t.Errorf("recorded %q", got)
 	}
 	for _, path := range []string{"secret/data/app/db", "sys/seal"} {
@@ -244,10 +244,10 @@ func TestStandbyRecords(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	if got := c.Take(); len(got) != 0 {
+	if got := c.DrainRecords(); len(got) != 0 {
 		t.Errorf("recorded what the active node serves: %q", got)
 	}
-	c.Refuse(func(string) bool { return true })
+	c.RejectRecords(func(string) bool { return true })
 	if _, err := s.Do(tok, engine.Read, "secret/data/app/db", ""); !errors.Is(err, storage.ErrNotLeader) {
 		t.Errorf("a read that cannot be recorded here: %v", err)
 	}
@@ -272,7 +272,7 @@ func TestConflictsAreRecordedOnce(t *testing.T) {
 		})
 	}
 	done.Wait()
-	if got := c.Take(); len(got) != 2*writers*writes {
+	if got := c.DrainRecords(); len(got) != 2*writers*writes {
 		t.Errorf("%d records of %d requests", len(got), writers*writes)
 	}
 }
@@ -289,15 +289,15 @@ func TestPlainKeysAndHeaders(t *testing.T) {
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/config/auditing/request-headers", ""))["headers"].(map[string]any); len(got) != 4 || got["x-secret"].(map[string]any)["hmac"] != true {
 		t.Errorf("headers: %v", got)
 	}
-	c.Take()
+	c.DrainRecords()
 	header := http.Header{"X-Trace": {"trace-1"}, "X-Secret": {"hidden"}, "User-Agent": {"agent-1"}, "X-Vault-Token": {s.Root}}
 	for op, body := range map[engine.Operation]string{engine.Update: `{"data":{"user":"in-plain","password":"hidden"}}`, engine.Read: ""} {
 		s.Must(s.Root, engine.Update, "secret/data/u", `{"data":{"user":"in-plain","password":"hidden"}}`)
-		c.Take()
+		c.DrainRecords()
 		if _, err := s.Serve(t.Context(), &gateway.Request{ID: "i", Operation: op, Path: "secret/data/u", Token: s.Root, Header: header, Body: []byte(body)}); err != nil {
 			t.Fatal(err)
 		}
-		all := strings.Join(c.Take(), "\n")
+		all := strings.Join(c.DrainRecords(), "\n")
 		plain := map[engine.Operation]int{engine.Update: 2, engine.Read: 1}[op] // in both records of a write
 		if strings.Count(all, `"user":"in-plain"`) != plain || strings.Contains(all, "hidden") || strings.Contains(all, "agent-1") || strings.Contains(all, s.Root) ||
 			strings.Count(all, `"x-trace":["trace-1"]`) != 2 || strings.Count(all, `"created_time":"2`) != 1 {
@@ -343,7 +343,7 @@ func TestLessonNoSecretInTheAuditLog(t *testing.T) {
 		} else if r.IntN(50) == 0 {
 			tokens = append(tokens, made.Auth.ClientToken, made.Auth.Token.Accessor)
 		}
-		for _, line := range c.Take() {
+		for _, line := range c.DrainRecords() {
 			for _, secret := range append(tokens[:len(tokens):len(tokens)], "MARKER") {
 				if strings.Contains(line, secret) {
 					t.Fatalf("%q is in %s", secret, line)
@@ -362,7 +362,7 @@ func TestAuditSearch(t *testing.T) {
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "")
 	}
 	s.Fails(engine.Denied, "", "", engine.Read, "secret/data/app/db", "")
-	c.Take()
+	c.DrainRecords()
 	found := func(query map[string][]string) map[string]any {
 		t.Helper()
 		resp, err := s.Serve(t.Context(), &gateway.Request{ID: "search", Operation: engine.Read, Path: "sys/internal/audit/search", Token: s.Root, Query: query})
@@ -382,7 +382,7 @@ func TestAuditSearch(t *testing.T) {
 	if got := found(map[string][]string{"errors_only": {"true"}, "type": {"request"}, "from": {"1"}, "to": {"2100-01-01T00:00:00Z"}}); len(got["records"].([]any)) != 1 {
 		t.Errorf("errors: %v", got)
 	}
-	for _, r := range records(t, c.Take()) {
+	for _, r := range records(t, c.DrainRecords()) {
 		if r.Type == "response" && r.Request.Path == "sys/internal/audit/search" {
 			if _, isNumber := r.Response.Data["records"].(float64); !isNumber {
 				t.Errorf("the search's own record holds %v", r.Response.Data)

@@ -18,9 +18,9 @@ func TestRecordsOfEntitiesAndWrapping(t *testing.T) {
 	s.Must(s.Root, engine.Update, "auth/token/roles/r", `{"allowed_entity_aliases":"web"}`)
 	made := s.Must(s.Root, engine.Update, "auth/token/create/r", `{"entity_alias":"web","policies":"default"}`)
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+made.Auth.EntityID, `{"policies":"reader"}`)
-	c.Take()
+	c.DrainRecords()
 	w := s.Wrap(made.Auth.ClientToken, engine.Read, "secret/data/app/db", "")
-	lines := c.Take()
+	lines := c.DrainRecords()
 	if len(lines) != 2 || strings.Contains(lines[1], w) || strings.Contains(lines[1], `"data":{"data"`) {
 		t.Fatalf("records of a wrapped read: %s", lines)
 	}
@@ -63,9 +63,9 @@ func TestRecordsOfEntitiesAndWrapping(t *testing.T) {
 	}
 	// A token whose entity is disabled is refused, and the record says whose it is.
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+made.Auth.EntityID, `{"disabled":true}`)
-	c.Take()
+	c.DrainRecords()
 	s.Fails(engine.Denied, "is disabled", made.Auth.ClientToken, engine.Read, "secret/data/app/db", "")
-	if lines := c.Take(); len(lines) != 2 || !strings.Contains(lines[0], made.Auth.EntityID) || !strings.Contains(lines[1], "is disabled") {
+	if lines := c.DrainRecords(); len(lines) != 2 || !strings.Contains(lines[0], made.Auth.EntityID) || !strings.Contains(lines[1], "is disabled") {
 		t.Errorf("records of a refusal: %s", lines)
 	}
 }

@@ -43,7 +43,7 @@ var secretPattern = regexp.MustCompile(`(?i)marker\d|7391482600\d\d\d`)
 func TestExhaustiveAuditRecordBounds(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	s.Must(s.Root, engine.Update, "sys/mounts/one", `{"type":"kv"}`)
-	c.Take()
+	c.DrainRecords()
 	serve := func(req *gateway.Request) *gateway.Response {
 		t.Helper()
 		resp, _ := s.Serve(t.Context(), req) // refusals are recorded too
@@ -56,7 +56,7 @@ func TestExhaustiveAuditRecordBounds(t *testing.T) {
 		if req.Token == "" {
 			limit = 6*size + 32<<10
 		}
-		lines := c.Take()
+		lines := c.DrainRecords()
 		if len(lines) != 2 {
 			t.Fatalf("%s: %d records", req.Path, len(lines))
 		}
@@ -94,9 +94,9 @@ func TestExhaustiveAuditRecordBounds(t *testing.T) {
 func TestAuditKeepsTheServersOwnNumbers(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	s.Must(s.Root, engine.Update, "secret/data/pin", `{"data":{"version":7}}`)
-	c.Take()
+	c.DrainRecords()
 	s.Must(s.Root, engine.Read, "secret/data/pin", "")
-	data := records(t, c.Take())[1].Response.Data
+	data := records(t, c.DrainRecords())[1].Response.Data
 	if got := data["metadata"].(map[string]any)["version"]; got != 1.0 {
 		t.Errorf("the secret's version is %v", got)
 	}
@@ -112,11 +112,11 @@ func TestPublicRequestsHaveFewValues(t *testing.T) {
 		return `{"policies":"a,b,c","padding":[` + strings.Repeat("1,", padding-1) + `1]}`
 	}
 	s.Must("", engine.Update, "auth/login/login", login(255))
-	if got := records(t, c.Take())[0].Request.Data; got["policies"] == nil {
+	if got := records(t, c.DrainRecords())[0].Request.Data; got["policies"] == nil {
 		t.Errorf("recorded %v", got)
 	}
 	s.Fails(engine.TooLarge, "the body and query together contain more than 256 values, the limit for a request without a token", "", engine.Update, "auth/login/login", login(256))
-	if line := c.Take()[0]; !strings.Contains(line, `"data_omitted":true`) || strings.Contains(line, `"data":`) {
+	if line := c.DrainRecords()[0]; !strings.Contains(line, `"data_omitted":true`) || strings.Contains(line, `"data":`) {
 		t.Errorf("recorded %.500s", line)
 	}
 }
@@ -125,12 +125,12 @@ func TestAuditNamesTheClient(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	s.Must(s.Root, engine.Update, "auth/token/roles/r", `{"allowed_entity_aliases":"ada"}`)
 	login := s.Must(s.Root, engine.Update, "auth/token/create/r", `{"policies":"default","entity_alias":"ada"}`)
-	c.Take()
+	c.DrainRecords()
 	if _, err := s.Serve(t.Context(), &gateway.Request{ID: "r", Operation: engine.Read, Path: "auth/token/lookup-self", Token: login.Auth.ClientToken,
 		Peer: []*x509.Certificate{{SerialNumber: big.NewInt(4711)}}}); err != nil {
 		t.Fatal(err)
 	}
-	if line := c.Take()[0]; !strings.Contains(line, `"client_id":"`+login.Auth.EntityID+`"`) || !strings.Contains(line, `"client_certificate_serial_number":"4711"`) {
+	if line := c.DrainRecords()[0]; !strings.Contains(line, `"client_id":"`+login.Auth.EntityID+`"`) || !strings.Contains(line, `"client_certificate_serial_number":"4711"`) {
 		t.Errorf("recorded %s", line)
 	}
 }

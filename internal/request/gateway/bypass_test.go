@@ -15,7 +15,7 @@ import (
 // A rule holds for every spelling that the handler takes for the same thing.
 func TestLessonRulesHoldForEverySpelling(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok := s.Grant("some", `
 path "sys/policy/*"        { capabilities = ["create", "read", "update", "delete"] }
 path "sys/policy/reader"   { capabilities = ["deny"] }
@@ -56,7 +56,7 @@ path "sys/auth/*"          { capabilities = ["create", "read", "update", "delete
 // Parameter rules see all that a handler gets, and a write takes nothing from the URL.
 func TestLessonRulesSeeEveryParameter(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
 	tok := s.Grant("some", `
 path "auth/token/create" {
@@ -112,7 +112,7 @@ path "auth/token/create" {
 // What a token makes has nothing that the token lacks, and ends with the auth method that gave it.
 func TestChildren(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/policy/maker", `{"policy":`+activetest.Quote(`path "auth/token/create" { capabilities = ["update"] }`)+`}`)
 	bare := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["maker"],"no_default_policy":true}`).Auth.ClientToken
 	for _, body := range []string{`{}`, `{"policies":["maker"]}`} {
@@ -142,7 +142,7 @@ func TestChildren(t *testing.T) {
 // Whoever shows no token gets no more of the server's memory than a login needs.
 func TestLessonPublicBodiesAreBounded(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	body := `{"policies":"reader","x":"` + strings.Repeat("x", 1<<20) + `"}`
 	s.Fails(engine.TooLarge, "without a token", "", engine.Update, "auth/login/login", body)
 }

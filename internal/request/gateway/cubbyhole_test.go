@@ -30,7 +30,7 @@ func cubbyholes(s *activetest.Server) string {
 
 func TestLessonCubbyholeIsTheTokensOwn(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	one, _ := s.Login(`{}`)
 	two, _ := s.Login(`{}`)
 	s.Must(one, engine.Update, "cubbyhole/a", `{"k":"1"}`)
@@ -53,7 +53,7 @@ func TestCubbyholeEndsWithItsToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
 		defer s.Session.Close()
-		s.Prepare()
+		s.SetUpFixtures()
 		revoked, _ := s.Login(`{}`)
 		expires, _ := s.Login(`{"ttl":"1m"}`)
 		spent, _ := s.Login(`{"num_uses":2}`)

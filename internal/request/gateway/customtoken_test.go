@@ -23,7 +23,7 @@ type customTokens struct {
 // must sends a request in the namespace.
 func (c customTokens) must(raw string, op engine.Operation, path, body string) *gateway.Response {
 	c.T.Helper()
-	resp, err := c.In(c.ns, raw, op, path, body)
+	resp, err := c.DoInNamespace(c.ns, raw, op, path, body)
 	if err != nil {
 		c.T.Fatalf("%s %s: %v", op, path, err)
 	}
@@ -113,7 +113,7 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 		"under hash, cleaned up": {underHash: true, end: func(c customTokens, raw, _ string) { revoke(c, raw, ""); activetest.Settle() }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			activetest.Lend(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
+			activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
 				c := customTokens{s, tc.ns}
 				if tc.ns != "" {
 					s.Must(s.Root, engine.Update, "sys/namespaces/"+tc.ns, "")
@@ -129,7 +129,7 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 					old = c.create(parent, tc.params)
 				}
 				_, oldChildren := c.fill(old, "old")
-				if _, err := s.In(tc.ns, s.Root, engine.Update, "auth/token/create", `{"id":"deployer","policies":["all"]}`); engine.KindOf(err) != engine.Invalid {
+				if _, err := s.DoInNamespace(tc.ns, s.Root, engine.Update, "auth/token/create", `{"id":"deployer","policies":["all"]}`); engine.KindOf(err) != engine.Invalid {
 					t.Fatalf("the ID of a valid token was not refused: %v", err)
 				}
 				tc.end(c, old, parent)
@@ -137,7 +137,7 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 				raw := c.create(s.Root, "")
 				user, children := c.fill(raw, "new")
 				check := func(when string) {
-					if _, err := s.In(tc.ns, raw, engine.Read, "cubbyhole/old", ""); engine.KindOf(err) != engine.NotFound {
+					if _, err := s.DoInNamespace(tc.ns, raw, engine.Read, "cubbyhole/old", ""); engine.KindOf(err) != engine.NotFound {
 						t.Errorf("%s: reading the old cubbyhole: %v", when, err)
 					}
 					c.must(raw, engine.Read, "cubbyhole/new", "")
@@ -151,14 +151,14 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 				check("after a failover")
 				time.Sleep(time.Minute)
 				check("after the cleanup")
-				if got := accounts.Alive(); !slices.Equal(got, []string{user}) {
+				if got := accounts.ExistingUsers(); !slices.Equal(got, []string{user}) {
 					t.Errorf("the leases of %v are left, want only that of %s", got, user)
 				}
 
 				revoke(c, raw, "")
 				time.Sleep(time.Minute)
-				if left := c.valid(append(children, raw)); len(left)+len(accounts.Alive())+s.CountKeys(token.CustomPrefix("root"))+s.CountKeys(cubbyholes(s)) > 0 {
-					t.Errorf("revoking the new token left %d tokens, the leases of %v, or its records", len(left), accounts.Alive())
+				if left := c.valid(append(children, raw)); len(left)+len(accounts.ExistingUsers())+s.CountKeys(token.CustomPrefix("root"))+s.CountKeys(cubbyholes(s)) > 0 {
+					t.Errorf("revoking the new token left %d tokens, the leases of %v, or its records", len(left), accounts.ExistingUsers())
 				}
 			})
 		})
@@ -168,7 +168,7 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 // After a rollback, the earlier release rejects a custom token, and lets an administrator create it again.
 func TestTokenCreatedAgainAfterARollbackRevivesNothing(t *testing.T) {
 	for _, path := range []string{"auth/token/revoke", "auth/token/revoke-orphan", ""} { // "" lets it expire
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
 			c := customTokens{Server: s}
 			s.Must(s.Root, engine.Update, "sys/policy/all", `{"policy":`+activetest.Quote(`path "*" { capabilities = ["read", "update"] }`)+`}`)
 			raw := c.create(s.Root, "")
@@ -181,8 +181,8 @@ func TestTokenCreatedAgainAfterARollbackRevivesNothing(t *testing.T) {
 				}
 			}
 			time.Sleep(2 * time.Minute)
-			if left := c.valid(append(children, raw)); len(left)+len(accounts.Alive())+s.CountKeys(token.CustomPrefix("root")) > 0 {
-				t.Errorf("%q left %d tokens, the leases of %v, or an index entry", path, len(left), accounts.Alive())
+			if left := c.valid(append(children, raw)); len(left)+len(accounts.ExistingUsers())+s.CountKeys(token.CustomPrefix("root")) > 0 {
+				t.Errorf("%q left %d tokens, the leases of %v, or an index entry", path, len(left), accounts.ExistingUsers())
 			}
 		})
 	}
@@ -190,7 +190,7 @@ func TestTokenCreatedAgainAfterARollbackRevivesNothing(t *testing.T) {
 
 // Each revocation returns its place in the quota, even before the earlier ones were counted.
 func TestReusedTokenIDLeaksNoQuota(t *testing.T) {
-	activetest.Lend(t, func(_ *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(_ *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		c := customTokens{Server: s}
 		s.Must(s.Root, engine.Update, "sys/quotas/lease-count/q", `{"max_leases":1000}`)
 		activetest.Settle()

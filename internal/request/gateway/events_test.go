@@ -50,7 +50,7 @@ func TestSubscriptionEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := activetest.Start(t)
-				s.Prepare()
+				s.SetUpFixtures()
 				s.Must(s.Root, engine.Update, "sys/policies/acl/follower", mayFollow)
 				token, _ := s.Login(`{"policies":"follower","ttl":"60s"}`)
 				sub := subscribe(s, token)
@@ -73,7 +73,7 @@ func TestSubscriptionEnds(t *testing.T) {
 func TestSubscriptionsEndWithTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
-		s.Prepare()
+		s.SetUpFixtures()
 		sub := subscribe(s, s.Root)
 		ended := make(chan error, 1)
 		go func() {
@@ -109,7 +109,7 @@ func TestDocumentedPolicy(t *testing.T) {
 		t.Fatal("the guide has no policy")
 	}
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	body, err := json.Marshal(map[string]string{"policy": rules})
 	if err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestDocumentedPolicy(t *testing.T) {
 func TestEventsAreNoRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
-		s.Prepare()
+		s.SetUpFixtures()
 		s.Must(s.Root, engine.Update, "sys/policies/acl/follower", mayFollow)
 		token, _ := s.Login(`{"policies":"follower","ttl":"60s"}`)
 		s.Must(s.Root, engine.Update, "sys/quotas/rate-limit/events", `{"path":"sys/events/subscribe/*","rate":2,"interval":"1h"}`)

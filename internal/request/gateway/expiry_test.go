@@ -62,10 +62,10 @@ func TestAccessorsListOnlyValidTokens(t *testing.T) {
 }
 
 func TestLeasesExpireAtTheirExactTime(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		time.Sleep(300 * time.Millisecond)
 		for _, renew := range []bool{false, true} {
-			id, user := s.Borrow(s.Root, `{"ttl":"2s"}`)
+			id, user := s.LeaseUser(s.Root, `{"ttl":"2s"}`)
 			body := `{"lease_id":"` + id + `"}`
 			if renew {
 				time.Sleep(250 * time.Millisecond)
@@ -73,13 +73,13 @@ func TestLeasesExpireAtTheirExactTime(t *testing.T) {
 			}
 			time.Sleep(2*time.Second - time.Nanosecond)
 			s.Must(s.Root, engine.Update, "sys/leases/lookup", body)
-			if w.Ended(user) != 0 {
+			if w.RevokeAttempts(user) != 0 {
 				t.Error("the secret was revoked early")
 			}
 			time.Sleep(time.Nanosecond)
 			s.Fails(engine.Invalid, "lease not found", s.Root, engine.Update, "sys/leases/renew", body)
 			time.Sleep(time.Second)
-			if w.Ended(user) != 1 {
+			if w.RevokeAttempts(user) != 1 {
 				t.Error("the secret is still valid a second later")
 			}
 		}
@@ -88,10 +88,10 @@ func TestLeasesExpireAtTheirExactTime(t *testing.T) {
 
 // Revoking something unknown succeeds, so an ID must not be unknown because of the newline at the end of its file.
 func TestRevokeIgnoresNewlineAfterID(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		id, user := s.Borrow(s.Root, `{}`)
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		id, user := s.LeaseUser(s.Root, `{}`)
 		s.Must(s.Root, engine.Update, "sys/leases/revoke", `{"sync":true,"lease_id":"`+id+`\n"}`)
-		if w.Ended(user) != 1 {
+		if w.RevokeAttempts(user) != 1 {
 			t.Error("the lease was not revoked")
 		}
 		a, b := s.Must(s.Root, engine.Update, "auth/token/create", "").Auth, s.Must(s.Root, engine.Update, "auth/token/create", "").Auth

@@ -17,7 +17,7 @@ import (
 
 func TestPolicyDecides(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok, resp := s.Login(`{"policies":"reader"}`)
 	if want := []string{"default", "reader"}; !slices.Equal(resp.Auth.Token.Policies, want) || resp.Auth.Token.DisplayName != "login-me" {
 		t.Errorf("login granted %+v", resp.Auth.Token)
@@ -43,7 +43,7 @@ func TestPolicyDecides(t *testing.T) {
 // matter how many come at once.
 func TestUsesUnderConcurrency(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["reader"],"num_uses":5}`).Auth.ClientToken
 	var wg sync.WaitGroup
 	served := make(chan bool, 20)
@@ -69,7 +69,7 @@ func TestUsesUnderConcurrency(t *testing.T) {
 // What a request relied on may change while it runs; then it runs again.
 func TestConcurrentWrites(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	const writers, each = 8, 25
 	var wg sync.WaitGroup
 	for range writers {
@@ -93,7 +93,7 @@ func TestConcurrentWrites(t *testing.T) {
 // unknown is never reported as done or as not done.
 func TestUnknownOutcome(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Store = lost{s.Store}
 	s.Reopen()
 	_, err := s.Do(s.Root, engine.Update, "secret/data/app/db", `{"data":{}}`)
@@ -108,7 +108,7 @@ func (lost) Apply(context.Context, storage.Batch) error { return storage.ErrUnkn
 
 func TestHelp(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok, _ := s.Login(`{}`)
 	help := func(token, path string) (string, error) {
 		resp, err := s.Serve(t.Context(), &gateway.Request{Operation: engine.Read, Path: path, Token: token, Query: map[string][]string{"help": {"1"}}})

@@ -25,10 +25,10 @@ func leaseKeys(s *activetest.Server) (out []string) {
 }
 
 func TestLeaseLife(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		id, user := s.Borrow(s.Root, `{}`)
-		if !strings.HasPrefix(id, "db/creds/app/") || !slices.Equal(w.Alive(), []string{user}) {
-			t.Fatalf("lease %q of %v", id, w.Alive())
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		id, user := s.LeaseUser(s.Root, `{}`)
+		if !strings.HasPrefix(id, "db/creds/app/") || !slices.Equal(w.ExistingUsers(), []string{user}) {
+			t.Fatalf("lease %q of %v", id, w.ExistingUsers())
 		}
 		got := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+id+`"}`))
 		if got["id"] != id || got["ttl"] != 3600.0 || got["renewable"] != true || got["last_renewal"] != nil || got["issue_time"] == nil || got["expire_time"] == nil {
@@ -45,15 +45,15 @@ func TestLeaseLife(t *testing.T) {
 		}
 		time.Sleep(23*time.Hour + 29*time.Minute)
 		activetest.Settle()
-		if len(w.Alive()) != 1 {
+		if len(w.ExistingUsers()) != 1 {
 			t.Error("it ended before its time")
 		}
 		time.Sleep(time.Minute)
 		s.Fails(engine.Invalid, "invalid lease", s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+id+`"}`)
 		s.Fails(engine.Invalid, "lease not found", s.Root, engine.Update, "sys/leases/renew", `{"lease_id":"`+id+`"}`)
 		activetest.Settle()
-		if len(w.Alive()) != 0 || w.Ended(user) != 1 {
-			t.Errorf("alive: %v, ended %d times", w.Alive(), w.Ended(user))
+		if len(w.ExistingUsers()) != 0 || w.RevokeAttempts(user) != 1 {
+			t.Errorf("alive: %v, ended %d times", w.ExistingUsers(), w.RevokeAttempts(user))
 		}
 		if left := leaseKeys(s); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
@@ -64,7 +64,7 @@ func TestLeaseLife(t *testing.T) {
 // A lease that is revoked while its user is being made ends once it is there.
 func TestRevokedWhileActing(t *testing.T) {
 	for _, sync := range []string{"true", "false"} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			w.Gate = make(chan struct{})
 			answers := make(chan error, 2)
 			for _, ask := range [][2]string{{"db/creds/app", `{}`}, {"sys/leases/revoke-prefix/db", `{"sync":` + sync + `}`}} {
@@ -82,8 +82,8 @@ func TestRevokedWhileActing(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			if left := leaseKeys(s); len(w.Alive()) != 0 || len(left) != 0 {
-				t.Errorf("sync %s: alive is %v, left are %v", sync, w.Alive(), left)
+			if left := leaseKeys(s); len(w.ExistingUsers()) != 0 || len(left) != 0 {
+				t.Errorf("sync %s: alive is %v, left are %v", sync, w.ExistingUsers(), left)
 			}
 		})
 	}
@@ -91,11 +91,11 @@ func TestRevokedWhileActing(t *testing.T) {
 
 // An engine is closed when its mount changes, and when it is disabled; the one that ends what a disabled mount had lent, after that.
 func TestEnginesAreClosed(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		closed := w.Closed
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		closed := w.ClosedEngines
 		before := closed()
 		s.Must(s.Root, engine.Update, "sys/mounts/db/tune", `{"default_lease_ttl":"2h"}`)
-		s.Borrow(s.Root, `{}`)
+		s.LeaseUser(s.Root, `{}`)
 		if n := closed() - before; n != 1 {
 			t.Errorf("%d engines were closed by a change", n)
 		}
@@ -108,15 +108,15 @@ func TestEnginesAreClosed(t *testing.T) {
 		w.Fail(false, false)
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if n := closed() - before; n != 3 || len(w.Alive()) != 0 {
-			t.Errorf("%d engines were closed in the end, alive is %v", n, w.Alive())
+		if n := closed() - before; n != 3 || len(w.ExistingUsers()) != 0 {
+			t.Errorf("%d engines were closed in the end, alive is %v", n, w.ExistingUsers())
 		}
 	})
 }
 
 // The mount's limits, the engine's and what is asked for: the tightest counts.
 func TestLeaseTimes(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		batch, _ := s.Create(s.Root, "create", `{"type":"batch","policies":"borrower","ttl":"10m"}`)
 		for _, c := range []struct {
 			token, asks string
@@ -135,30 +135,30 @@ func TestLeaseTimes(t *testing.T) {
 }
 
 func TestLeaseRevocation(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		for _, ask := range []string{
 			"leases/revoke", "leases/revoke sync", "leases/revoke/ID", "leases/revoke/ID sync", "revoke", "revoke/ID",
 			"leases/revoke-prefix/db/creds", "leases/revoke-prefix/db/creds/app/ sync", "leases/revoke-prefix/ID", "leases/revoke-force/db", "revoke-prefix/db", "revoke-force/ID",
 		} {
-			id, user := s.Borrow(s.Root, `{}`)
+			id, user := s.LeaseUser(s.Root, `{}`)
 			path, sync := strings.CutSuffix(ask, " sync")
 			path = strings.Replace(path, "ID", id, 1)
 			s.Must(s.Root, engine.Update, "sys/"+path, fmt.Sprintf(`{"lease_id":%q,"sync":%v}`, id, sync))
-			if sync && len(w.Alive()) != 0 {
-				t.Errorf("%s: alive is %v", ask, w.Alive())
+			if sync && len(w.ExistingUsers()) != 0 {
+				t.Errorf("%s: alive is %v", ask, w.ExistingUsers())
 			}
 			s.Fails(engine.Invalid, "invalid lease", s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+id+`"}`)
 			activetest.Settle()
-			if left := leaseKeys(s); len(w.Alive()) != 0 || w.Ended(user) != 1 || len(left) != 0 {
-				t.Errorf("%s: alive is %v, it was ended %d times, left are %v", ask, w.Alive(), w.Ended(user), left)
+			if left := leaseKeys(s); len(w.ExistingUsers()) != 0 || w.RevokeAttempts(user) != 1 || len(left) != 0 {
+				t.Errorf("%s: alive is %v, it was ended %d times, left are %v", ask, w.ExistingUsers(), w.RevokeAttempts(user), left)
 			}
 		}
 		s.Must(s.Root, engine.Update, "sys/leases/revoke", `{"lease_id":"db/creds/app/none"}`)
 		s.Fails(engine.Invalid, "lease_id must be specified", s.Root, engine.Update, "sys/leases/revoke", "")
 		// "db/creds/ap" is not the beginning of whole segments.
-		s.Borrow(s.Root, `{}`)
+		s.LeaseUser(s.Root, `{}`)
 		s.Must(s.Root, engine.Update, "sys/leases/revoke-prefix/db/creds/ap", `{"sync":true}`)
-		if len(w.Alive()) != 1 {
+		if len(w.ExistingUsers()) != 1 {
 			t.Error("a prefix ended what it does not hold")
 		}
 	})
@@ -186,19 +186,19 @@ func TestScaleOfEnds(t *testing.T) {
 		"disabled": func(s *activetest.Server, _ string) { s.Must(s.Root, engine.Delete, "sys/mounts/db", "") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 				s.Must(s.Root, engine.Update, "sys/policy/parent", `{"policy":`+activetest.Quote(`path "auth/token/create" { capabilities = ["update"] }`)+`}`)
 				s.Create(s.Root, "create", `{"id":"parent","policies":["parent","borrower"]}`)
 				tok, _ := s.Create("parent", "create", `{"policies":"borrower"}`)
 				for range many {
-					s.Borrow(tok, `{}`)
+					s.LeaseUser(tok, `{}`)
 				}
 				end(s, tok)
 				activetest.Settle()
 				activetest.Settle()
 				activetest.Settle()
-				if left := leaseKeys(s); len(w.Alive()) != 0 || len(left) != 0 {
-					t.Errorf("%d are alive, left are %v", len(w.Alive()), left)
+				if left := leaseKeys(s); len(w.ExistingUsers()) != 0 || len(left) != 0 {
+					t.Errorf("%d are alive, left are %v", len(w.ExistingUsers()), left)
 				}
 				for k := range activetest.Keys(t, s.Store) {
 					if strings.HasPrefix(k, "core/doomed/") || strings.HasPrefix(k, "ns/root/token/broken/") {
@@ -212,14 +212,14 @@ func TestScaleOfEnds(t *testing.T) {
 
 // A failed revocation is retried at most two minutes apart. The lease is listed until its system is back, or it is removed by force.
 func TestIrrevocable(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		id, user := s.Borrow(s.Root, `{"ttl":"1m"}`)
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		id, user := s.LeaseUser(s.Root, `{"ttl":"1m"}`)
 		s.Fails(engine.NotFound, "", s.Root, engine.List, "sys/leases/lookup/none", "")
 		w.Fail(true, false)
 		time.Sleep(time.Minute)
 		activetest.Settle()
-		if w.Ended(user) != 1 {
-			t.Errorf("%d attempts at first", w.Ended(user))
+		if w.RevokeAttempts(user) != 1 {
+			t.Errorf("%d attempts at first", w.RevokeAttempts(user))
 		}
 		count := func() float64 {
 			return activetest.Data(t, s.Must(s.Root, engine.Read, "sys/leases/count", `{"type":"irrevocable"}`))["lease_count"].(float64)
@@ -229,8 +229,8 @@ func TestIrrevocable(t *testing.T) {
 		}
 		s.Fails(engine.Upstream, "out of order", s.Root, engine.Update, "sys/leases/revoke", `{"lease_id":"`+id+`","sync":true}`)
 		time.Sleep(time.Hour)
-		if n := w.Ended(user); n < 30 || n > 36 || count() != 1 {
-			t.Errorf("%d attempts in an hour, %v irrevocable", w.Ended(user), count())
+		if n := w.RevokeAttempts(user); n < 30 || n > 36 || count() != 1 {
+			t.Errorf("%d attempts in an hour, %v irrevocable", w.RevokeAttempts(user), count())
 		}
 		got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/leases", `{"type":"irrevocable"}`))
 		if l := got["leases"].([]any)[0].(map[string]any); l["lease_id"] != id || !strings.Contains(l["error"].(string), "out of order") {
@@ -244,36 +244,36 @@ func TestIrrevocable(t *testing.T) {
 		w.Fail(false, false)
 		time.Sleep(2 * time.Minute)
 		activetest.Settle()
-		if n := count(); n != 0 || len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("two minutes later %v are irrevocable, alive %v, left %v", n, w.Alive(), leaseKeys(s))
+		if n := count(); n != 0 || len(w.ExistingUsers()) != 0 || len(leaseKeys(s)) != 0 {
+			t.Errorf("two minutes later %v are irrevocable, alive %v, left %v", n, w.ExistingUsers(), leaseKeys(s))
 		}
 		// By force the lease is forgotten, and its user stays.
-		s.Borrow(s.Root, `{}`)
+		s.LeaseUser(s.Root, `{}`)
 		w.Fail(true, false)
 		s.Must(s.Root, engine.Update, "sys/leases/revoke-force/db", "")
-		if len(w.Alive()) != 1 || len(leaseKeys(s)) != 0 {
-			t.Errorf("forced: alive %v, left %v", w.Alive(), leaseKeys(s))
+		if len(w.ExistingUsers()) != 1 || len(leaseKeys(s)) != 0 {
+			t.Errorf("forced: alive %v, left %v", w.ExistingUsers(), leaseKeys(s))
 		}
 	})
 }
 
 // A system that does not answer holds up neither tokens nor another mount's leases.
 func TestStalledRevoker(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		other := activetest.NewAccounts()
 		s.Session.Close()
-		s.Types["other"] = other.Lender()
+		s.Types["other"] = other.MountType()
 		s.Reopen()
 		s.Must(s.Root, engine.Update, "sys/mounts/other", `{"type":"other"}`)
 		for range 50 {
-			s.Borrow(s.Root, `{"ttl":"1m"}`)
+			s.LeaseUser(s.Root, `{"ttl":"1m"}`)
 		}
 		s.Must(s.Root, engine.Update, "other/creds/app", `{"ttl":"61s"}`)
 		s.Login(`{"ttl":"61s"}`)
 		w.Fail(false, true)
 		time.Sleep(62 * time.Second)
 		activetest.Settle()
-		if len(other.Alive()) != 0 {
+		if len(other.ExistingUsers()) != 0 {
 			t.Error("another mount's lease did not end")
 		}
 		for k := range s.Store.Keys(t.Context(), "lease/due/token/", "") {
@@ -282,8 +282,8 @@ func TestStalledRevoker(t *testing.T) {
 		w.Fail(false, false)
 		time.Sleep(3 * time.Minute)
 		activetest.Settle()
-		if len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("alive %v", w.Alive())
+		if len(w.ExistingUsers()) != 0 || len(leaseKeys(s)) != 0 {
+			t.Errorf("alive %v", w.ExistingUsers())
 		}
 	})
 }
@@ -291,7 +291,7 @@ func TestStalledRevoker(t *testing.T) {
 // If the effect fails the caller gets the error and the lease ends; the handler
 // may have been half done.
 func TestEffectFails(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		w.Fail(true, false)
 		_, err := s.Do(s.Root, engine.Update, "db/creds/app", `{}`)
 		if err == nil || !strings.Contains(err.Error(), "out of order") {
@@ -300,8 +300,8 @@ func TestEffectFails(t *testing.T) {
 		w.Fail(false, false)
 		activetest.Settle()
 		time.Sleep(30 * time.Second)
-		if w.Ended("app-001") == 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("ended %d times, left %v", w.Ended("app-001"), leaseKeys(s))
+		if w.RevokeAttempts("app-001") == 0 || len(leaseKeys(s)) != 0 {
+			t.Errorf("ended %d times, left %v", w.RevokeAttempts("app-001"), leaseKeys(s))
 		}
 	})
 }
@@ -312,7 +312,7 @@ func TestLeasesWithFaults(t *testing.T) {
 	for _, fault := range []storagetest.Fault{storagetest.NotPersisted, storagetest.PersistedAnyway} {
 		for n := 1; n <= 6; n++ {
 			t.Run(fmt.Sprint(fault, "/", n), func(t *testing.T) {
-				activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+				activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 					sound := s.Store
 					s.Session.Close()
 					faults := storagetest.NewFaults(sound, nil)
@@ -322,7 +322,7 @@ func TestLeasesWithFaults(t *testing.T) {
 					for range 3 {
 						s.Do(s.Root, engine.Update, "db/creds/app", `{"ttl":"1m"}`)
 					}
-					if leases, users := strings.Count(strings.Join(leaseKeys(s), "\n"), "/lease/id/db/"), len(w.Alive()); users > leases {
+					if leases, users := strings.Count(strings.Join(leaseKeys(s), "\n"), "/lease/id/db/"), len(w.ExistingUsers()); users > leases {
 						t.Errorf("%d users with %d leases", users, leases)
 					}
 					s.Session.Close() // the node dies, and another one leads
@@ -330,8 +330,8 @@ func TestLeasesWithFaults(t *testing.T) {
 					s.Reopen()
 					time.Sleep(2 * time.Minute)
 					activetest.Settle()
-					if len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-						t.Errorf("alive %v, left %v", w.Alive(), leaseKeys(s))
+					if len(w.ExistingUsers()) != 0 || len(leaseKeys(s)) != 0 {
+						t.Errorf("alive %v, left %v", w.ExistingUsers(), leaseKeys(s))
 					}
 				})
 			})
@@ -341,36 +341,36 @@ func TestLeasesWithFaults(t *testing.T) {
 
 // The last use of a token borrows nothing, as the lease would end at once.
 func TestLastUseBorrowsNothing(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		twice, _ := s.Create(s.Root, "create", `{"policies":"borrower","num_uses":2}`)
-		s.Borrow(twice, `{}`)
+		s.LeaseUser(twice, `{}`)
 		s.Fails(engine.Invalid, "last use", twice, engine.Update, "db/creds/app", `{}`)
 		activetest.Settle()
-		if len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("alive %v, left %v", w.Alive(), leaseKeys(s))
+		if len(w.ExistingUsers()) != 0 || len(leaseKeys(s)) != 0 {
+			t.Errorf("alive %v, left %v", w.ExistingUsers(), leaseKeys(s))
 		}
 	})
 }
 
 // The leases of a batch token end with its parent.
 func TestBatchTokensLeases(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		parent, _ := s.Create(s.Root, "create", `{"policies":"borrower"}`)
 		s.Must(s.Root, engine.Update, "sys/policy/borrower", `{"policy":`+activetest.Quote(`path "db/*" { capabilities = ["update"] } path "auth/token/create" { capabilities = ["update"] }`)+`}`)
 		batch, _ := s.Create(parent, "create", `{"type":"batch"}`)
-		s.Borrow(batch, `{}`)
+		s.LeaseUser(batch, `{}`)
 		s.Must(parent, engine.Update, "auth/token/revoke-self", "")
 		s.Fails(engine.Denied, "invalid token", batch, engine.Update, "db/creds/app", `{}`)
 		activetest.Settle()
-		if len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("alive %v, left %v", w.Alive(), leaseKeys(s))
+		if len(w.ExistingUsers()) != 0 || len(leaseKeys(s)) != 0 {
+			t.Errorf("alive %v, left %v", w.ExistingUsers(), leaseKeys(s))
 		}
 	})
 }
 
 // Tokens have lease ids too: they are listed, looked up and ended by their path.
 func TestTokenLeases(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		tok, _ := s.Login(`{"policies":"reader"}`)
 		keys := activetest.Data(t, s.Must(s.Root, engine.List, "sys/leases/lookup/auth/login/login", ""))["keys"].([]any)
 		if len(keys) != 1 {

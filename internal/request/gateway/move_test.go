@@ -14,11 +14,11 @@ import (
 // A move revokes what the mount issued at its old path, also after a failover. It spares what the mount issues at its
 // new path, and what another mount issues at the old one.
 func TestMoveRevokes(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		s.Must(s.Root, engine.Update, "sys/policy/parent", `{"policy":`+activetest.Quote(`path "auth/token/create" { capabilities = ["update"] }`)+`}`)
 		old, _ := s.Login(`{"policies":["parent"]}`)
 		child, _ := s.Create(old, "create", `{}`)
-		s.Borrow(s.Root, `{}`)
+		s.LeaseUser(s.Root, `{}`)
 		activetest.Settle()
 		s.Session.Close() // its gateway still serves requests, but nothing sweeps
 		var statusPaths []string
@@ -36,7 +36,7 @@ func TestMoveRevokes(t *testing.T) {
 		wantStatus("in-progress")
 		s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"lender"}`)
 		s.Must(s.Root, engine.Update, "sys/auth/login", `{"type":"login"}`)
-		_, successor := s.Borrow(s.Root, `{}`)
+		_, successor := s.LeaseUser(s.Root, `{}`)
 		users := []string{successor, activetest.Data(t, s.Must(s.Root, engine.Update, "moved/creds/app", `{}`))["user"].(string)}
 		token, _ := s.Login(`{}`)
 		tokens := []string{token, s.Must("", engine.Update, "auth/moved/login", `{}`).Auth.ClientToken}
@@ -45,8 +45,8 @@ func TestMoveRevokes(t *testing.T) {
 		activetest.Settle()
 		activetest.Settle()
 		wantStatus("success")
-		if slices.Sort(users); !slices.Equal(w.Alive(), users) {
-			t.Errorf("the users are %v, want %v", w.Alive(), users)
+		if slices.Sort(users); !slices.Equal(w.ExistingUsers(), users) {
+			t.Errorf("the users are %v, want %v", w.ExistingUsers(), users)
 		}
 		for _, token := range []string{old, child} {
 			if _, err := s.Do(token, engine.Read, "auth/token/lookup-self", ""); err == nil {
@@ -69,7 +69,7 @@ func TestMoveSparesTheNewPath(t *testing.T) {
 		{[]string{"a/db", "a"}, 1},
 		{[]string{"a/db", "away", "a/db"}, 2},
 	} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			s.Must(s.Root, engine.Update, "sys/mounts/a/db", `{"type":"lender"}`)
 			s.Must(s.Root, engine.Update, "a/db/creds/app", `{}`)
 			activetest.Settle()
@@ -81,7 +81,7 @@ func TestMoveSparesTheNewPath(t *testing.T) {
 			s.Reopen()
 			activetest.Settle()
 			activetest.Settle()
-			if alive := w.Alive(); len(alive) != c.alive || !slices.Contains(alive, user) {
+			if alive := w.ExistingUsers(); len(alive) != c.alive || !slices.Contains(alive, user) {
 				t.Errorf("%v: the users are %v, and the new one is %s", c.paths, alive, user)
 			}
 		})
@@ -90,12 +90,12 @@ func TestMoveSparesTheNewPath(t *testing.T) {
 
 // A node that loses leadership during a synchronous revocation must say so, so that the request goes to the next leader.
 func TestRevocationReportsLostLeadership(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		s.Session.Close()
 		faults := storagetest.NewFaults(s.Store, nil)
 		s.Store = faults
 		s.Reopen()
-		id, _ := s.Borrow(s.Root, `{}`)
+		id, _ := s.LeaseUser(s.Root, `{}`)
 		faults.FailNth(1, storagetest.Refused)
 		_, err := s.Do(s.Root, engine.Update, "sys/leases/revoke", `{"sync":true,"lease_id":"`+id+`"}`)
 		if !errors.Is(err, storage.ErrNotLeader) {

@@ -108,11 +108,11 @@ func (n *tenant) named() map[string]struct {
 // namespace can neither enter a sibling or the one above, nor see, use or end what is there by naming it.
 func TestNamespaceCheckedOnEveryAccessorLeaseAndID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, w := activetest.StartLending(t)
+		s, w := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		a, b := newTenant(s, "team-a/"), newTenant(s, "team-b/")
 		sub := newTenant(s, "team-a/sub/")
-		rootLease, _ := s.Borrow(s.Root, `{}`)
+		rootLease, _ := s.LeaseUser(s.Root, `{}`)
 		rootChild := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":"reader"}`).Auth
 		create := func(kind string) string {
 			return activetest.Data(t, s.Must(s.Root, engine.Update, "identity/"+kind, `{"name":"x"}`))["id"].(string)
@@ -136,7 +136,7 @@ func TestNamespaceCheckedOnEveryAccessorLeaseAndID(t *testing.T) {
 					if _, err := s.Do(token, engine.Read, pair.other.path+path, ""); engine.KindOf(err) != engine.Denied || strings.Contains(err.Error(), "invalid token") {
 						t.Errorf("%s: read %s%s: %v", pair.name, pair.other.path, path, err)
 					}
-					if _, err := s.In(pair.other.path, token, engine.List, path, ""); engine.KindOf(err) != engine.Denied {
+					if _, err := s.DoInNamespace(pair.other.path, token, engine.List, path, ""); engine.KindOf(err) != engine.Denied {
 						t.Errorf("%s: list %s%s by the header: %v", pair.name, pair.other.path, path, err)
 					}
 				}
@@ -189,7 +189,7 @@ func TestNamespaceCheckedOnEveryAccessorLeaseAndID(t *testing.T) {
 				}
 			}
 		}
-		if len(w.Alive()) == 0 {
+		if len(w.ExistingUsers()) == 0 {
 			t.Error("nothing was lent")
 		}
 	})
@@ -198,7 +198,7 @@ func TestNamespaceCheckedOnEveryAccessorLeaseAndID(t *testing.T) {
 // A token works in the namespaces below its own, with its own policies, which know the paths from there.
 func TestTokenOfAbove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartLending(t)
+		s, _ := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		a := newTenant(s, "team-a/")
 		newTenant(s, "team-a/sub/")
@@ -209,11 +209,11 @@ path "team-a/auth/token/create" { capabilities = ["update"] }`
 		s.Must(s.Root, engine.Update, "sys/policies/acl/admin", `{"policy":"path \"sys/mounts\" { capabilities = [\"read\"] }"}`)
 		token := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["reach","admin"]}`).Auth.ClientToken
 		for _, ns := range []string{"", "team-a"} {
-			if _, err := s.In(ns, token, engine.Read, map[string]string{"": "team-a/", "team-a": ""}[ns]+"secret/data/app", ""); err != nil {
+			if _, err := s.DoInNamespace(ns, token, engine.Read, map[string]string{"": "team-a/", "team-a": ""}[ns]+"secret/data/app", ""); err != nil {
 				t.Error(err)
 			}
 		}
-		if _, err := s.In("team-a", token, engine.Read, "sub/secret/data/app", ""); err != nil {
+		if _, err := s.DoInNamespace("team-a", token, engine.Read, "sub/secret/data/app", ""); err != nil {
 			t.Error("header and path together:", err)
 		}
 		s.Fails(engine.Denied, "permission denied", token, engine.Read, "team-a/sys/mounts", "") // admin is another policy there
@@ -260,7 +260,7 @@ path "team-a/auth/token/create" { capabilities = ["update"] }`
 // What is about the whole server has no place below the root, and what begins with a namespace's name no mount.
 func TestNamespaceRestricts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartLending(t)
+		s, _ := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		newTenant(s, "team-a/")
 		for _, path := range []string{"sys/audit", "sys/rotate", "sys/storage/raft/configuration", "sys/quotas/config", "sys/seal", "sys/step-down", "sys/metrics", "sys/host-info", "sys/config/auditing/request-headers", "sys/monitor", "sys/in-flight-req"} {
@@ -277,7 +277,7 @@ func TestNamespaceRestricts(t *testing.T) {
 			s.Fails(engine.Invalid, "", s.Root, engine.Update, "sys/namespaces/"+name, "")
 		}
 		s.Fails(engine.Invalid, "not a direct child", s.Root, engine.Update, "sys/namespaces/team-a/x", "")
-		if _, err := s.In("nowhere", s.Root, engine.Read, "sys/mounts", ""); engine.KindOf(err) != engine.NotFound || !strings.Contains(err.Error(), "no handler for route") {
+		if _, err := s.DoInNamespace("nowhere", s.Root, engine.Read, "sys/mounts", ""); engine.KindOf(err) != engine.NotFound || !strings.Contains(err.Error(), "no handler for route") {
 			t.Error(err)
 		}
 		s.Must(s.Root, engine.Patch, "sys/namespaces/team-a", `{"custom_metadata":{"a":"1","b":"2"}}`)
@@ -295,7 +295,7 @@ func TestNamespaceRestricts(t *testing.T) {
 // A locked namespace answers nothing but being unlocked, nor does any below it.
 func TestNamespaceLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartLending(t)
+		s, _ := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		a, sub := newTenant(s, "team-a/"), newTenant(s, "team-a/sub/")
 		key := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/lock/team-a", ""))["unlock_key"].(string)
@@ -321,7 +321,7 @@ func TestNamespaceLock(t *testing.T) {
 // A subscriber is told of its namespace and, if it asks, of those below, as its policies allow; of no other.
 func TestNamespaceEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartLending(t)
+		s, _ := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		a, b := newTenant(s, "team-a/"), newTenant(s, "team-b/")
 		subscribe := func(ns, token string, below ...string) *gateway.Subscription {
@@ -389,7 +389,7 @@ func doom(t *testing.T, store storage.Store, path string) {
 }
 
 func deleteNamespace(t *testing.T, fault storagetest.Fault, n int) {
-	s, w := activetest.StartLending(t)
+	s, w := activetest.StartWithLeases(t)
 	defer func() { s.Session.Close() }()
 	a, b := newTenant(s, "team-a/"), newTenant(s, "team-b/")
 	sub := newTenant(s, "team-a/sub/")
@@ -426,10 +426,10 @@ func deleteNamespace(t *testing.T, fault storagetest.Fault, n int) {
 			t.Errorf("left: %s", k)
 		}
 	}
-	if users := w.Alive(); len(users) != 1 {
+	if users := w.ExistingUsers(); len(users) != 1 {
 		t.Errorf("%v are left", users)
 	}
-	if _, err := s.In("team-a", s.Root, engine.Read, "sys/mounts", ""); engine.KindOf(err) != engine.NotFound {
+	if _, err := s.DoInNamespace("team-a", s.Root, engine.Read, "sys/mounts", ""); engine.KindOf(err) != engine.NotFound {
 		t.Error(err)
 	}
 	s.Must(b.admin, engine.Read, "team-b/secret/data/app", "")
@@ -446,7 +446,7 @@ func deleteNamespace(t *testing.T, fault storagetest.Fault, n int) {
 // More namespaces than caches hold, each asked in turn.
 func TestScaleOfNamespaces(t *testing.T) {
 	s := activetest.StartOn(t, storage.NewMem())
-	s.Prepare()
+	s.SetUpFixtures()
 	for i := range 1100 {
 		if _, err := s.Do(s.Root, engine.Update, fmt.Sprintf("sys/namespaces/n%d", i), ""); err != nil {
 			t.Fatal(err)
@@ -455,7 +455,7 @@ func TestScaleOfNamespaces(t *testing.T) {
 	for i := range 1100 {
 		s.Must(s.Root, engine.Read, fmt.Sprintf("n%d/sys/mounts", i), "")
 	}
-	if _, err := s.In("n7", s.Root, engine.Read, "secret/data/app/db", ""); errors.Is(err, storage.ErrConflict) || engine.KindOf(err) != engine.NotFound {
+	if _, err := s.DoInNamespace("n7", s.Root, engine.Read, "secret/data/app/db", ""); errors.Is(err, storage.ErrConflict) || engine.KindOf(err) != engine.NotFound {
 		t.Error(err)
 	}
 }
@@ -464,7 +464,7 @@ func TestScaleOfNamespaces(t *testing.T) {
 // of deleted groups; and tidying finds nothing to complain of.
 func TestNamespaceSweeps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, w := activetest.StartLending(t)
+		s, w := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		newTenant(s, "team-a/")
 		n := newTenant(s, "team-a/sub/")
@@ -472,7 +472,7 @@ func TestNamespaceSweeps(t *testing.T) {
 		s.Must(short.ClientToken, engine.Update, n.path+"cubbyhole/x", `{"a":"b"}`)
 		s.Must(short.ClientToken, engine.Update, n.path+"auth/token/create", `{"policies":"admin"}`)
 		lent := s.Must(short.ClientToken, engine.Update, n.path+"db/creds/app", `{}`).LeaseID
-		users := len(w.Alive())
+		users := len(w.ExistingUsers())
 		s.Must(n.admin, engine.Delete, n.path+"identity/group/id/"+n.group, "")
 		time.Sleep(time.Minute)
 		activetest.Settle()
@@ -481,8 +481,8 @@ func TestNamespaceSweeps(t *testing.T) {
 				t.Errorf("%s finds what is over", fails[0])
 			}
 		}
-		if len(w.Alive()) != users-1 {
-			t.Errorf("%d users, %d before", len(w.Alive()), users)
+		if len(w.ExistingUsers()) != users-1 {
+			t.Errorf("%d users, %d before", len(w.ExistingUsers()), users)
 		}
 		for range 230 { // more than one transaction tells to end
 			s.Must(n.admin, engine.Update, n.path+"db/creds/web", `{}`)
@@ -493,8 +493,8 @@ func TestNamespaceSweeps(t *testing.T) {
 		s.Reopen() // whoever leads next goes on
 		activetest.Settle()
 		activetest.Settle()
-		if len(w.Alive()) != users-1 {
-			t.Errorf("%d users are left of the prefix", len(w.Alive())-users+1)
+		if len(w.ExistingUsers()) != users-1 {
+			t.Errorf("%d users are left of the prefix", len(w.ExistingUsers())-users+1)
 		}
 		s.Must(n.child, engine.Read, n.path+"secret/data/app", "")
 		s.Must(n.child, engine.Update, n.path+"sys/leases/lookup", `{"lease_id":"`+n.lease+`"}`)
@@ -510,21 +510,21 @@ func TestNamespaceSweeps(t *testing.T) {
 func TestNamespaceAudit(t *testing.T) {
 	s, c := activetest.StartAudited(t)
 	id := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/namespaces/team-a", ""))["id"].(string)
-	c.Take()
+	c.DrainRecords()
 	s.Must(s.Root, engine.Read, "team-a/sys/mounts", "")
-	if _, err := s.In("team-a", "", engine.Read, "sys/mounts", ""); err == nil {
+	if _, err := s.DoInNamespace("team-a", "", engine.Read, "sys/mounts", ""); err == nil {
 		t.Error("read without a token")
 	}
 	in := `"namespace":{"id":"` + id + `","path":"team-a/"}`
-	for _, line := range c.Take() {
+	for _, line := range c.DrainRecords() {
 		if !strings.Contains(line, in) || !strings.Contains(line, `"path":"sys/mounts"`) {
 			t.Errorf("recorded %s", line)
 		}
 	}
-	if _, err := s.In("nowhere", s.Root, engine.Read, "sys/mounts", ""); err == nil {
+	if _, err := s.DoInNamespace("nowhere", s.Root, engine.Read, "sys/mounts", ""); err == nil {
 		t.Error("read in a namespace that is not there")
 	}
-	if lines := c.Take(); len(lines) == 0 || !strings.Contains(strings.Join(lines, ""), "no handler for route") {
+	if lines := c.DrainRecords(); len(lines) == 0 || !strings.Contains(strings.Join(lines, ""), "no handler for route") {
 		t.Errorf("recorded %s", lines)
 	}
 }
@@ -532,7 +532,7 @@ func TestNamespaceAudit(t *testing.T) {
 // Quotas of a namespace hold in it, and below it if they say so; nobody else feels them.
 func TestNamespaceQuotas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := activetest.StartLending(t)
+		s, _ := activetest.StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		a, b := newTenant(s, "team-a/"), newTenant(s, "team-b/")
 		sub := newTenant(s, "team-a/sub/")

@@ -34,13 +34,13 @@ func TestPanicIsLoggedAndRecorded(t *testing.T) {
 	s.Session = s.Open(config)
 	s.Must(s.Root, engine.Update, "sys/mounts/p", `{"type":"panicking"}`)
 	for _, op := range []engine.Operation{engine.Read, engine.Update} {
-		c.Take()
+		c.DrainRecords()
 		log.Reset()
 		s.Fails(engine.Internal, "internal error", s.Root, op, "p/x", "")
 		if got := log.String(); !strings.Contains(got, "[ERROR]") || !strings.Contains(got, "panic_test.go") || strings.Contains(got, "a secret") {
 			t.Errorf("%s: logged %q", op, got)
 		}
-		if got := records(t, c.Take()); len(got) != 2 || !strings.HasPrefix(got[1].Error, "internal error") {
+		if got := records(t, c.DrainRecords()); len(got) != 2 || !strings.HasPrefix(got[1].Error, "internal error") {
 			t.Errorf("%s: recorded %+v", op, got)
 		}
 	}

@@ -37,7 +37,7 @@ func TestTokensAndPasswordsAreStoredAsHashes(t *testing.T) {
 // Of the rules that match a path, the most specific one applies. A deny takes precedence over grants for the same pattern.
 func TestDenyBeatsGrantsOfTheSamePattern(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "secret/data/app/open", `{"data":{"k":"v"}}`)
 	s.Grant("grants", `
 path "secret/data/app/*"    { capabilities = ["read"] }

@@ -68,7 +68,7 @@ func ruleName(path string) string {
 func TestLeaseCountsAreExact(t *testing.T) {
 	paths := []string{"", "db/", "db/creds/app", "db/creds/*", "db/creds/w*", "auth/token/"}
 	for seed := range uint64(6) {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 			r := rand.New(rand.NewPCG(seed, 21))
 			rules, tokens, leases := map[string]int{}, []string{}, []string{}
 			check := func(step int) {
@@ -144,7 +144,7 @@ func TestLeaseCountsAreExact(t *testing.T) {
 // A full quota leaves root tokens as a way out, and refuses batch tokens too,
 // though it does not count them.
 func TestLeaseCountAndTokens(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
 		s.Must(s.Root, engine.Update, "sys/quotas/lease-count/q", `{"path":"auth/token/","max_leases":1}`)
 		batch := `{"policies":"borrower","type":"batch"}`
 		s.Must(s.Root, engine.Update, "auth/token/create", batch)
@@ -164,7 +164,7 @@ func TestLeaseCountAndTokens(t *testing.T) {
 // each and of callers without one (…/vault/docs/configuration/identity-based-rate-limit).
 func TestRateLimitGroups(t *testing.T) {
 	s := activetest.StartOn(t, activetest.NewLazy())
-	s.Prepare()
+	s.SetUpFixtures()
 	callers := map[string]string{"root": s.Root, "bad": "hvs.none"}
 	s.Must(s.Root, engine.Update, "auth/token/roles/r", `{"allowed_entity_aliases":"*"}`)
 	for _, name := range []string{"anna", "bert"} {

@@ -23,9 +23,9 @@ func storedLease(s *activetest.Server, id string) *lease.Lease {
 // No failed request postpones the next attempt, advances the backoff, or takes a lease off the list of irrevocable ones.
 func TestFailedRequestKeepsSchedule(t *testing.T) {
 	for _, outage := range []time.Duration{5 * time.Second, 80 * time.Second, 280 * time.Second} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			token, _ := s.Create(s.Root, "create", `{"policies":"borrower"}`)
-			id, _ := s.Borrow(token, `{"ttl":"1s"}`)
+			id, _ := s.LeaseUser(token, `{"ttl":"1s"}`)
 			w.Fail(true, false)
 			wait(outage)
 			for _, r := range []struct {
@@ -55,14 +55,14 @@ func TestFailedRequestKeepsSchedule(t *testing.T) {
 
 // A lease that a client failed to revoke is retried soon, however long it had left and however often the client tried.
 func TestFailedRequestIsRetried(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		id, _ := s.Borrow(s.Root, `{}`)
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		id, _ := s.LeaseUser(s.Root, `{}`)
 		w.Fail(true, false)
 		for range 10 {
 			s.Fails(engine.Upstream, "out of order", s.Root, engine.Update, "sys/leases/revoke/"+id, `{"sync":true}`)
 		}
 		w.Fail(false, false)
-		if wait(11 * time.Second); len(w.Alive()) != 0 {
+		if wait(11 * time.Second); len(w.ExistingUsers()) != 0 {
 			t.Error("the user still exists")
 		}
 	})
@@ -70,7 +70,7 @@ func TestFailedRequestIsRetried(t *testing.T) {
 
 // Earlier releases postponed an irrevocable lease by a day.
 func TestPostponedByEarlierRelease(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
 		s.Must(s.Root, engine.Update, "team/sys/mounts/db", `{"type":"lender"}`)
 		ids := []string{s.Must(s.Root, engine.Update, "db/creds/app", `{"ttl":"24h"}`).LeaseID, s.Must(s.Root, engine.Update, "team/db/creds/app", `{"ttl":"24h"}`).LeaseID}
@@ -88,8 +88,8 @@ func TestPostponedByEarlierRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Reopen()
-		if wait(3 * time.Second); len(w.Alive()) != 0 {
-			t.Errorf("still alive: %v", w.Alive())
+		if wait(3 * time.Second); len(w.ExistingUsers()) != 0 {
+			t.Errorf("still alive: %v", w.ExistingUsers())
 		}
 	})
 }

@@ -30,8 +30,8 @@ func inBackground(ctx context.Context, s *activetest.Server, op engine.Operation
 func TestSlowRevocationRunsOnce(t *testing.T) {
 	for _, first := range []string{"sweeper", "request", "cancelled request"} {
 		for _, refuses := range []bool{false, true} {
-			activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-				id, user := s.Borrow(s.Root, `{"ttl":"2s"}`)
+			activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+				id, user := s.LeaseUser(s.Root, `{"ttl":"2s"}`)
 				w.Fail(refuses, false)
 				w.Delay(12 * time.Second)
 				ctx, cancel := context.WithCancel(t.Context())
@@ -49,16 +49,16 @@ func TestSlowRevocationRunsOnce(t *testing.T) {
 					}
 				}
 				start := time.Now()
-				if wait(7 * time.Second); w.Ended(user) != 1 {
-					t.Errorf("%s first: %d concurrent attempts", first, w.Ended(user))
+				if wait(7 * time.Second); w.RevokeAttempts(user) != 1 {
+					t.Errorf("%s first: %d concurrent attempts", first, w.RevokeAttempts(user))
 				}
 				for _, result := range results {
 					if got := result(); refuses != strings.Contains(got, "out of order") || !refuses && got != "" || time.Since(start) > 13*time.Second {
 						t.Errorf("%s first: %q after %v", first, got, time.Since(start))
 					}
 				}
-				if wait(time.Minute); !refuses && w.Ended(user) != 1 {
-					t.Errorf("%s first: %d attempts", first, w.Ended(user))
+				if wait(time.Minute); !refuses && w.RevokeAttempts(user) != 1 {
+					t.Errorf("%s first: %d attempts", first, w.RevokeAttempts(user))
 				}
 			})
 		}
@@ -76,7 +76,7 @@ func TestRemovingAMountRetriesFailedLeases(t *testing.T) {
 		{engine.Delete, "sys/namespaces/team", "", false}, {engine.Delete, "sys/namespaces/team", "", true},
 		{engine.Delete, "sys/namespaces/team", `{"force":true}`, false},
 	} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
 			s.Must(s.Root, engine.Update, "team/sys/mounts/db", `{"type":"lender"}`)
 			for range 250 {
@@ -88,8 +88,8 @@ func TestRemovingAMountRetriesFailedLeases(t *testing.T) {
 				mentions(t, s.Must(s.Root, c.op, c.path, c.body).Warnings, "250 of 250", "out of order")
 			}
 			w.Fail(false, false)
-			if resp := s.Must(s.Root, c.op, c.path, c.body); len(resp.Warnings) != 0 || len(w.Alive()) != 0 {
-				t.Errorf("%+v: %d users are left, warnings %q", c, len(w.Alive()), resp.Warnings)
+			if resp := s.Must(s.Root, c.op, c.path, c.body); len(resp.Warnings) != 0 || len(w.ExistingUsers()) != 0 {
+				t.Errorf("%+v: %d users are left, warnings %q", c, len(w.ExistingUsers()), resp.Warnings)
 			}
 		})
 	}
@@ -127,14 +127,14 @@ func TestForcedRevocationOfHungSystems(t *testing.T) {
 // A system that is only slow loses no lease to force, and the response comes before the client gives up.
 func TestSlowRevocationsRespondInTime(t *testing.T) {
 	for _, path := range []string{"revoke-prefix", "revoke-force"} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			for range 200 {
-				s.Borrow(s.Root, `{}`)
+				s.LeaseUser(s.Root, `{}`)
 			}
 			w.Delay(8 * time.Second)
 			start := time.Now()
 			_, err := s.Do(s.Root, engine.Update, "sys/leases/"+path+"/db", "")
-			if mentions(t, err, fmt.Sprintf("revoked %d of 200", 200-len(w.Alive()))); time.Since(start) > 55*time.Second {
+			if mentions(t, err, fmt.Sprintf("revoked %d of 200", 200-len(w.ExistingUsers()))); time.Since(start) > 55*time.Second {
 				t.Errorf("%s took %v", path, time.Since(start))
 			}
 			revokedLater(t, s, w)
@@ -144,9 +144,9 @@ func TestSlowRevocationsRespondInTime(t *testing.T) {
 
 func TestStoppingEndsRevocationRequests(t *testing.T) {
 	for _, shutdown := range []bool{false, true} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-			id, _ := s.Borrow(s.Root, `{}`)
-			s.Borrow(s.Root, `{}`)
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			id, _ := s.LeaseUser(s.Root, `{}`)
+			s.LeaseUser(s.Root, `{}`)
 			w.Fail(false, true)
 			var results []func() string
 			for _, path := range []string{"revoke/" + id, "revoke-prefix/db", "revoke-force/db"} {

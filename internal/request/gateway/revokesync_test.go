@@ -32,8 +32,8 @@ func revokedLater(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 	t.Helper()
 	w.Fail(false, false)
 	time.Sleep(5 * time.Minute)
-	if left := leaseKeys(s); len(w.Alive()) != 0 || len(left) != 0 {
-		t.Errorf("%d users and %d keys are left", len(w.Alive()), len(left))
+	if left := leaseKeys(s); len(w.ExistingUsers()) != 0 || len(left) != 0 {
+		t.Errorf("%d users and %d keys are left", len(w.ExistingUsers()), len(left))
 	}
 }
 
@@ -41,7 +41,7 @@ func revokedLater(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 func mountOther(s *activetest.Server, path string) *activetest.Accounts {
 	other := activetest.NewAccounts()
 	s.Session.Close()
-	s.Types["other"] = other.Lender()
+	s.Types["other"] = other.MountType()
 	s.Reopen()
 	s.Must(s.Root, engine.Update, "sys/mounts/"+path, `{"type":"other"}`)
 	return other
@@ -49,8 +49,8 @@ func mountOther(s *activetest.Server, path string) *activetest.Accounts {
 
 func TestRevocationReportsFailure(t *testing.T) {
 	for _, path := range []string{"leases/revoke", "leases/revoke/ID", "revoke", "revoke/ID", "leases/revoke-prefix/db", "revoke-prefix/db", "revoke-prefix/ID"} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-			id, _ := s.Borrow(s.Root, `{}`)
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			id, _ := s.LeaseUser(s.Root, `{}`)
 			path := "sys/" + strings.Replace(path, "ID", id, 1)
 			w.Fail(true, false)
 			s.Fails(engine.Invalid, "out of order", s.Root, engine.Update, path, `{"lease_id":"`+id+`"}`)
@@ -64,9 +64,9 @@ func TestRevocationReportsFailure(t *testing.T) {
 // A repeated request tries again at once, and does not report the errors of the first.
 func TestRepeatedPrefixRevocation(t *testing.T) {
 	for _, hangs := range []bool{false, true} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			for range 450 {
-				s.Borrow(s.Root, `{}`)
+				s.LeaseUser(s.Root, `{}`)
 			}
 			w.Fail(true, false)
 			_, err := s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
@@ -75,7 +75,7 @@ func TestRepeatedPrefixRevocation(t *testing.T) {
 			_, err = s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
 			if hangs {
 				mentions(t, err, "; 0 failed", "450 are pending")
-			} else if n := len(w.Alive()); err != nil || n != 0 {
+			} else if n := len(w.ExistingUsers()); err != nil || n != 0 {
 				t.Errorf("%d users are left: %v", n, err)
 			}
 		})
@@ -90,7 +90,7 @@ func TestInterruptedPrefixRevocation(t *testing.T) {
 		"the active node": func(s *activetest.Server, _ context.CancelFunc) { s.Session.Close(); s.Reopen() },
 		"limit of 50s":    nil,
 	} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			healthy := mountOther(s, "all/healthy")
 			s.Must(s.Root, engine.Update, "sys/remount", `{"from":"db","to":"all/db"}`)
 			activetest.Settle()
@@ -116,8 +116,8 @@ func TestInterruptedPrefixRevocation(t *testing.T) {
 			}
 			err := <-result
 			mentions(t, err, " 1 of 251", "250 are pending", reason, "background")
-			if errors.Is(err, storage.ErrNotLeader) || ctx.Err() == context.DeadlineExceeded || len(healthy.Alive()) != 0 {
-				t.Errorf("%s: error %v, context %v, healthy users %v", reason, err, ctx.Err(), healthy.Alive())
+			if errors.Is(err, storage.ErrNotLeader) || ctx.Err() == context.DeadlineExceeded || len(healthy.ExistingUsers()) != 0 {
+				t.Errorf("%s: error %v, context %v, healthy users %v", reason, err, ctx.Err(), healthy.ExistingUsers())
 			}
 			revokedLater(t, s, w)
 		})
@@ -125,8 +125,8 @@ func TestInterruptedPrefixRevocation(t *testing.T) {
 }
 
 func TestInterruptedRevocationOfOneLease(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		id, _ := s.Borrow(s.Root, `{}`)
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+		id, _ := s.LeaseUser(s.Root, `{}`)
 		w.Fail(false, true)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -140,13 +140,13 @@ func TestInterruptedRevocationOfOneLease(t *testing.T) {
 
 func TestForcedRevocationNamesLeases(t *testing.T) {
 	for _, hangs := range []bool{false, true} {
-		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-			s.Borrow(s.Root, `{}`)
-			if resp := s.Must(s.Root, engine.Update, "sys/leases/revoke-force/db", ""); !resp.Empty || len(w.Alive()) != 0 {
-				t.Errorf("warnings %q, users %v", resp.Warnings, w.Alive())
+		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			s.LeaseUser(s.Root, `{}`)
+			if resp := s.Must(s.Root, engine.Update, "sys/leases/revoke-force/db", ""); !resp.Empty || len(w.ExistingUsers()) != 0 {
+				t.Errorf("warnings %q, users %v", resp.Warnings, w.ExistingUsers())
 			}
-			one, _ := s.Borrow(s.Root, `{}`)
-			two, _ := s.Borrow(s.Root, `{}`)
+			one, _ := s.LeaseUser(s.Root, `{}`)
+			two, _ := s.LeaseUser(s.Root, `{}`)
 			w.Fail(true, hangs)
 			mentions(t, s.Must(s.Root, engine.Update, "sys/leases/revoke-force/"+one, "").Warnings, "1 of 1", one)
 			mentions(t, s.Must(s.Root, engine.Update, "sys/leases/revoke-force/db", "").Warnings, "1 of 1", two)
@@ -163,15 +163,15 @@ func TestRemovingAMountWarnsOfLeases(t *testing.T) {
 		path, body string
 	}{{engine.Delete, "team/sys/mounts/db", ""}, {engine.Update, "team/sys/remount", `{"from":"db","to":"moved"}`}, {engine.Delete, "sys/namespaces/team", ""}} {
 		for _, state := range []string{"works", "refuses", "hangs"} {
-			activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 				s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
 				s.Must(s.Root, engine.Update, "team/sys/mounts/db", `{"type":"lender"}`)
 				id := s.Must(s.Root, engine.Update, "team/db/creds/app", `{}`).LeaseID
 				w.Fail(state == "refuses", state == "hangs")
 				resp := s.Must(s.Root, c.op, c.path, c.body)
 				if state == "works" {
-					if len(resp.Warnings) != 0 || len(w.Alive()) != 0 {
-						t.Errorf("%s: warnings %q, users %v", c.path, resp.Warnings, w.Alive())
+					if len(resp.Warnings) != 0 || len(w.ExistingUsers()) != 0 {
+						t.Errorf("%s: warnings %q, users %v", c.path, resp.Warnings, w.ExistingUsers())
 					}
 					return
 				}
@@ -193,10 +193,10 @@ func TestRemovingAMountWarnsOfLeases(t *testing.T) {
 
 // A lease that is issued after the request stays valid. A renewal after the request does not save an older lease.
 func TestPrefixRevocationSparesLaterLeases(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		var ids []string
 		for range 250 {
-			id, _ := s.Borrow(s.Root, `{}`)
+			id, _ := s.LeaseUser(s.Root, `{}`)
 			ids = append(ids, id)
 			s.Login(`{}`)
 		}
@@ -206,12 +206,12 @@ func TestPrefixRevocationSparesLaterLeases(t *testing.T) {
 		for _, id := range ids {
 			s.Do(s.Root, engine.Update, "sys/leases/renew/"+id, "")
 		}
-		_, user := s.Borrow(s.Root, `{}`)
+		_, user := s.LeaseUser(s.Root, `{}`)
 		tok, _ := s.Login(`{}`)
 		s.Reopen()
 		activetest.Settle()
 		activetest.Settle()
-		if alive := w.Alive(); len(alive) != 1 || alive[0] != user {
+		if alive := w.ExistingUsers(); len(alive) != 1 || alive[0] != user {
 			t.Errorf("users: %v, want only %s", alive, user)
 		}
 		s.Must(tok, engine.Read, "auth/token/lookup-self", "")

@@ -95,7 +95,7 @@ func withFleet(t *testing.T, test func(t *testing.T, s *activetest.Server, f *fl
 		f := &fleet{faults: map[string]error{}, done: map[string]int{}}
 		s := activetest.StartWith(t, map[string]mount.Type{"fleet": {Factory: func(engine.Env) (engine.Engine, error) { return f, nil }}})
 		s.Session.Close()
-		s.Store = &activetest.Counting{Store: s.Store}
+		s.Store = &activetest.CountingStore{Store: s.Store}
 		s.Reopen()
 		defer func() { s.Session.Close() }()
 		s.Must(s.Root, engine.Update, "sys/mounts/fleet", `{"type":"fleet"}`)
@@ -135,7 +135,7 @@ func TestSystemsAreIsolated(t *testing.T) {
 					if f.count("healthy") != healthy+1 {
 						t.Error("an item that became due later was delayed")
 					}
-					store := s.Store.(*activetest.Counting)
+					store := s.Store.(*activetest.CountingStore)
 					before := store.Gets.Load() + store.Keyed.Load()
 					wait(time.Second)
 					if reads := store.Gets.Load() + store.Keyed.Load() - before; reads > 600 || runtime.NumGoroutine() > idle+50 {

@@ -105,7 +105,7 @@ func working(t *testing.T, f func(s *activetest.Server, one, two *site)) {
 		}
 		s.Reopen()
 		defer func() { s.Session.Close() }()
-		s.Prepare()
+		s.SetUpFixtures()
 		s.Must(s.Root, engine.Update, "sys/mounts/one", `{"type":"one"}`)
 		s.Must(s.Root, engine.Update, "sys/mounts/two", `{"type":"two"}`)
 		f(s, one, two)
@@ -220,7 +220,7 @@ func TestPasswordsOfEngines(t *testing.T) {
 	s.Types = map[string]mount.Type{"maker": {Factory: func(engine.Env) (engine.Engine, error) { return e, nil }}}
 	s.Reopen()
 	defer func() { s.Session.Close() }()
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/mounts/maker", `{"type":"maker"}`)
 	s.Must(s.Root, engine.Update, "sys/policies/password/xs", `{"policy":`+activetest.Quote("length = 9\nrule \"charset\" { charset = \"x\" }")+`}`)
 	s.Must(s.Root, engine.Read, "maker/make/xs", "")

@@ -19,9 +19,9 @@ const notWrapping = "wrapping token is not valid or does not exist"
 
 func TestWrapAndUnwrap(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok, _ := s.Login(`{"policies":"reader"}`)
-	resp, err := s.Wrapped(90*time.Second, tok, engine.Read, "secret/data/app/db", "")
+	resp, err := s.DoWrapped(90*time.Second, tok, engine.Read, "secret/data/app/db", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestWrapAndUnwrap(t *testing.T) {
 
 func TestWrapEverything(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok, _ := s.Login(`{}`)
 
 	// A login, by whose wrapping nobody on the way sees the token.
@@ -78,7 +78,7 @@ func TestWrapEverything(t *testing.T) {
 		t.Fatalf("an unwrapped login: %+v", login.Auth)
 	}
 	s.Must(login.Auth.ClientToken, engine.Read, "secret/data/app/db", "")
-	made, err := s.Wrapped(time.Minute, s.Root, engine.Update, "auth/token/create", `{"policies":["reader"]}`)
+	made, err := s.DoWrapped(time.Minute, s.Root, engine.Update, "auth/token/create", `{"policies":["reader"]}`)
 	if err != nil || made.WrapInfo.WrappedAccessor == "" {
 		t.Fatalf("a wrapped token: %+v, %v", made, err)
 	}
@@ -105,11 +105,11 @@ func TestWrapEverything(t *testing.T) {
 	}
 
 	// Nothing is not wrapped, nor is what is not there, nor an error.
-	if resp, err := s.Wrapped(time.Minute, s.Root, engine.Update, "sys/policy/x", `{"policy":"path \"a\" { capabilities = [\"read\"] }"}`); err != nil || !resp.Empty || resp.WrapInfo != nil {
+	if resp, err := s.DoWrapped(time.Minute, s.Root, engine.Update, "sys/policy/x", `{"policy":"path \"a\" { capabilities = [\"read\"] }"}`); err != nil || !resp.Empty || resp.WrapInfo != nil {
 		t.Errorf("a write without an answer: %+v, %v", resp, err)
 	}
 	s.Must(s.Root, engine.Delete, "secret/data/app/db", "")
-	if resp, err := s.Wrapped(time.Minute, s.Root, engine.Read, "secret/data/app/db", ""); err != nil || !resp.Missing || resp.WrapInfo != nil {
+	if resp, err := s.DoWrapped(time.Minute, s.Root, engine.Read, "secret/data/app/db", ""); err != nil || !resp.Missing || resp.WrapInfo != nil {
 		t.Errorf("a deleted version: %+v, %v", resp, err)
 	}
 	if n := s.CountKeys("ns/root/token/wrap/"); n != 0 {
@@ -119,7 +119,7 @@ func TestWrapEverything(t *testing.T) {
 
 func TestRewrap(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	old := s.Wrap("", engine.Update, "auth/login/login", `{"policies":"reader"}`)
 	resp := s.Must(s.Root, engine.Update, "sys/wrapping/rewrap", `{"token":"`+old+`"}`)
 	w := resp.WrapInfo
@@ -136,7 +136,7 @@ func TestRewrap(t *testing.T) {
 // the log each.
 func TestWrappingIsOneEntry(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	store := storagetest.NewFaults(s.Store, nil)
 	s.Session.Close()
 	s.Store = store
@@ -160,7 +160,7 @@ func TestWrappingIsOneEntry(t *testing.T) {
 // However many try at once, one gets the answer.
 func TestUnwrapOnce(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	w := s.Wrap(s.Root, engine.Read, "secret/data/app/db", "")
 	var got atomic.Int32
 	var wg sync.WaitGroup
@@ -186,7 +186,7 @@ func TestWrappedAnswersEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
 		defer s.Session.Close()
-		s.Prepare()
+		s.SetUpFixtures()
 		late := s.Wrap(s.Root, engine.Read, "secret/data/app/db", "")
 		s.Must(s.Root, engine.Update, "auth/token/revoke", `{"token":"`+s.Wrap(s.Root, engine.Read, "secret/data/app/db", "")+`"}`)
 		if n := s.CountKeys("ns/root/token/wrap/"); n != 1 {
@@ -205,14 +205,14 @@ func TestWrappedAnswersEnd(t *testing.T) {
 
 func TestPolicyDemandsWrapping(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	tok := s.Grant("wrapper", "path \"secret/data/app/*\" {\n capabilities = [\"read\"]\n min_wrapping_ttl = \"30s\"\n max_wrapping_ttl = \"90s\"\n}\n"+
 		"path \"sys/policy/Reader\" {\n capabilities = [\"read\"]\n min_wrapping_ttl = \"30s\"\n}\npath \"sys/policy/reader\" { capabilities = [\"read\"] }\n"+
 		"path \"secret/metadata/app/*\" {\n capabilities = [\"read\"]\n max_wrapping_ttl = \"90s\"\n}")
 	for ttl, want := range map[time.Duration]string{
 		0: "response wrapping", 10 * time.Second: "at least 30s", 30 * time.Second: "", 90 * time.Second: "", 91 * time.Second: "at most 1m30s",
 	} {
-		_, err := s.Wrapped(ttl, tok, engine.Read, "secret/data/app/db", "")
+		_, err := s.DoWrapped(ttl, tok, engine.Read, "secret/data/app/db", "")
 		switch {
 		case want == "" && err != nil:
 			t.Errorf("wrapped for %s: %v", ttl, err)
@@ -228,7 +228,7 @@ func TestPolicyDemandsWrapping(t *testing.T) {
 
 func TestWrappingPolicyIsNotForOthers(t *testing.T) {
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Fails(engine.Invalid, "cannot assign policy", s.Root, engine.Update, "auth/token/create", `{"policies":["Response-Wrapping"]}`)
 	s.Fails(engine.Invalid, "cannot assign policy", "", engine.Update, "auth/login/login", `{"policies":"response-wrapping"}`)
 	s.Fails(engine.Invalid, "cannot update", s.Root, engine.Update, "sys/policy/response-wrapping", `{"policy":"path \"*\" { capabilities = [\"read\"] }"}`)
@@ -241,9 +241,9 @@ func TestUnwrapByCubbyholeIsAudited(t *testing.T) {
 	s, log := activetest.StartAudited(t)
 	s.Must(s.Root, engine.Update, "cubbyhole/a", `{"k":"a-value-to-keep-out-of-the-log"}`)
 	w := s.Wrap(s.Root, engine.Read, "cubbyhole/a", "")
-	log.Take()
+	log.DrainRecords()
 	s.Must(w, engine.Read, "cubbyhole/response", "")
-	lines := log.Take()
+	lines := log.DrainRecords()
 	if got := said(t, lines); !slices.Equal(got, []string{"request read cubbyhole/response", "response read cubbyhole/response"}) {
 		t.Fatalf("recorded %q", got)
 	}

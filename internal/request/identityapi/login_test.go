@@ -175,7 +175,7 @@ func TestFirstLoginIsOneEntry(t *testing.T) {
 	t.Parallel()
 	s := startSSO(t)
 	s.Session.Close()
-	store := &activetest.Counting{Store: s.Store}
+	store := &activetest.CountingStore{Store: s.Store}
 	s.Store = store
 	s.Reopen()
 	ext := created(s, "group", `{"type":"external"}`)

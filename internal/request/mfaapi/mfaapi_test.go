@@ -26,7 +26,7 @@ const login = "auth/userpass/login/ada"
 type person struct {
 	t      testing.TB
 	s      *activetest.Server
-	store  *activetest.Counting
+	store  *activetest.CountingStore
 	entity string
 	method string
 	secret string // the TOTP secret in the user's authenticator app
@@ -241,7 +241,7 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		in := func(token string, path, body string) *gateway.Response {
 			t.Helper()
-			resp, err := p.s.In("team", token, engine.Update, path, body)
+			resp, err := p.s.DoInNamespace("team", token, engine.Update, path, body)
 			if err != nil {
 				t.Fatalf("%s: %v", path, err)
 			}
@@ -254,7 +254,7 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 		if resp.Auth != nil || resp.MFA == nil {
 			t.Fatalf("a login in a namespace below: %+v", resp)
 		}
-		_, err := p.s.In("team", "", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"`+resp.MFA.RequestID+`","mfa_payload":{"`+p.method+`":"`+p.code(0)+`"}}`)
+		_, err := p.s.DoInNamespace("team", "", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"`+resp.MFA.RequestID+`","mfa_payload":{"`+p.method+`":"`+p.code(0)+`"}}`)
 		if err == nil || !strings.Contains(err.Error(), "no secret") { // in namespace "team", user ada is a different entity
 			t.Errorf("with the code of another: %v", err)
 		}
@@ -330,7 +330,7 @@ func TestEnforcementTargetsMustExist(t *testing.T) {
 			p.s.Fails(engine.Invalid, name+`: "userpas" does not exist`, p.s.Root, engine.Update, at, with(name, "userpas"))
 		}
 		p.s.Must(p.s.Root, engine.Update, "sys/namespaces/team", "{}")
-		below, err := p.s.In("team", p.s.Root, engine.Update, "identity/entity", "{}")
+		below, err := p.s.DoInNamespace("team", p.s.Root, engine.Update, "identity/entity", "{}")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -167,7 +167,7 @@ func (w *world) do(namespace, token string, op engine.Operation, path string, bo
 			w.t.Fatal(err)
 		}
 	}
-	resp, err := w.s.In(namespace, token, op, path, string(text))
+	resp, err := w.s.DoInNamespace(namespace, token, op, path, string(text))
 	fmt.Fprintf(w.t.Output(), "%v %s/%s %.200s: %v\n", op, namespace, path, text, err)
 	if err != nil && engine.KindOf(err) != engine.Denied && engine.KindOf(err) != engine.Invalid {
 		w.t.Fatal(err)

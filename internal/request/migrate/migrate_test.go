@@ -206,7 +206,7 @@ func TestClientsNoticeNothing(t *testing.T) {
 			}
 		}
 		for name, check := range map[string]struct{ namespace, path string }{"periodic": {"", "secret/data/app/config"}, "batch": {"", "secret/data/app/config"}, "nstoken": {"team", "kv/data/x"}} {
-			if _, err := s.In(check.namespace, issued[name], engine.Read, check.path, ""); err != nil {
+			if _, err := s.DoInNamespace(check.namespace, issued[name], engine.Read, check.path, ""); err != nil {
 				t.Errorf("the token %s: %v", name, err)
 			}
 		}

@@ -62,13 +62,13 @@ func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Repo
 		}
 	}
 	issued := readTestdata[map[string]string](t, "given.json")
-	if _, err := s.In("org", "", engine.Update, "auth/userpass/login/ann", `{"password":"tr0ub4dor"}`); err != nil {
+	if _, err := s.DoInNamespace("org", "", engine.Update, "auth/userpass/login/ann", `{"password":"tr0ub4dor"}`); err != nil {
 		t.Errorf("an old password: %v", err)
 	}
-	if _, err := s.In("org/team", issued["nstoken"], engine.Read, "kv/data/x", ""); err != nil {
+	if _, err := s.DoInNamespace("org/team", issued["nstoken"], engine.Read, "kv/data/x", ""); err != nil {
 		t.Errorf("the token of a namespace below: %v", err)
 	}
-	if _, err := s.In("org", issued["periodic"], engine.Read, "secret/data/app/config", ""); engine.KindOf(err) != engine.Denied {
+	if _, err := s.DoInNamespace("org", issued["periodic"], engine.Read, "secret/data/app/config", ""); engine.KindOf(err) != engine.Denied {
 		t.Errorf("a token of the old root: %v", err)
 	}
 	if lost := report.FormatLosses(100); !strings.Contains(lost, "org/auth/token/") || !strings.Contains(lost, "sys/quotas") || len(report.Lost) != 2 {
@@ -79,7 +79,7 @@ func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Repo
 // A cluster that is in use can import a snapshot into a namespace. It cannot import the same snapshot twice.
 func TestSnapshotIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
-		s.Prepare()
+		s.SetUpFixtures()
 		into := migrate.Options{Namespace: "org"}
 		if _, err := s.Session.Import(t.Context(), openSnapshot(t), into); err == nil || !strings.Contains(err.Error(), `there is no namespace "org"`) {
 			t.Errorf("into no namespace: %v", err)
@@ -102,7 +102,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 func TestExportIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, old *activetest.Server) {
 		accounts := activetest.NewAccounts()
-		old.Types["db"] = accounts.Lender()
+		old.Types["db"] = accounts.MountType()
 		old.Session.Close()
 		old.Reopen()
 		importSnapshot(t, old)
@@ -113,14 +113,14 @@ func TestExportIntoNamespace(t *testing.T) {
 
 		s := activetest.StartWith(t, old.Types)
 		defer s.Session.Close()
-		s.Prepare()
+		s.SetUpFixtures()
 		s.Must(s.Root, engine.Update, "sys/namespaces/org", "")
 		before := s.CountKeys("")
-		dry, err := s.Session.Place(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org", DryRun: true})
+		dry, err := s.Session.ImportRecords(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org", DryRun: true})
 		if err != nil || s.CountKeys("") != before {
 			t.Errorf("a dry run has left %d keys more (%v)", s.CountKeys("")-before, err)
 		}
-		report, err := s.Session.Place(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org"})
+		report, err := s.Session.ImportRecords(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,18 +128,18 @@ func TestExportIntoNamespace(t *testing.T) {
 			t.Errorf("the dry run has %d mounts, and the import %d; %v", len(dry.Mounts), len(report.Mounts), report.Counts)
 		}
 		checkOrgNamespace(t, s, report)
-		if deep, err := s.In("org", s.Root, engine.Read, "sys/policy/deep", ""); err != nil || activetest.Data(t, deep)["allow_slashes_in_identity_templates"] != true {
+		if deep, err := s.DoInNamespace("org", s.Root, engine.Read, "sys/policy/deep", ""); err != nil || activetest.Data(t, deep)["allow_slashes_in_identity_templates"] != true {
 			t.Errorf("the policy lost its option: %v", err)
 		}
 		id := roundTripJSON(t, s.Must(s.Root, engine.Read, "sys/namespaces/org", "").Data).(map[string]any)["id"].(string)
-		if _, err := s.In("org", s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+lease+"."+id+`"}`); err != nil {
+		if _, err := s.DoInNamespace("org", s.Root, engine.Update, "sys/leases/lookup", `{"lease_id":"`+lease+"."+id+`"}`); err != nil {
 			t.Errorf("the lease: %v", err)
 		}
-		if len(accounts.Alive()) != 1 {
-			t.Errorf("the accounts are %v", accounts.Alive())
+		if len(accounts.ExistingUsers()) != 1 {
+			t.Errorf("the accounts are %v", accounts.ExistingUsers())
 		}
 		time.Sleep(2 * time.Minute)
-		if left := accounts.Alive(); len(left) != 0 {
+		if left := accounts.ExistingUsers(); len(left) != 0 {
 			t.Errorf("these accounts were not revoked: %v", left)
 		}
 	})

@@ -13,8 +13,8 @@ import (
 
 // An export of an earlier release can contain an irrevocable lease that was postponed by a day.
 func TestImportedLeaseIsRetriedSoon(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, old *activetest.Server, accounts *activetest.Accounts) {
-		id, _ := old.Borrow(old.Root, `{"ttl":"24h"}`)
+	activetest.RunWithLeases(t, func(t *testing.T, old *activetest.Server, accounts *activetest.Accounts) {
+		id, _ := old.LeaseUser(old.Root, `{"ttl":"24h"}`)
 		old.Session.Close()
 		tx := storage.Begin(old.Store)
 		l, _, err := lease.Open(lease.Root).Get(t.Context(), tx, id)
@@ -34,11 +34,11 @@ func TestImportedLeaseIsRetriedSoon(t *testing.T) {
 		defer s.Session.Close()
 		s.Must(s.Root, engine.Update, "sys/namespaces/org", "")
 		activetest.Settle()
-		if _, err := s.Session.Place(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org"}); err != nil {
+		if _, err := s.Session.ImportRecords(t.Context(), exportRecords(t, old), migrate.Options{Namespace: "org"}); err != nil {
 			t.Fatal(err)
 		}
 		activetest.Settle()
-		if len(accounts.Alive()) != 0 {
+		if len(accounts.ExistingUsers()) != 0 {
 			t.Error("the user still exists")
 		}
 	})

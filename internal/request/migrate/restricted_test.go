@@ -245,7 +245,7 @@ func TestLockedNamespaceStaysLocked(t *testing.T) {
 	c := loadRestricted(t, patch{"core/namespaces/u", "", `{"id":"abcde","uuid":"u","path":"team/","unlock_key":"sesame"}`})
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		c.Import(t, s)
-		if _, err := s.In("team", s.Root, engine.Read, "sys/mounts", ""); err == nil || !strings.Contains(err.Error(), "locked") {
+		if _, err := s.DoInNamespace("team", s.Root, engine.Read, "sys/mounts", ""); err == nil || !strings.Contains(err.Error(), "locked") {
 			t.Errorf("a request in the locked namespace: %v", err)
 		}
 		s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/unlock/team", `{"unlock_key":"sesame"}`)

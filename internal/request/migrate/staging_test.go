@@ -34,7 +34,7 @@ func (steppedScratch) Close() error { return nil }
 // importInSteps imports the old cluster into s, and calls step before each batch of writes.
 func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o migrate.Options, step func() error) error {
 	config := s.Config()
-	config.Scratch = func() (active.Scratch, error) { return steppedScratch{activetest.NewLazy(), step}, nil }
+	config.Scratch = func() (active.StagingStore, error) { return steppedScratch{activetest.NewLazy(), step}, nil }
 	session := s.Open(config)
 	defer session.Close()
 	_, err := session.Import(t.Context(), old.Open(t), o)
@@ -67,7 +67,7 @@ func TestImportIsAllOrNothing(t *testing.T) {
 					t.Fatalf("a failure at step %d returned %v, or changed the store", failAt, err)
 				}
 			}
-			if _, err := s.In(o.Namespace, s.Root, engine.Read, "secret/data/app", ""); err != nil {
+			if _, err := s.DoInNamespace(o.Namespace, s.Root, engine.Read, "secret/data/app", ""); err != nil {
 				t.Errorf("after the import: %v", err)
 			}
 		})
@@ -143,7 +143,7 @@ func TestSecondImportIsRefused(t *testing.T) {
 func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
-		s.Prepare()
+		s.SetUpFixtures()
 		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
 		live := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/mounts/secret", ""))["uuid"].(string)
 		if err := s.Store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{

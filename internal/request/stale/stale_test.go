@@ -33,7 +33,7 @@ type server struct{ *activetest.Server }
 func withServer(t *testing.T, store storage.Store, test func(s server)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := server{activetest.StartOn(t, store)}
-		s.Prepare()
+		s.SetUpFixtures()
 		s.write("sys/mounts/old", `{"type":"kv"}`)
 		test(s)
 	})
@@ -126,7 +126,7 @@ func TestOnlyDataReadsCount(t *testing.T) {
 }
 
 func TestReadsCostOneRoutineWriteADay(t *testing.T) {
-	store := &activetest.Counting{Store: storage.NewMem()}
+	store := &activetest.CountingStore{Store: storage.NewMem()}
 	withServer(t, store, func(s server) {
 		s.write("old/a", `{"k":"v"}`)
 		time.Sleep(2 * time.Minute)

@@ -52,7 +52,7 @@ func TestConsumers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
-		s.Prepare()
+		s.SetUpFixtures()
 		s.Must(s.Root, engine.Update, "sys/mounts/old", `{"type":"kv"}`)
 		for name, rules := range map[string]string{
 			"keeper": `path "secret/metadata/app/*" { capabilities = ["read"] }`, "viewer": `path "sys/kubernetes/consumers" { capabilities = ["read"] }`,
@@ -137,13 +137,13 @@ func TestReportWritesNothing(t *testing.T) {
 	for range activetest.Keys(t, s.Store) {
 		before++
 	}
-	records.Take()
+	records.DrainRecords()
 	s.Must(s.Root, engine.Update, "sys/kubernetes/report", reportOf("prod", "i", true, resource("a", "secret/data/a"), resource("b", "secret/data/b")))
 	after := 0
 	for range activetest.Keys(t, s.Store) {
 		after++
 	}
-	if n := len(records.Take()); before != after || n != 2 {
+	if n := len(records.DrainRecords()); before != after || n != 2 {
 		t.Errorf("%d keys before and %d after; %d records", before, after, n)
 	}
 }

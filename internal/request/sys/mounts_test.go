@@ -14,7 +14,7 @@ import (
 func TestMounts(t *testing.T) {
 	t.Parallel()
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Fails(engine.Invalid, "path is already in use at secret/", s.Root, engine.Update, "sys/mounts/secret/deeper", `{"type":"kv"}`)
 	s.Fails(engine.Invalid, "plugin not found in the catalog", s.Root, engine.Update, "sys/mounts/x", `{"type":"nonesuch"}`)
 	s.Fails(engine.Invalid, `use "vault auth enable"`, s.Root, engine.Update, "sys/mounts/x", `{"type":"login"}`)

@@ -19,7 +19,7 @@ func TestBatchTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
 		defer func() { s.Session.Close() }()
-		s.Prepare()
+		s.SetUpFixtures()
 		parent, _ := s.Create(s.Root, "create", `{"policies":["reader","default"]}`)
 		batch, got := s.Create(s.Root, "create", `{"type":"batch","policies":"reader","ttl":"1m","meta":{"team":"x"}}`)
 		for name, want := range map[string]any{"type": "batch", "accessor": "", "renewable": false, "orphan": false, "num_uses": 0.0, "ttl": 60.0, "id": batch,
@@ -69,7 +69,7 @@ func TestBatchTokens(t *testing.T) {
 func TestBatchLogins(t *testing.T) {
 	t.Parallel()
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	for _, c := range []struct{ tuned, asked, want string }{
 		{"", "", "service"}, {"", "default", "service"}, {"", "batch", "batch"}, {"default-batch", "", "batch"}, {"default-batch", "service", "service"},
 		{"service", "batch", "service"}, {"batch", "service", "batch"},

@@ -137,7 +137,7 @@ func TestTokenRoleShapes(t *testing.T) {
 func TestChildrenInheritBoundCIDRs(t *testing.T) {
 	t.Parallel()
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/policy/maker", `{"policy":`+activetest.Quote(`path "auth/token/create*" { capabilities = ["update", "sudo"] }`)+`}`)
 	bound, _ := s.Login(`{"policies":"maker","cidrs":"10.0.0.0/16"}`)
 	for _, body := range []string{`{}`, `{"no_parent":true}`, `{"type":"batch"}`} {

@@ -14,7 +14,7 @@ import (
 func TestTokens(t *testing.T) {
 	t.Parallel()
 	s := activetest.Start(t)
-	s.Prepare()
+	s.SetUpFixtures()
 	created := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["reader"],"ttl":"1h"}`)
 	parent := created.Auth.ClientToken
 	if !strings.HasPrefix(parent, "hvs.") || created.Auth.LeaseDuration != time.Hour {
@@ -59,7 +59,7 @@ func TestExpiry(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := activetest.Start(t)
-		s.Prepare()
+		s.SetUpFixtures()
 		tok, resp := s.Login(`{"policies":"reader","ttl":"60s","max_ttl":"100s"}`)
 		if resp.Auth.LeaseDuration != time.Minute {
 			t.Errorf("ttl %v", resp.Auth.LeaseDuration)

@@ -87,19 +87,19 @@ func checkDisk(u *disk.UsageStat) []result {
 // checkMember checks which node the data directory belongs to.
 func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
-	switch id, err := cluster.LoadIdentity(files.Identity()); {
+	switch id, err := cluster.LoadIdentity(files.IdentityPath()); {
 	case errors.Is(err, fs.ErrNotExist) && vaultstorage.Detect(s.Path) != "":
 		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/coming-from-vault.md#take-over-in-place, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node has not been initialized and has not joined a cluster"))
 	case err != nil:
-		out = append(out, failure(name, "%v", err).advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
+		out = append(out, failure(name, "%v", err).advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.IdentityPath(), member.RejoinSteps))
 	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
 		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Change node_id back to its previous value, or use another storage path."))
 	default:
 		out = append(out, success(name, "it belongs to node %q", id.NodeID))
 	}
-	peers := filepath.Join(files.Raft(), "peers.json")
+	peers := filepath.Join(files.RaftDir(), "peers.json")
 	if _, err := os.Stat(peers); err == nil {
 		out = append(out, warning("Recovery", "at the next start, the server will replace its list of cluster members with the list in %s", peers).advise("Delete that file, unless you are recovering from a lost quorum."))
 	}

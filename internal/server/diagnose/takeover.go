@@ -67,7 +67,7 @@ func checkVaultDirectory(dir string) []result {
 		return []result{failure(name, "the storage directory %q has none", dir).advise("Run the command on a Vault node, with that node's configuration.")}
 	}
 	ours := member.Files{Dir: inplace.DataDir(dir)}
-	if _, err := os.Stat(ours.Identity()); err == nil {
+	if _, err := os.Stat(ours.IdentityPath()); err == nil {
 		return []result{failure(name, "%s has the data of an earlier takeover", ours.Dir).advise("Follow docs/guides/coming-from-vault.md#try-again.")}
 	}
 	// Root would pass every permission check, and could create an audit file that Vault cannot open.

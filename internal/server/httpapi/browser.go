@@ -44,7 +44,7 @@ func (b *browsers) settings(r *http.Request) browser.Settings {
 	if s == nil {
 		return browser.Settings{}
 	}
-	set, err := s.Browser(r.Context())
+	set, err := s.BrowserSettings(r.Context())
 	if err != nil { // sealed meanwhile, or leaderless: as if nothing were set, which allows the least
 		return browser.Settings{}
 	}

@@ -111,7 +111,7 @@ func (c ceremonies) firstRecoveryKeys(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	res, err := c.Rekey.First(x.ctx, req)
+	res, err := c.Rekey.CreateFirstKeys(x.ctx, req)
 	return answer(x, res, err)
 }
 

@@ -157,13 +157,13 @@ func TestLostQuorumAnswersSoon(t *testing.T) {
 	}
 	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 	peers[1].stop()
-	poll.Until(t, "the leader to step down", func() bool { return peers[0].node.Member().Leaderless() > 0 })
+	poll.Until(t, "the leader to step down", func() bool { return peers[0].node.Member().TimeWithoutLeader() > 0 })
 	begun := time.Now()
 	peers[0].want(503, "active cluster node not found", "GET", "sys/mounts", root, "")
 	if took := time.Since(begun); took < 9*time.Second {
 		t.Errorf("it was not waited for a leader: %v", took)
 	}
-	poll.Until(t, "the leader to be missed for long", func() bool { return peers[0].node.Member().Leaderless() > 10*time.Second })
+	poll.Until(t, "the leader to be missed for long", func() bool { return peers[0].node.Member().TimeWithoutLeader() > 10*time.Second })
 	for _, method := range []string{"GET", "POST"} {
 		begun = time.Now()
 		peers[0].want(503, "active cluster node not found", method, "sys/mounts", root, "")

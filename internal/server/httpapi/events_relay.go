@@ -87,7 +87,7 @@ func (s *subscriptions) relay(x *exchange, leader member.Leader) bool {
 		return true
 	}
 	out.Header.Set(relayHeader, "1")
-	resp, err := s.node.Member().Peer(leader.ClusterAddr).RoundTrip(out)
+	resp, err := s.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	if err != nil {
 		return false
 	}

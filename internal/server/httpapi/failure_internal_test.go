@@ -125,20 +125,20 @@ func checkFailure(t *testing.T, path string, fault commitFault) bool {
 	s := activetest.Start(t)
 	s.Session.Close()
 	s.Store = &faultyStore{Store: s.Store}
-	s.Types = map[string]mount.Type{"db": accounts.Lender(), "rot": {Factory: func(engine.Env) (engine.Engine, error) { return rotator{&changes}, nil }}}
+	s.Types = map[string]mount.Type{"db": accounts.MountType(), "rot": {Factory: func(engine.Env) (engine.Engine, error) { return rotator{&changes}, nil }}}
 	s.Reopen()
-	s.Prepare()
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"db"}`)
 	s.Must(s.Root, engine.Update, "sys/mounts/rot", `{"type":"rot"}`)
-	s.Borrow(s.Root, `{}`)
-	id, _ := s.Borrow(s.Root, `{}`)
+	s.LeaseUser(s.Root, `{}`)
+	id, _ := s.LeaseUser(s.Root, `{}`)
 	path = strings.NewReplacer("DB", id, "ROT", s.Must(s.Root, engine.Update, "rot/creds", "").LeaseID).Replace(path)
 	req := &gateway.Request{Operation: engine.Update, Token: s.Root, Body: []byte(`{"data":{},"type":"kv","sync":true}`)}
 	var limited bool
 	if req.Path, limited = strings.CutPrefix(path, "limited "); limited {
 		req.Token, _ = s.Create(s.Root, "create", `{"num_uses":5}`)
 	}
-	users := accounts.Alive()
+	users := accounts.ExistingUsers()
 	changes = 0
 
 	_, err := s.Session.Serve(context.WithValue(t.Context(), commitFaultKey{}, &fault), req)
@@ -153,7 +153,7 @@ func checkFailure(t *testing.T, path string, fault commitFault) bool {
 	}
 	w := httptest.NewRecorder()
 	(&responder{logger: hclog.NewNullLogger()}).respondError(w, "id", new(exchange).served(err))
-	text, changed := w.Body.String(), fault.written > 0 || changes > 0 || !slices.Equal(users, accounts.Alive())
+	text, changed := w.Body.String(), fault.written > 0 || changes > 0 || !slices.Equal(users, accounts.ExistingUsers())
 	says := func(phrase string) bool { return strings.Contains(strings.ToLower(text), phrase) }
 	_, explained := errors.AsType[*engine.Error](err)
 	explained = explained && !says("the active node changed") && !says(`["too many clients are writing`) && !says("could not store the result")

@@ -92,7 +92,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 		}
 		switch {
-		case f.node.Session() != nil && f.node.Member().Leads(x.ctx) == nil: // this node became the leader
+		case f.node.Session() != nil && f.node.Member().VerifyLeader(x.ctx) == nil: // this node became the leader
 			return false
 		case f.node.Membership.Departure.Removed() && f.refuse(x): // this node was removed permanently
 			return true
@@ -108,7 +108,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) error, pass func(*exchange, member.Leader) bool) {
 	for deadline := f.deadline(); ; {
 		if s := f.node.Session(); s != nil {
-			err := f.node.Member().Leads(x.ctx)
+			err := f.node.Member().VerifyLeader(x.ctx)
 			if err == nil {
 				err = serve(x, s)
 				x.repeated = x.repeated || err != nil
@@ -137,7 +137,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 
 // deadline returns when a new request stops waiting for a leader.
 func (f *forwarder) deadline() time.Time {
-	if f.node.Member().Leaderless() > patience {
+	if f.node.Member().TimeWithoutLeader() > patience {
 		return time.Now().Add(impatience)
 	}
 	return time.Now().Add(patience)
@@ -233,7 +233,7 @@ func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response
 	}
 	out.Header.Set(timeoutHeader, time.Until(deadline).String())
 	stop := f.untilReplaced(leader, abandon)
-	resp, err = f.node.Member().Peer(leader.ClusterAddr).RoundTrip(out)
+	resp, err = f.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	stop()
 	if err == nil && ctx.Err() != nil { // its body would be cut off
 		resp.Body.Close()

@@ -278,7 +278,7 @@ func guards() []guard {
 // dispatch serves x locally if this node leads or can serve the read. Otherwise it forwards x.
 func (h *Handler) dispatch(x *exchange) {
 	if s := h.node.Session(); s != nil {
-		err := h.node.Member().Leads(x.ctx)
+		err := h.node.Member().VerifyLeader(x.ctx)
 		if err == nil {
 			err = present(h.node, x)
 		}

@@ -15,7 +15,7 @@ import (
 // leave ends the peer as a server does that is scaled away.
 func (p *peer) leave() error {
 	p.t.Helper()
-	p.node.Membership.Departure.Prepare()
+	p.node.Membership.Departure.Announce()
 	p.node.HandOver()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -141,7 +141,7 @@ func TestNobodyLeavesAMinorityBehind(t *testing.T) {
 	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	peers[1].stop()
 	p := peers[2]
-	p.node.Membership.Departure.Prepare()
+	p.node.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	if err := p.node.Membership.Departure.Leave(ctx); err == nil || !strings.Contains(err.Error(), "only 1 respond, which is not a majority") {
@@ -166,7 +166,7 @@ func (p *peer) interrupted() {
 	p.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	p.node.Membership.Departure.Prepare()
+	p.node.Membership.Departure.Announce()
 	if err := p.node.Membership.Departure.Leave(ctx); err == nil {
 		p.t.Fatal("left without an answer")
 	}

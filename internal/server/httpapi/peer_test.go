@@ -242,12 +242,12 @@ func TestPeersDoNotUnsealAnOlderReleaseWithSeveralSeals(t *testing.T) {
 		t.Helper()
 		poll.Until(t, "a response with "+text, func() bool {
 			m := asker.node.Member()
-			addr := m.Others()[0].Address
+			addr := m.OtherMembers()[0].Address
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+addr+"/cluster/v1/unseal", strings.NewReader(`{"token":"token-of-vault-2"}`))
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp, err := m.Peer(addr).RoundTrip(req)
+			resp, err := m.PeerTransport(addr).RoundTrip(req)
 			if err != nil {
 				return false
 			}

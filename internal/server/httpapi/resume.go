@@ -29,7 +29,7 @@ func (f *forwarder) handOver(x *exchange, err error) bool {
 		value, _ := json.Marshal(partial.Failover) // it has only a bool and an int
 		x.w.Header().Set(failoverHeader, string(value))
 		return false
-	case header(x.r, "X-Vault-No-Request-Forwarding") != "", f.node.State().Sealed, f.node.Member().Leads(x.ctx) == nil:
+	case header(x.r, "X-Vault-No-Request-Forwarding") != "", f.node.State().Sealed, f.node.Member().VerifyLeader(x.ctx) == nil:
 		return false
 	}
 	_, report := f.describeError(x.id, err)

@@ -32,7 +32,7 @@ func TestRevocationDuringFailover(t *testing.T) {
 			systems := map[string]*activetest.Accounts{}
 			peers, _, root := three(t, func(c *node.Config) {
 				systems[c.NodeID] = activetest.NewAccounts()
-				c.Session.Types["lender"] = systems[c.NodeID].Lender()
+				c.Session.Types["lender"] = systems[c.NodeID].MountType()
 			})
 			leader, via := standby(t, peers)
 			if c.direct {
@@ -44,7 +44,7 @@ func TestRevocationDuringFailover(t *testing.T) {
 			hung.Fail(false, true)
 			var request sync.WaitGroup
 			request.Go(func() { via.want(c.code, c.text, "PUT", "sys/leases/"+c.action+"/db", root, "") })
-			poll.Until(t, "the revocation has begun", func() bool { return hung.Ended("app-001") > 0 })
+			poll.Until(t, "the revocation has begun", func() bool { return hung.RevokeAttempts("app-001") > 0 })
 			c.interrupt(leader, root)
 			request.Wait()
 			via.want(404, "", "LIST", "sys/leases/lookup/db/creds/app", root, "")
@@ -55,14 +55,14 @@ func TestRevocationDuringFailover(t *testing.T) {
 func TestRevocationWithoutSuccessor(t *testing.T) {
 	t.Parallel()
 	accounts := activetest.NewAccounts()
-	peers, _, root := three(t, func(c *node.Config) { c.Session.Types["lender"] = accounts.Lender() })
+	peers, _, root := three(t, func(c *node.Config) { c.Session.Types["lender"] = accounts.MountType() })
 	leader, via := standby(t, peers)
 	leader.want(204, "", "POST", "sys/mounts/db", root, `{"type":"lender"}`)
 	leader.want(200, "", "GET", "db/creds/app", root, "")
 	accounts.Fail(false, true)
 	var request sync.WaitGroup
 	request.Go(func() { via.want(503, "0 of 1 lease;", "PUT", "sys/leases/revoke-prefix/db", root, "") })
-	poll.Until(t, "the revocation has begun", func() bool { return accounts.Ended("app-001") > 0 })
+	poll.Until(t, "the revocation has begun", func() bool { return accounts.RevokeAttempts("app-001") > 0 })
 	leader.node.Session().StopRevoking() // as in a shutdown that cannot transfer leadership
 	request.Wait()
 }

@@ -195,7 +195,7 @@ func TestEmergencyTokenOnAStandby(t *testing.T) {
 
 	// A stolen disk has a node's identity, but not the keyring.
 	peers[1].want(204, "", "PUT", "sys/seal", token, "")
-	err := peers[1].node.Member().Ask(t.Context(), poll.Timeout, "POST", peers[0].config.ClusterAddr, "/cluster/v1/emergency-token", strings.NewReader("x"), nil)
+	err := peers[1].node.Member().CallPeer(t.Context(), poll.Timeout, "POST", peers[0].config.ClusterAddr, "/cluster/v1/emergency-token", strings.NewReader("x"), nil)
 	if err == nil || !strings.Contains(err.Error(), "403") {
 		t.Errorf("a sealed node's request: %v", err)
 	}

@@ -11,7 +11,7 @@ import (
 func TestShutdownRespondsToWaitingRevocations(t *testing.T) {
 	t.Parallel()
 	accounts := activetest.NewAccounts()
-	s := aloneWithKV(t, func(c *node.Config) { c.Session.Types["lender"] = accounts.Lender() })
+	s := aloneWithKV(t, func(c *node.Config) { c.Session.Types["lender"] = accounts.MountType() })
 	s.want(204, "", "POST", "sys/mounts/db", s.root, `{"type":"lender"}`)
 	s.want(200, "", "GET", "db/creds/app", s.root, "")
 	accounts.Fail(false, true)

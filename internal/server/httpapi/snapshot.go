@@ -129,7 +129,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 	if x.r.ContentLength != 0 {
 		out.Body, out.ContentLength = body, x.r.ContentLength
 	}
-	resp, err := s.node.Member().Peer(leader.ClusterAddr).RoundTrip(out)
+	resp, err := s.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	if err != nil {
 		if body.takeBack() {
 			return false

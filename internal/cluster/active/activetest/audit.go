@@ -34,15 +34,15 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.kept = append(c.kept, lines...)
 }
 
-// Refuse makes the device reject the records for which how returns true. With nil, it accepts all.
-func (c *Collector) Refuse(how func(record string) bool) {
+// RejectRecords makes the device reject the records for which how returns true. With nil, it accepts all.
+func (c *Collector) RejectRecords(how func(record string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refuses = how
 }
 
-// Take returns what was recorded since the last call.
-func (c *Collector) Take() []string {
+// DrainRecords returns what was recorded since the last call.
+func (c *Collector) DrainRecords() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept := c.kept
@@ -50,7 +50,7 @@ func (c *Collector) Take() []string {
 	return kept
 }
 
-// StartAudited is Start and Prepare, with a Collector as the only audit device.
+// StartAudited is Start and SetUpFixtures, with a Collector as the only audit device.
 func StartAudited(t testing.TB) (*Server, *Collector) {
 	t.Helper()
 	s, c := Start(t), &Collector{}
@@ -69,7 +69,7 @@ func StartAudited(t testing.TB) (*Server, *Collector) {
 	s.Session.Close()
 	s.Audit = log
 	s.Reopen()
-	s.Prepare()
-	c.Take()
+	s.SetUpFixtures()
+	c.DrainRecords()
 	return s, c
 }

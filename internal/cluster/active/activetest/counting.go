@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Counting is a Store that counts what is read and written.
-type Counting struct {
+// CountingStore is a Store that counts what is read and written.
+type CountingStore struct {
 	storage.Store
 	Gets, Keyed atomic.Int64 // values read, and keys listed
 	Batches     atomic.Int64 // one Raft log entry each
@@ -17,13 +17,13 @@ type Counting struct {
 }
 
 // Get implements storage.Store.
-func (c *Counting) Get(ctx context.Context, key string) (storage.Entry, error) {
+func (c *CountingStore) Get(ctx context.Context, key string) (storage.Entry, error) {
 	c.Gets.Add(1)
 	return c.Store.Get(ctx, key)
 }
 
 // Apply implements storage.Store.
-func (c *Counting) Apply(ctx context.Context, b storage.Batch) error {
+func (c *CountingStore) Apply(ctx context.Context, b storage.Batch) error {
 	c.Batches.Add(1)
 	if b.Routine {
 		c.Routine.Add(1)
@@ -32,7 +32,7 @@ func (c *Counting) Apply(ctx context.Context, b storage.Batch) error {
 }
 
 // Keys implements storage.Store.
-func (c *Counting) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
+func (c *CountingStore) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for k, err := range c.Store.Keys(ctx, prefix, after) {
 			c.Keyed.Add(1)

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Lazy is an in-memory storage.Store for very many keys. It sorts new keys only for a listing, so writes take constant time.
-type Lazy struct {
+// LazyStore is an in-memory storage.Store for very many keys. It sorts new keys only for a listing, so writes take constant time.
+type LazyStore struct {
 	mu      sync.Mutex
 	entries map[string]storage.Entry
 	sorted  []string // copy-on-write; may contain deleted keys
@@ -20,10 +20,10 @@ type Lazy struct {
 	version uint64
 }
 
-func NewLazy() *Lazy { return &Lazy{entries: map[string]storage.Entry{}} }
+func NewLazy() *LazyStore { return &LazyStore{entries: map[string]storage.Entry{}} }
 
 // Get implements storage.Store.
-func (l *Lazy) Get(_ context.Context, key string) (storage.Entry, error) {
+func (l *LazyStore) Get(_ context.Context, key string) (storage.Entry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := l.entries[key]
@@ -32,21 +32,21 @@ func (l *Lazy) Get(_ context.Context, key string) (storage.Entry, error) {
 }
 
 // Version implements storage.Store.
-func (l *Lazy) Version(_ context.Context, key string) (uint64, error) {
+func (l *LazyStore) Version(_ context.Context, key string) (uint64, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.entries[key].Version, nil
 }
 
 // FolderChanges implements storage.Store.
-func (l *Lazy) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
+func (l *LazyStore) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
 
 // Keys implements storage.Store.
-func (l *Lazy) Keys(_ context.Context, prefix, after string) iter.Seq2[string, error] {
+func (l *LazyStore) Keys(_ context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		keys := l.merged()
+		keys := l.mergeKeys()
 		at, found := slices.BinarySearch(keys, max(prefix, after))
 		if found && after >= prefix {
 			at++
@@ -59,15 +59,15 @@ func (l *Lazy) Keys(_ context.Context, prefix, after string) iter.Seq2[string, e
 	}
 }
 
-func (l *Lazy) has(key string) bool {
+func (l *LazyStore) has(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, ok := l.entries[key]
 	return ok
 }
 
-// merged sorts the added keys into the others, and drops the deleted ones once they are many.
-func (l *Lazy) merged() []string {
+// mergeKeys sorts the added keys into the others, and drops the deleted ones once they are many.
+func (l *LazyStore) mergeKeys() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.added) == 0 && l.deleted <= len(l.sorted)/8 {
@@ -95,7 +95,7 @@ func (l *Lazy) merged() []string {
 }
 
 // Apply implements storage.Store.
-func (l *Lazy) Apply(_ context.Context, b storage.Batch) error {
+func (l *LazyStore) Apply(_ context.Context, b storage.Batch) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, c := range b.Checks {

@@ -31,9 +31,9 @@ type Accounts struct {
 
 func NewAccounts() *Accounts { return &Accounts{users: map[string]bool{}, ended: map[string]int{}} }
 
-// Lender returns a mount type whose engine leases users of a.
-func (a *Accounts) Lender() mount.Type {
-	return mount.Type{Factory: func(engine.Env) (engine.Engine, error) { return lender{a}, nil }}
+// MountType returns a mount type whose engine leases users of a.
+func (a *Accounts) MountType() mount.Type {
+	return mount.Type{Factory: func(engine.Env) (engine.Engine, error) { return leasingEngine{a}, nil }}
 }
 
 // Fail makes the external system reject every call, or hang.
@@ -50,28 +50,28 @@ func (a *Accounts) Delay(d time.Duration) {
 	a.delay = d
 }
 
-// Alive returns the existing users.
-func (a *Accounts) Alive() []string {
+// ExistingUsers returns the existing users.
+func (a *Accounts) ExistingUsers() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Sorted(maps.Keys(a.users))
 }
 
-// Ended returns the number of attempts to revoke user.
-func (a *Accounts) Ended(user string) int {
+// RevokeAttempts returns the number of attempts to revoke user.
+func (a *Accounts) RevokeAttempts(user string) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.ended[user]
 }
 
-// Closed returns the number of engines that were closed.
-func (a *Accounts) Closed() int {
+// ClosedEngines returns the number of engines that were closed.
+func (a *Accounts) ClosedEngines() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.closed
 }
 
-func (a *Accounts) do(ctx context.Context, f func()) error {
+func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
 	a.mu.Lock()
 	refuses, stalls, delay := a.refuses, a.stalls, a.delay
 	a.mu.Unlock()
@@ -95,15 +95,15 @@ func (a *Accounts) do(ctx context.Context, f func()) error {
 	return nil
 }
 
-type lender struct{ accounts *Accounts }
+type leasingEngine struct{ accounts *Accounts }
 
 // Routes implements engine.Engine.
-func (l lender) Routes() []engine.Route {
+func (l leasingEngine) Routes() []engine.Route {
 	fields := []engine.Field{{Name: "name"}, {Name: "ttl", Type: engine.Duration}, {Name: "max_ttl", Type: engine.Duration}}
 	return []engine.Route{{Path: "creds/{name}", Fields: fields, Read: l.creds, Write: l.creds}}
 }
 
-func (l lender) creds(_ context.Context, req *engine.Request) (*engine.Response, error) {
+func (l leasingEngine) creds(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	a := l.accounts
 	a.mu.Lock()
 	a.made++
@@ -115,49 +115,49 @@ func (l lender) creds(_ context.Context, req *engine.Request) (*engine.Response,
 			if a.Gate != nil {
 				<-a.Gate
 			}
-			return a.do(ctx, func() { a.users[user] = true })
+			return a.simulateCall(ctx, func() { a.users[user] = true })
 		},
 	}}, nil
 }
 
 // Revoke implements engine.Revoker.
-func (l lender) Revoke(ctx context.Context, req *engine.Request, revoke []byte) error {
+func (l leasingEngine) Revoke(ctx context.Context, req *engine.Request, revoke []byte) error {
 	l.accounts.mu.Lock()
 	l.accounts.ended[string(revoke)]++
 	l.accounts.mu.Unlock()
 	req.Storage.Put("dropped-if-it-fails", nil)
-	return l.accounts.do(ctx, func() { delete(l.accounts.users, string(revoke)) })
+	return l.accounts.simulateCall(ctx, func() { delete(l.accounts.users, string(revoke)) })
 }
 
-func (l lender) Close() {
+func (l leasingEngine) Close() {
 	l.accounts.mu.Lock()
 	defer l.accounts.mu.Unlock()
 	l.accounts.closed++
 }
 
-// StartLending is Start and Prepare, plus a Lender engine at db/ and a policy "borrower" for it.
-func StartLending(t testing.TB) (*Server, *Accounts) {
+// StartWithLeases is Start and SetUpFixtures, plus a leasingEngine at db/ and a policy "borrower" for it.
+func StartWithLeases(t testing.TB) (*Server, *Accounts) {
 	t.Helper()
 	a := NewAccounts()
-	s := StartWith(t, map[string]mount.Type{"lender": a.Lender()})
-	s.Prepare()
+	s := StartWith(t, map[string]mount.Type{"lender": a.MountType()})
+	s.SetUpFixtures()
 	s.Must(s.Root, engine.Update, "sys/mounts/db", `{"type":"lender","config":{"default_lease_ttl":"1h","max_lease_ttl":"24h"}}`)
 	s.Must(s.Root, engine.Update, "sys/policy/borrower", `{"policy":`+Quote(`path "db/*" { capabilities = ["read", "update"] }`)+`}`)
 	return s, a
 }
 
-// Lend runs f with StartLending in a synctest bubble.
-func Lend(t *testing.T, f func(t *testing.T, s *Server, a *Accounts)) {
+// RunWithLeases runs f with StartWithLeases in a synctest bubble.
+func RunWithLeases(t *testing.T, f func(t *testing.T, s *Server, a *Accounts)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s, a := StartLending(t)
+		s, a := StartWithLeases(t)
 		defer func() { s.Session.Close() }()
 		f(t, s, a)
 	})
 }
 
-// Borrow leases a user from db/.
-func (s *Server) Borrow(token, body string) (id, user string) {
+// LeaseUser leases a user from db/.
+func (s *Server) LeaseUser(token, body string) (id, user string) {
 	s.T.Helper()
 	resp := s.Must(token, engine.Update, "db/creds/app", body)
 	return resp.LeaseID, Data(s.T, resp)["user"].(string)

@@ -10,11 +10,11 @@ import (
 )
 
 // StartMethods is Start with the AppRole role "app", and the userpass user "ada" whose password is "right".
-func StartMethods(t testing.TB) (*Server, *Counting) {
+func StartMethods(t testing.TB) (*Server, *CountingStore) {
 	t.Helper()
 	s := Start(t)
 	s.Session.Close()
-	store := &Counting{Store: s.Store}
+	store := &CountingStore{Store: s.Store}
 	s.Store = store
 	s.Types = map[string]mount.Type{"approle": {Factory: approle.Factory, Auth: true}, "userpass": {Factory: userpass.Factory, Auth: true}}
 	s.Reopen()

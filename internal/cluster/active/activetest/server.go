@@ -77,14 +77,14 @@ func (s *Server) Config() active.Config {
 	maps.Copy(types, s.Types)
 	return active.Config{Store: s.Store, Node: &node{}, Logger: hclog.NewNullLogger(), Limits: mount.Limits{Default: 768 * time.Hour, Max: 768 * time.Hour},
 		Types: types, Lockout: s.Lockout, Audit: s.Audit, APIAddr: "https://vault.example.com:8200",
-		Scratch: func() (active.Scratch, error) { return scratch{NewLazy()}, nil }}
+		Scratch: func() (active.StagingStore, error) { return stagingStore{NewLazy()}, nil }}
 }
 
-// scratch stages an import in memory, without goroutines, so that it works on a fake clock.
-type scratch struct{ *Lazy }
+// stagingStore stages an import in memory, without goroutines, so that it works on a fake clock.
+type stagingStore struct{ *LazyStore }
 
 // Close implements io.Closer.
-func (scratch) Close() error { return nil }
+func (stagingStore) Close() error { return nil }
 
 // Open opens another Session, which is closed when the test finishes.
 func (s *Server) Open(c active.Config) *active.Session {
@@ -128,16 +128,16 @@ func (s *Server) Do(token string, op engine.Operation, path, body string) (*gate
 	return s.Serve(s.T.Context(), request(token, op, path, body))
 }
 
-// In is Do with X-Vault-Namespace.
-func (s *Server) In(namespace, token string, op engine.Operation, path, body string) (*gateway.Response, error) {
+// DoInNamespace is Do with X-Vault-Namespace.
+func (s *Server) DoInNamespace(namespace, token string, op engine.Operation, path, body string) (*gateway.Response, error) {
 	s.T.Helper()
 	req := request(token, op, path, body)
 	req.Namespace = strings.Trim(namespace, "/")
 	return s.Serve(s.T.Context(), req)
 }
 
-// Wrapped is Do with X-Vault-Wrap-TTL.
-func (s *Server) Wrapped(ttl time.Duration, token string, op engine.Operation, path, body string) (*gateway.Response, error) {
+// DoWrapped is Do with X-Vault-Wrap-TTL.
+func (s *Server) DoWrapped(ttl time.Duration, token string, op engine.Operation, path, body string) (*gateway.Response, error) {
 	s.T.Helper()
 	req := request(token, op, path, body)
 	req.WrapTTL = ttl
@@ -154,10 +154,10 @@ func (s *Server) Must(token string, op engine.Operation, path, body string) *gat
 	return resp
 }
 
-// Wrap is Wrapped for a request that succeeds. It returns the wrapping token.
+// Wrap is DoWrapped for a request that succeeds. It returns the wrapping token.
 func (s *Server) Wrap(token string, op engine.Operation, path, body string) string {
 	s.T.Helper()
-	resp, err := s.Wrapped(time.Minute, token, op, path, body)
+	resp, err := s.DoWrapped(time.Minute, token, op, path, body)
 	if err != nil {
 		s.T.Fatalf("%s %s: %v", op, path, err)
 	}
@@ -176,8 +176,8 @@ func (s *Server) Fails(kind engine.Kind, text, token string, op engine.Operation
 	}
 }
 
-// Prepare enables a KV store with a secret and the auth method "login", and writes a policy for the secret.
-func (s *Server) Prepare() {
+// SetUpFixtures enables a KV store with a secret and the auth method "login", and writes a policy for the secret.
+func (s *Server) SetUpFixtures() {
 	s.T.Helper()
 	s.Must(s.Root, engine.Update, "sys/mounts/secret", `{"type":"kv","options":{"version":"2"}}`)
 	s.Must(s.Root, engine.Update, "sys/auth/login", `{"type":"login"}`)

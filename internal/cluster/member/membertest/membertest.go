@@ -15,12 +15,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// ID is the node ID that Lead uses.
+// ID is the node ID that StartLeader uses.
 const ID = "n0"
 
-// Lead returns the unsealed leader of a single-node cluster with a cluster port. kind is the seal type. held is
+// StartLeader returns the unsealed leader of a single-node cluster with a cluster port. kind is the seal type. held is
 // the unseal or recovery key, which has one share.
-func Lead(t *testing.T, kind string) (m *member.Member, files member.Files, held seal.Key) {
+func StartLeader(t *testing.T, kind string) (m *member.Member, files member.Files, held seal.Key) {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
