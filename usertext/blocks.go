@@ -42,7 +42,7 @@ func Blocks(text string) ([]Block, error) {
 				fail(n, whyUnreadable(part))
 				continue
 			}
-			if b, err := interpret(read); err != nil {
+			if b, err := normalizeBlock(read); err != nil {
 				fail(n, err)
 			} else if !strings.HasSuffix(b.Type, " PARAMETERS") {
 				blocks = append(blocks, b)
@@ -65,8 +65,8 @@ func whyUnreadable(part string) error {
 	return ErrDamaged
 }
 
-// interpret normalizes a block's type, and rejects blocks that must be converted first.
-func interpret(read *pem.Block) (Block, error) {
+// normalizeBlock normalizes a block's type, and rejects blocks that must be converted first.
+func normalizeBlock(read *pem.Block) (Block, error) {
 	b := Block{Block: *read}
 	switch {
 	case b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):

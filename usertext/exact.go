@@ -42,7 +42,7 @@ func CheckUnicode(json []byte) error {
 			rest = rest[2*escapeLength:]
 		default:
 			return fmt.Errorf(`line %d has a \u escape that is half of a surrogate pair: write the whole character, or encode binary data as base64`,
-				line(string(json[:len(json)-len(rest)])))
+				lastLineNumber(string(json[:len(json)-len(rest)])))
 		}
 	}
 }

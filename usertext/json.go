@@ -22,7 +22,7 @@ func Object(text string) (map[string]any, error) {
 	decoder.UseNumber()
 	var object map[string]any
 	if err := decoder.Decode(&object); err != nil {
-		return nil, fault(text, err)
+		return nil, explainJSONError(text, err)
 	}
 	if object == nil {
 		return nil, errors.New("the input is null, but must be an object such as {\"key\": \"value\"}")
@@ -30,19 +30,19 @@ func Object(text string) (map[string]any, error) {
 	end := int(decoder.InputOffset())
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		end += len(text[end:]) - len(strings.TrimLeft(text[end:], " \t\r\n"))
-		return nil, fmt.Errorf("line %d: there is extra text after the object: %s", line(text[:end]), cause(text, end, "remove it"))
+		return nil, fmt.Errorf("line %d: there is extra text after the object: %s", lastLineNumber(text[:end]), explainCharacter(text, end, "remove it"))
 	}
 	return object, nil
 }
 
-// fault explains where and why text is not a JSON object.
-func fault(text string, err error) error {
+// explainJSONError explains where and why text is not a JSON object.
+func explainJSONError(text string, err error) error {
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &syntax):
 		at := max(0, int(syntax.Offset)-1)
-		return fmt.Errorf("line %d: not JSON: %s", line(text[:min(at, len(text))]), cause(text, at, "a quote, comma or bracket is missing or misplaced"))
+		return fmt.Errorf("line %d: not JSON: %s", lastLineNumber(text[:min(at, len(text))]), explainCharacter(text, at, "a quote, comma or bracket is missing or misplaced"))
 	case errors.As(err, &kind):
 		return fmt.Errorf("the input is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
 	case errors.Is(err, io.ErrUnexpectedEOF):
@@ -51,8 +51,8 @@ func fault(text string, err error) error {
 	return errors.New("not a JSON object")
 }
 
-// cause explains the unexpected character at offset at, or returns otherwise.
-func cause(text string, at int, otherwise string) string {
+// explainCharacter explains the unexpected character at offset at, or returns otherwise.
+func explainCharacter(text string, at int, otherwise string) string {
 	if at >= len(text) {
 		return otherwise
 	}

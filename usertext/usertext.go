@@ -53,7 +53,7 @@ func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
 	}
 	text := string(utf16.Decode(units))
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
-		return "", fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", line(text[:i]))
+		return "", fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", lastLineNumber(text[:i]))
 	}
 	return strings.TrimPrefix(text, mark), nil
 }
@@ -70,11 +70,11 @@ func notUTF8(content []byte) error {
 	if bytes.IndexByte(content, 0) >= 0 {
 		return errors.New("the input is binary, not text")
 	}
-	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)", line(string(content[:at])))
+	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)", lastLineNumber(string(content[:at])))
 }
 
-// line returns the 1-based number of the line on which text ends.
-func line(text string) int { return strings.Count(Lines(text), "\n") + 1 }
+// lastLineNumber returns the 1-based number of the line on which text ends.
+func lastLineNumber(text string) int { return strings.Count(Lines(text), "\n") + 1 }
 
 // Lines converts all line endings to \n, and drops a byte-order mark.
 func Lines(text string) string {

@@ -19,7 +19,7 @@ type account struct {
 // bindAccount rejects a user whose name belonged to another account. Entities and map/users are keyed by
 // name, and GitHub lets anyone claim a name that its owner has released.
 func (m *Method) bindAccount(ctx context.Context, req *engine.Request, c *config, user owner) error {
-	name, now := strings.ToLower(user.Login), account{user.ID, c.OrganizationID, c.api()}
+	name, now := strings.ToLower(user.Login), account{user.ID, c.OrganizationID, c.apiURL()}
 	bound, err := m.accounts.Load(ctx, req, name)
 	if err != nil || bound != nil && *bound == now {
 		return err

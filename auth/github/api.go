@@ -45,21 +45,21 @@ type owner struct {
 
 func (o owner) valid() bool { return o.ID > 0 && validLogin(o.Login) }
 
-func (a *apiClient) upstream(format string, args ...any) *engine.Error {
+func (a *apiClient) upstreamError(format string, args ...any) *engine.Error {
 	return &engine.Error{Kind: engine.Upstream, Text: "GitHub at " + a.base + " " + fmt.Sprintf(format, args...)}
 }
 
-func (a *apiClient) malformed() error {
-	return a.upstream("sent a response that is not from GitHub's API: check base_url")
+func (a *apiClient) malformedError() error {
+	return a.upstreamError("sent a response that is not from GitHub's API: check base_url")
 }
 
-func (a *apiClient) owner(ctx context.Context, path string) (owner, error) {
+func (a *apiClient) fetchOwner(ctx context.Context, path string) (owner, error) {
 	var o owner
 	if _, err := a.get(ctx, a.base+path, &o); err != nil {
 		return owner{}, err
 	}
 	if !o.valid() {
-		return owner{}, a.malformed()
+		return owner{}, a.malformedError()
 	}
 	return o, nil
 }
@@ -67,7 +67,7 @@ func (a *apiClient) owner(ctx context.Context, path string) (owner, error) {
 func (a *apiClient) get(ctx context.Context, target string, out any) (http.Header, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
 	if err != nil {
-		return nil, a.malformed()
+		return nil, a.malformedError()
 	}
 	req.Header.Set("Accept", "application/vnd.github+json")
 	req.Header.Set("User-Agent", "strongroom")
@@ -76,27 +76,27 @@ func (a *apiClient) get(ctx context.Context, target string, out any) (http.Heade
 	}
 	resp, err := a.http.Do(req)
 	if err != nil {
-		return nil, a.unreachable(err)
+		return nil, a.unreachableError(err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	switch {
 	case err != nil:
-		return nil, a.unreachable(err)
+		return nil, a.unreachableError(err)
 	case resp.StatusCode != http.StatusOK:
 		return nil, a.statusError(resp, body)
 	case len(body) > maxResponse:
-		return nil, a.upstream("sent more than %d MiB in one response: check base_url", maxResponse>>20)
+		return nil, a.upstreamError("sent more than %d MiB in one response: check base_url", maxResponse>>20)
 	case json.Unmarshal(body, out) != nil:
-		return nil, a.malformed()
+		return nil, a.malformedError()
 	}
 	return resp.Header, nil
 }
 
-func (a *apiClient) unreachable(cause error) error {
-	err := a.upstream("is unreachable: check base_url, the GitHub server's TLS certificate and the network, then try again")
+func (a *apiClient) unreachableError(cause error) error {
+	err := a.upstreamError("is unreachable: check base_url, the GitHub server's TLS certificate and the network, then try again")
 	if errors.Is(cause, context.DeadlineExceeded) {
-		err = a.upstream("did not respond in time: try again")
+		err = a.upstreamError("did not respond in time: try again")
 	}
 	text := cause.Error() // net/http quotes the URL and malformed responses
 	if a.token != "" {
@@ -117,9 +117,9 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 	case status == http.StatusForbidden, status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
 		return errForbidden // GitHub returns 404 for what a token may not see, but every token can see its user
 	case status < 500:
-		return a.upstream("responded with status %d: check that base_url is correct and does not redirect", status)
+		return a.upstreamError("responded with status %d: check that base_url is correct and does not redirect", status)
 	default:
-		return a.upstream("responded with status %d: try again", status)
+		return a.upstreamError("responded with status %d: try again", status)
 	}
 }
 
@@ -152,7 +152,7 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 		case err != nil:
 			return err
 		case items == nil:
-			return a.malformed()
+			return a.malformedError()
 		case hiddenBySSO(header, org):
 			return errSSO
 		}
@@ -161,13 +161,13 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 		}
 		next, ok := nextPage(header, target)
 		if !ok {
-			return a.upstream("sent a next-page link that is malformed or points to another host: base_url must use the GitHub server's own scheme, host name and port")
+			return a.upstreamError("sent a next-page link that is malformed or points to another host: base_url must use the GitHub server's own scheme, host name and port")
 		}
 		if target = next; target == "" {
 			return nil
 		}
 	}
-	return a.upstream("lists more than %d pages of %s for this user; this server cannot read that many pages", maxPages, path)
+	return a.upstreamError("lists more than %d pages of %s for this user; this server cannot read that many pages", maxPages, path)
 }
 
 // hiddenBySSO reports whether a list may lack the items of org, because the token is not authorized for its SAML single sign-on.

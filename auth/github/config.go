@@ -28,8 +28,8 @@ type config struct {
 // configInfo names the configuration's response in the OpenAPI document.
 type configInfo config
 
-// api always ends with a slash.
-func (c *config) api() string { return cmp.Or(c.BaseURL, publicAPI) }
+// apiURL always ends with a slash.
+func (c *config) apiURL() string { return cmp.Or(c.BaseURL, publicAPI) }
 
 // loadConfig returns nil if there is no configuration. Callers must not modify the result.
 func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
@@ -68,7 +68,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	if err := param.Update(req.Data, &c); err != nil {
 		return nil, err
 	}
-	if err := c.complete(); err != nil {
+	if err := c.normalize(); err != nil {
 		return nil, err
 	}
 	if c.OrganizationID, err = m.resolveOrganization(ctx, req, &c, old); err != nil {
@@ -80,8 +80,8 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	return auth.Warn(c.warnings(req.Mount, old)), storage.PutJSON(req.Storage, configKey, &c)
 }
 
-// complete validates and normalizes the configuration.
-func (c *config) complete() error {
+// normalize validates and normalizes the configuration.
+func (c *config) normalize() error {
 	switch {
 	case c.Organization == "":
 		return engine.Invalidf("organization is a required parameter: give the name of the GitHub organization whose members may log in")
@@ -116,14 +116,14 @@ func (c *config) warnings(mount engine.Mount, old *config) []string {
 // An unchanged name is never looked up again: after a rename, anyone can register it. A changed name or server never inherits the old ID.
 func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c, old *config) (int64, error) {
 	given := c.OrganizationID
-	if strings.EqualFold(c.Organization, old.Organization) && c.api() == old.api() {
+	if strings.EqualFold(c.Organization, old.Organization) && c.apiURL() == old.apiURL() {
 		return cmp.Or(given, old.OrganizationID), nil
 	}
 	if given != 0 && given != old.OrganizationID {
 		return given, nil
 	}
 	// A client that writes back what it read sends the old ID with the new name. That is correct only after a rename.
-	found, err := engine.Once(req, "organization "+c.api()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
+	found, err := engine.Once(req, "organization "+c.apiURL()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
 	switch {
 	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup
 		return given, nil
@@ -140,10 +140,10 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 func (m *Method) lookUpOrganization(ctx context.Context, c *config) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	api := &apiClient{http: m.client, base: c.api()}
+	api := &apiClient{http: m.client, base: c.apiURL()}
 	if api.base == publicAPI { // whoever may write base_url must not be able to collect the server's token
 		api.token = m.lookupToken
 	}
-	org, err := api.owner(ctx, "orgs/"+url.PathEscape(c.Organization))
+	org, err := api.fetchOwner(ctx, "orgs/"+url.PathEscape(c.Organization))
 	return org.ID, err
 }

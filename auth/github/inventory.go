@@ -29,7 +29,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
 			who := &member{org: sample, teams: []string{sample}}
 			who.user.Login = sample
-			return who.identify(everyone.Grant())
+			return who.addIdentity(everyone.Grant())
 		})
 		return out
 	}

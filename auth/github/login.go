@@ -44,7 +44,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	resp := &engine.Response{Grant: who.identify(params.Grant())}
+	resp := &engine.Response{Grant: who.addIdentity(params.Grant())}
 	if !strings.EqualFold(who.org, c.Organization) {
 		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. Update the organization parameter in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
 	}
@@ -77,7 +77,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if err != nil {
 		return nil, err
 	}
-	return who.identify(renewed), nil
+	return who.addIdentity(renewed), nil
 }
 
 // authorize returns the token parameters for a member, with the policies of their name and teams.
@@ -98,8 +98,8 @@ func (m *Method) authorize(ctx context.Context, req *engine.Request, c *config, 
 	return &params, nil
 }
 
-// identify adds the member's alias, group aliases and metadata to g. As in Vault, the alias has no metadata.
-func (who *member) identify(g *engine.Grant) *engine.Grant {
+// addIdentity adds the member's alias, group aliases and metadata to g. As in Vault, the alias has no metadata.
+func (who *member) addIdentity(g *engine.Grant) *engine.Grant {
 	g.Alias, g.DisplayName, g.Groups = who.user.Login, who.user.Login, slices.Clone(who.teams)
 	g.Metadata, g.AliasMetadata = map[string]string{"username": who.user.Login, "org": who.org}, map[string]string{}
 	return g

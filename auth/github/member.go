@@ -26,23 +26,23 @@ var errNotMember = engine.Invalidf("the user is not part of the required organiz
 
 // verify asks GitHub who owns token, and rejects anyone outside the organization. A retried request reuses the result.
 func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {
-	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.api()), func() (*member, error) {
+	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.apiURL()), func() (*member, error) {
 		ctx, cancel := context.WithTimeout(ctx, m.timeout)
 		defer cancel()
-		api := &apiClient{http: m.client, base: c.api(), token: token}
+		api := &apiClient{http: m.client, base: c.apiURL(), token: token}
 		select {
 		case m.slots <- struct{}{}:
 			defer func() { <-m.slots }()
 		case <-ctx.Done():
-			return nil, api.upstream("is slow, and too many logins are waiting for it: try again")
+			return nil, api.upstreamError("is slow, and too many logins are waiting for it: try again")
 		}
-		return api.member(ctx, c.OrganizationID)
+		return api.fetchMember(ctx, c.OrganizationID)
 	})
 }
 
-// member matches the organization only by ID, because anyone can register its old name after a rename.
-func (a *apiClient) member(ctx context.Context, org int64) (*member, error) {
-	user, err := a.owner(ctx, "user")
+// fetchMember matches the organization only by ID, because anyone can register its old name after a rename.
+func (a *apiClient) fetchMember(ctx context.Context, org int64) (*member, error) {
+	user, err := a.fetchOwner(ctx, "user")
 	if err != nil {
 		return nil, err
 	}
@@ -60,24 +60,24 @@ func (a *apiClient) member(ctx context.Context, org int64) (*member, error) {
 	if who.org == "" {
 		return nil, errNotMember
 	}
-	if who.teams, err = a.teams(ctx, org); err != nil {
+	if who.teams, err = a.fetchTeams(ctx, org); err != nil {
 		return nil, err
 	}
 	return who, nil
 }
 
-// teams returns all of the user's teams in org, or fails: a missed team could have a deny policy.
-func (a *apiClient) teams(ctx context.Context, org int64) ([]string, error) {
+// fetchTeams returns all of the user's teams in org, or fails: a missed team could have a deny policy.
+func (a *apiClient) fetchTeams(ctx context.Context, org int64) ([]string, error) {
 	var names []string
 	err := eachPage(ctx, a, "user/teams", org, func(page []team) (bool, error) {
 		for _, t := range page {
 			switch {
 			case t.Organization.ID <= 0:
-				return false, a.malformed()
+				return false, a.malformedError()
 			case t.Organization.ID != org:
 				continue
 			case t.Name+t.Slug == "", len(t.Name)+len(t.Slug) > 8*maxName, len(names) >= 2*maxPages*pageSize:
-				return false, a.malformed()
+				return false, a.malformedError()
 			}
 			names = append(names, t.Name, t.Slug)
 		}

@@ -45,7 +45,7 @@ func encryptProof(ctx context.Context, req *engine.Request, c *config, token aut
 	if err != nil {
 		return "", err
 	}
-	return base64.StdEncoding.EncodeToString(aead.Seal(nil, nil, []byte(token), []byte(c.api()))), nil
+	return base64.StdEncoding.EncodeToString(aead.Seal(nil, nil, []byte(token), []byte(c.apiURL()))), nil
 }
 
 func decryptProof(ctx context.Context, req *engine.Request, c *config, proof string) (auth.Secret, error) {
@@ -55,7 +55,7 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 	}
 	token, err := base64.StdEncoding.DecodeString(proof)
 	if err == nil {
-		token, err = aead.Open(nil, nil, token, []byte(c.api()))
+		token, err = aead.Open(nil, nil, token, []byte(c.apiURL()))
 	}
 	if err != nil {
 		return "", engine.Invalidf("cannot renew the token because either base_url has changed since the login or no GitHub token was stored: log in again")

@@ -136,14 +136,14 @@ func (r *role) checkTimes(c claims, now time.Time) error {
 		return denied("the token must have at least one of these claims: iat (issued at), nbf (not before) or exp (expiration time)")
 	}
 	if exp == 0 {
-		exp = max(nbf, iat) + r.ExpiryLeeway.or(150)
+		exp = max(nbf, iat) + r.ExpiryLeeway.secondsOr(150)
 	}
 	if nbf == 0 {
 		if nbf = iat; iat == 0 {
-			nbf = exp - r.NotBefore.or(150)
+			nbf = exp - r.NotBefore.secondsOr(150)
 		}
 	}
-	skew, t := r.Leeway.or(60), float64(now.UnixNano())/1e9
+	skew, t := r.Leeway.secondsOr(60), float64(now.UnixNano())/1e9
 	switch {
 	case t-skew > exp:
 		return denied("invalid expiration time (exp) claim: token is expired")

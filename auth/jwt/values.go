@@ -27,8 +27,8 @@ func (l *leeway) Take(given any) error {
 // Shown implements param.Value.
 func (l *leeway) Shown() any { return int64(*l) }
 
-// or returns the leeway in seconds, or standard if it is unset.
-func (l leeway) or(standard float64) float64 {
+// secondsOr returns the leeway in seconds, or standard if it is unset.
+func (l leeway) secondsOr(standard float64) float64 {
 	switch {
 	case l < 0:
 		return 0

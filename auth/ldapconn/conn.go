@@ -16,14 +16,14 @@ import (
 // MaxBytes limits what a directory may send on one connection.
 const MaxBytes = 16 << 20
 
-// bounded limits the bytes read from a connection.
-type bounded struct {
+// limitedConn limits the bytes read from a connection.
+type limitedConn struct {
 	net.Conn
 	left int
 }
 
 // Read implements io.Reader.
-func (b *bounded) Read(p []byte) (int, error) {
+func (b *limitedConn) Read(p []byte) (int, error) {
 	if b.left <= 0 {
 		return 0, fmt.Errorf("the directory's responses are larger than %d bytes", MaxBytes)
 	}
@@ -71,7 +71,7 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	if u.Port() != "" {
 		port = u.Port()
 	}
-	secure, err := s.tls(u.Hostname())
+	secure, err := s.tlsConfig(u.Hostname())
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	stop := context.AfterFunc(ctx, func() { wire.Close() })
 	if err = wire.SetDeadline(time.Now().Add(timeout)); err == nil {
 		var conn *ldap.Conn
-		if conn, err = s.handshake(opening, &bounded{wire, MaxBytes}, u.Scheme == "ldaps", secure); err == nil {
+		if conn, err = s.handshake(opening, &limitedConn{wire, MaxBytes}, u.Scheme == "ldaps", secure); err == nil {
 			limit := time.Duration(s.RequestTimeout) * time.Second
 			conn.SetTimeout(limit)
 			if err = wire.SetDeadline(time.Now().Add(limit)); err == nil {

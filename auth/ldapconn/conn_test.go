@@ -14,7 +14,7 @@ type endless struct{ net.Conn }
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
 func TestLessonAnswersAreBounded(t *testing.T) {
-	n, err := io.Copy(io.Discard, io.LimitReader(&bounded{endless{}, MaxBytes}, 2*MaxBytes))
+	n, err := io.Copy(io.Discard, io.LimitReader(&limitedConn{endless{}, MaxBytes}, 2*MaxBytes))
 	if n != MaxBytes || err == nil {
 		t.Errorf("%d bytes are read, %v", n, err)
 	}

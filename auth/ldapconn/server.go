@@ -48,7 +48,7 @@ func (s *Server) Complete() error {
 	if s.TLSMax < s.TLSMin {
 		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise tls_max_version", s.TLSMin, s.TLSMax)
 	}
-	if _, err := s.tls(""); err != nil {
+	if _, err := s.tlsConfig(""); err != nil {
 		return engine.Invalidf("%v", err)
 	}
 	if s.ConnectTimeout <= 0 || s.RequestTimeout <= 0 {
@@ -66,7 +66,7 @@ func (s *Server) Unencrypted() []*url.URL {
 // Warnings describes the settings that expose passwords.
 func (s *Server) Warnings() []string {
 	var out []string
-	if slices.ContainsFunc(s.Unencrypted(), func(u *url.URL) bool { return !loopback(u) }) {
+	if slices.ContainsFunc(s.Unencrypted(), func(u *url.URL) bool { return !isLoopback(u) }) {
 		out = append(out, "Passwords are sent unencrypted over ldap://. Use ldaps://, or set starttls=true.")
 	}
 	if s.InsecureTLS {
@@ -92,7 +92,7 @@ var attribute = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.;-]*$`)
 // ValidAttribute reports whether name is an attribute name or an OID, and so safe in a filter.
 func ValidAttribute(name string) bool { return attribute.MatchString(name) }
 
-func loopback(u *url.URL) bool {
+func isLoopback(u *url.URL) bool {
 	ip := net.ParseIP(u.Hostname())
 	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 }
@@ -114,7 +114,7 @@ func tlsVersion(name string) uint16 {
 	return map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}[name]
 }
 
-func (s *Server) tls(host string) (*tls.Config, error) {
+func (s *Server) tlsConfig(host string) (*tls.Config, error) {
 	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(s.TLSMin), MaxVersion: tlsVersion(s.TLSMax), InsecureSkipVerify: s.InsecureTLS}
 	if s.Certificate != "" {
 		pool, err := usertext.CertPool(s.Certificate, usertext.Servers)

@@ -23,8 +23,8 @@ type file struct {
 	content []byte
 }
 
-// archive writes a tarball with the binary, its licences and the shell completions.
-func (o options) archive(src program.Source, p program.Program, system, arch string) error {
+// writeArchive writes a tarball with the binary, its licences and the shell completions.
+func (o options) writeArchive(src program.Source, p program.Program, system, arch string) error {
 	name := fmt.Sprintf("strongroom-%s-%s-%s", o.version, system, arch)
 	dir := filepath.Dir(p.Path)
 	paths := []string{p.Path, filepath.Join(dir, "LICENSE"), filepath.Join(dir, "THIRD-PARTY")}

@@ -23,12 +23,12 @@ import (
 //go:embed k3s.yaml
 var k3sManifest string
 
-// charts writes both charts as a Helm repository, as directories whose names have no version, and in a manifest for K3s.
-func (o options) charts(src program.Source) error {
+// writeCharts writes both charts as a Helm repository, as directories whose names have no version, and in a manifest for K3s.
+func (o options) writeCharts(src program.Source) error {
 	index := repositoryIndex{APIVersion: "v1", Generated: src.Created.UTC(), Entries: map[string][]map[string]any{}}
 	var encoded []any
 	for _, name := range []string{"vault", "vault-secrets-operator"} {
-		files, err := chart(src.Root, name, o.version)
+		files, err := chartFiles(src.Root, name, o.version)
 		if err != nil {
 			return err
 		}
@@ -95,8 +95,8 @@ var (
 	appVersion   = regexp.MustCompile(`(?m)^appVersion: (.*)$`)
 )
 
-// chart returns the files of a chart, Chart.yaml first, with the given version as their image tag.
-func chart(root, name, version string) ([]file, error) {
+// chartFiles returns the files of a chart, Chart.yaml first, with the given version as their image tag.
+func chartFiles(root, name, version string) ([]file, error) {
 	dir := filepath.Join(root, "charts", name)
 	description, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
 	if err != nil {

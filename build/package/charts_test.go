@@ -76,7 +76,7 @@ func packageCharts(t *testing.T) string {
 	o := options{version: devVersion, out: t.TempDir()}
 	src, err := program.Find(t.Context(), o.version)
 	if err == nil {
-		err = o.charts(src)
+		err = o.writeCharts(src)
 	}
 	if err != nil {
 		t.Fatal(err)

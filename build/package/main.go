@@ -63,15 +63,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		return o, fmt.Errorf("-version %q is not a version like 1.2.3 or 1.2.3-rc.1", o.version)
 	}
 	var err error
-	if o.architectures, err = choose("-arch", architectures, "amd64", "arm64"); err != nil {
+	if o.architectures, err = parseChoices("-arch", architectures, "amd64", "arm64"); err != nil {
 		return o, err
 	}
-	o.systems, err = choose("-system", systems, "linux", "darwin")
+	o.systems, err = parseChoices("-system", systems, "linux", "darwin")
 	return o, err
 }
 
-// choose splits a comma-separated list, and rejects unknown and duplicate values.
-func choose(name, list string, known ...string) ([]string, error) {
+// parseChoices splits a comma-separated list, and rejects unknown and duplicate values.
+func parseChoices(name, list string, known ...string) ([]string, error) {
 	words := strings.Split(list, ",")
 	for i, word := range words {
 		if !slices.Contains(known, word) {
@@ -104,7 +104,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	for _, system := range o.systems {
 		for _, arch := range o.architectures {
 			fmt.Fprintf(progress, "compiling for %s/%s\n", system, arch)
-			p, err := o.platform(ctx, src, system, arch, filepath.Join(work, system+"-"+arch))
+			p, err := o.buildPlatform(ctx, src, system, arch, filepath.Join(work, system+"-"+arch))
 			if err != nil {
 				return err
 			}
@@ -125,7 +125,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err := writeBill(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, append(programs, operator...)); err != nil {
 		return err
 	}
-	if err := o.charts(src); err != nil {
+	if err := o.writeCharts(src); err != nil {
 		return err
 	}
 	if err := os.CopyFS(filepath.Join(o.out, "completion"), os.DirFS(filepath.Join(src.Root, "build/package/completion"))); err != nil {
@@ -134,8 +134,8 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	return writeSums(o.out, progress)
 }
 
-// platform compiles and packages the server for one platform.
-func (o options) platform(ctx context.Context, src program.Source, system, arch, dir string) (program.Program, error) {
+// buildPlatform compiles and packages the server for one platform.
+func (o options) buildPlatform(ctx context.Context, src program.Source, system, arch, dir string) (program.Program, error) {
 	programs, err := src.Compile(ctx, system, arch, dir, "strongroom")
 	if err != nil {
 		return program.Program{}, err
@@ -155,13 +155,13 @@ func (o options) platform(ctx context.Context, src program.Source, system, arch,
 	); err != nil {
 		return p, err
 	}
-	if err := o.archive(src, p, system, arch); err != nil {
+	if err := o.writeArchive(src, p, system, arch); err != nil {
 		return p, err
 	}
 	if system != "linux" {
 		return p, nil
 	}
-	return p, o.packages(ctx, src, arch, dir, "deb", "rpm", "apk")
+	return p, o.buildPackages(ctx, src, arch, dir, "deb", "rpm", "apk")
 }
 
 // removeFormer removes the output of earlier runs, of any version.

@@ -126,7 +126,7 @@ func pack(t *testing.T, o options, binary string, kinds ...string) {
 	err = errors.Join(exec.Command("cp", binary, filepath.Join(dir, "strongroom")).Run(),
 		os.WriteFile(filepath.Join(dir, "LICENSE"), nil, 0o600), os.WriteFile(filepath.Join(dir, "THIRD-PARTY"), nil, 0o600))
 	if err == nil {
-		err = o.packages(t.Context(), src, runtime.GOARCH, dir, kinds...)
+		err = o.buildPackages(t.Context(), src, runtime.GOARCH, dir, kinds...)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 // nfpm is pinned, and runs from source like the linters.
 const nfpm = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2"
 
-// packages builds deb, rpm or apk packages from the server's files in dir.
-func (o options) packages(ctx context.Context, src program.Source, arch, dir string, kinds ...string) error {
+// buildPackages builds deb, rpm or apk packages from the server's files in dir.
+func (o options) buildPackages(ctx context.Context, src program.Source, arch, dir string, kinds ...string) error {
 	out, err := filepath.Abs(o.out)
 	if err != nil {
 		return err

@@ -25,15 +25,15 @@ func Licence(dir string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if name := identify(string(text)); name != "" {
+		if name := identifyLicence(string(text)); name != "" {
 			return name, nil
 		}
 	}
 	return "", fmt.Errorf("%s contains no licence that this project accepts: check whether the module may be used", dir)
 }
 
-// identify returns the SPDX identifier for a licence text, or "" if this project does not accept the licence.
-func identify(text string) string {
+// identifyLicence returns the SPDX identifier for a licence text, or "" if this project does not accept the licence.
+func identifyLicence(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	has := func(part string) bool { return strings.Contains(text, part) }
 	switch {

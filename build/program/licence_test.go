@@ -14,7 +14,7 @@ func TestIdentify(t *testing.T) {
 		"Business Source License 1.1 … Mozilla Public License, version 2.0":                                                            "", // what it becomes one day
 		"All rights reserved.": "",
 	} {
-		if got := identify(text); got != want {
+		if got := identifyLicence(text); got != want {
 			t.Errorf("%.40q: %q, want %q", text, got, want)
 		}
 	}

@@ -133,7 +133,7 @@ func (c *connection) settings(password string) dbms.Settings {
 	}
 	s := dbms.Settings{
 		URL: c.URL, Username: c.Username, Password: dbms.Secret(password), CA: dbms.Secret(c.CA), Certificate: dbms.Secret(c.Certificate), Key: dbms.Secret(c.Key),
-		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.open(), MaxIdle: c.idle(), MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
+		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.open(), MaxIdle: c.maxIdle(), MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
 	}
 	c.params().apply(c, &s)
 	return s
@@ -181,7 +181,7 @@ func readConnection(ctx context.Context, req *engine.Request) (*engine.Response,
 		return &engine.Response{Data: PluginConnection{shown, c.pluginDetails()}}, nil
 	}
 	details := Details{Username: c.Username, Template: c.Template}
-	c.params().show(c, &details)
+	c.params().addDetails(c, &details)
 	return &engine.Response{Data: Connection{shown, details}}, nil
 }
 
@@ -199,18 +199,18 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	if p, c := (pluginConnections{b}), cmp.Or(c, &connection{}); p.serves(c, d) {
+	if p, c := (pluginConnections{b}), cmp.Or(c, &connection{}); p.needsPlugin(c, d) {
 		return p.write(ctx, req, isStoredPassword(c, d))
 	}
 	if c, err = connectionToWrite(ctx, req); err != nil {
 		return nil, err
 	}
 	rotating := c.cancelRotation(req)
-	k, err := c.takeKind(b.kinds, d)
+	k, err := c.readKind(b.kinds, d)
 	if err != nil {
 		return nil, err
 	}
-	warnings, err := c.take(d)
+	warnings, err := c.readParams(d)
 	if err != nil {
 		return nil, err
 	}

@@ -45,8 +45,8 @@ func startPostgres(t *testing.T) realDatabase {
 
 func startRedis(t *testing.T, options redistest.Options) realDatabase {
 	db := redistest.New(t, options)
-	db.Do(t, "ACL", "SETUSER", "keeper", "on", ">first", "+@all", "~*")
-	db.Do(t, "ACL", "SETUSER", "app", "on", ">first", "+@all", "~app:*")
+	db.RunCommand(t, "ACL", "SETUSER", "keeper", "on", ">first", "+@all", "~*")
+	db.RunCommand(t, "ACL", "SETUSER", "app", "on", ">first", "+@all", "~app:*")
 	return realDatabase{
 		addr: db.Addr(), login: db.Login, creation: `["~*", "+@read"]`,
 		config: func(addr string) object {

@@ -22,7 +22,7 @@ func (i importer) importPluginConnection(ctx context.Context, into takeover.Targ
 	c, config := &connection{name: name, AllowedRoles: []string{}}, map[string]any{}
 	d, _, err := engine.Decode(commonFields(), body, nil, nil)
 	if err == nil {
-		err = c.takePlugin(ctx, i.plugins, d)
+		err = c.readPlugin(ctx, i.plugins, d)
 	}
 	if engine.KindOf(err) == engine.Invalid && err != nil {
 		into.ReportLoss(path, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))

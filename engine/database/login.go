@@ -34,7 +34,7 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 	return srv.Run(ctx, nil, dbms.Values{})
 }
 
-// accepts reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
-func (k kind) accepts(ctx context.Context, c *connection, user, password string) bool {
+// acceptsPassword reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
+func (k kind) acceptsPassword(ctx context.Context, c *connection, user, password string) bool {
 	return k.login(ctx, c, user, password) == nil && (c.External == nil || refused(k.login(ctx, c, user, rand.Text())))
 }

@@ -63,12 +63,12 @@ func (p mysqlParams) names() []string {
 	return append(p.sqlParams.names(), "tls_certificate_key", "tls_server_name", "tls_skip_verify")
 }
 
-func (p mysqlParams) take(c *connection, d engine.Data) error {
-	if err := p.takeSQL(c, d, mysql.Mask); err != nil {
+func (p mysqlParams) readParams(c *connection, d engine.Data) error {
+	if err := p.readSQLParams(c, d, mysql.Mask); err != nil {
 		return err
 	}
-	takeStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
-	takeBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})
+	readStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
+	readBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})
 	if c.URL == "" {
 		return engine.Invalidf("connection_url is required: use a value such as %s", mysql.Example)
 	}
@@ -77,7 +77,7 @@ func (p mysqlParams) take(c *connection, d engine.Data) error {
 
 func (mysqlParams) apply(c *connection, s *dbms.Settings) { s.MySQL = dbms.MySQL(c.MySQL) }
 
-func (p mysqlParams) show(c *connection, d *Details) {
-	p.sqlParams.show(c, d)
+func (p mysqlParams) addDetails(c *connection, d *Details) {
+	p.sqlParams.addDetails(c, d)
 	d.URL, d.MySQLDetails = mysql.Mask(c.URL), MySQLDetails(c.MySQL)
 }

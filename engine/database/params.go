@@ -15,12 +15,12 @@ import (
 type params interface {
 	// names lists the sqlFields and kindFields that the kind accepts.
 	names() []string
-	// take copies the kind's parameters from d into c, and validates the result. It does no I/O.
-	take(c *connection, d engine.Data) error
+	// readParams copies the kind's parameters from d into c, and validates the result. It does no I/O.
+	readParams(c *connection, d engine.Data) error
 	// apply adds the kind's own settings to s.
 	apply(c *connection, s *dbms.Settings)
-	// show fills in what a read returns. It includes no password or key.
-	show(c *connection, d *Details)
+	// addDetails fills in what a read returns. It includes no password or key.
+	addDetails(c *connection, d *Details)
 }
 
 // kindParams holds the stored parameters that only one kind has.
@@ -72,11 +72,11 @@ func pluginNames(kinds map[string]kind) string {
 	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
 }
 
-// takeKind stores plugin_name in c and returns its kind. A connection cannot change its type of database,
+// readKind stores plugin_name in c and returns its kind. A connection cannot change its type of database,
 // because its TLS settings and leases would be invalid for another type.
-func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error) {
+func (c *connection) readKind(kinds map[string]kind, d engine.Data) (kind, error) {
 	before := c.Plugin
-	takeStrings(d, map[string]*string{"plugin_name": &c.Plugin})
+	readStrings(d, map[string]*string{"plugin_name": &c.Plugin})
 	k, ok := kinds[c.Plugin]
 	switch {
 	case c.Plugin == "":
@@ -94,9 +94,9 @@ func (c *connection) otherKind(before string) error {
 	return engine.Invalidf("the connection %q uses %s and cannot switch to this plugin: delete the connection first, or choose another connection name", c.name, before)
 }
 
-// takeCommon copies the parameters that the server itself uses, whatever the kind is.
-func (c *connection) takeCommon(d engine.Data) (err error) {
-	takeStrings(d, map[string]*string{"password_policy": &c.PasswordPolicy})
+// readCommonParams copies the parameters that the server itself uses, whatever the kind is.
+func (c *connection) readCommonParams(d engine.Data) (err error) {
+	readStrings(d, map[string]*string{"password_policy": &c.PasswordPolicy})
 	if d.Has("allowed_roles") {
 		c.AllowedRoles = d.Strings("allowed_roles")
 	}
@@ -107,10 +107,10 @@ func (c *connection) takeCommon(d engine.Data) (err error) {
 	return err
 }
 
-// take updates c with the parameters that are present in d.
-func (c *connection) take(d engine.Data) (warnings []string, err error) {
-	takeStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "username_template": &c.Template})
-	if err := c.takeCommon(d); err != nil {
+// readParams updates c with the parameters that are present in d.
+func (c *connection) readParams(d engine.Data) (warnings []string, err error) {
+	readStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "username_template": &c.Template})
+	if err := c.readCommonParams(d); err != nil {
 		return nil, err
 	}
 	switch {
@@ -124,7 +124,7 @@ func (c *connection) take(d engine.Data) (warnings []string, err error) {
 	if warnings, err = c.checkForeign(d); err != nil {
 		return nil, err
 	}
-	return warnings, c.params().take(c, d)
+	return warnings, c.params().readParams(c, d)
 }
 
 // checkForeign rejects security parameters of other kinds of database, and warns about their other parameters.
@@ -157,7 +157,7 @@ func isSet(d engine.Data, f engine.Field) bool {
 	return d.Has(f.Name)
 }
 
-func takeStrings(d engine.Data, into map[string]*string) {
+func readStrings(d engine.Data, into map[string]*string) {
 	for name, value := range into {
 		if d.Has(name) {
 			*value = d.String(name)
@@ -165,7 +165,7 @@ func takeStrings(d engine.Data, into map[string]*string) {
 	}
 }
 
-func takeBools(d engine.Data, into map[string]*bool) {
+func readBools(d engine.Data, into map[string]*bool) {
 	for name, value := range into {
 		if d.Has(name) {
 			*value = d.Bool(name)

@@ -34,7 +34,7 @@ func TestRedisUnsavedPasswordIsServed(t *testing.T) {
 		}
 		defer m.breakSaving()()
 		for _, password := range []string{"new", s.Password} { // a restart restores the old one
-			m.server.Do(t, "ACL", "SETUSER", "app", "resetpass", ">"+password)
+			m.server.RunCommand(t, "ACL", "SETUSER", "app", "resetpass", ">"+password)
 			m.backInTime(time.Hour)
 			must(m.Work(time.Now()))
 			if m.appPassword() != password || m.static("app").Pending != "new" {

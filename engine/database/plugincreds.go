@@ -33,7 +33,7 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 	}
 	u := &pluginUser{b.backend, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
 	creds, displayName := &Credentials{Password: secret}, req.Caller.DisplayName
-	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.undo}
+	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.deleteUnrecorded}
 	lease.TTL, lease.MaxTTL = r.lives(req.Mount)
 	lease.Act = func(ctx context.Context) (err error) {
 		if err := u.create(ctx, displayName, dbms.Values{Password: dbms.Secret(secret), Expiration: time.Now().Add(lease.TTL + grace)}); err != nil {
@@ -62,8 +62,8 @@ func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Valu
 	return upstream(fmt.Sprintf("no user was created for the role %q", u.role.name), err)
 }
 
-// undo deletes the user if its name could not be stored in the lease.
-func (u *pluginUser) undo(ctx context.Context) {
+// deleteUnrecorded deletes the user if its name could not be stored in the lease.
+func (u *pluginUser) deleteUnrecorded(ctx context.Context) {
 	srv, _, err := u.backend.server(ctx, u.connection)
 	if err == nil {
 		_, err = srv.Drop(ctx, u.role.Revocation, u.record.Name)

@@ -79,8 +79,8 @@ func (c *connection) pluginDetails() map[string]any {
 	return details
 }
 
-// serves reports whether c needs a plugin after a write of d.
-func (b pluginConnections) serves(c *connection, d engine.Data) bool {
+// needsPlugin reports whether c needs a plugin after a write of d.
+func (b pluginConnections) needsPlugin(c *connection, d engine.Data) bool {
 	name := c.Plugin
 	if d.Has("plugin_name") {
 		name = d.String("plugin_name")
@@ -107,10 +107,10 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	}
 	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true
-	if err := c.takePlugin(ctx, b.plugins, req.Data); err != nil {
+	if err := c.readPlugin(ctx, b.plugins, req.Data); err != nil {
 		return nil, err
 	}
-	if err := c.takePluginConfig(req); err != nil {
+	if err := c.readPluginConfig(req); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, operation)
@@ -144,31 +144,31 @@ func initialize(ctx context.Context, plugins engine.DatabasePlugins, c *connecti
 	return p.returned.Load().AsMap(), nil
 }
 
-// takePlugin stores the parameters that the server itself uses, and looks the plugin up in the catalog.
-func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlugins, d engine.Data) (err error) {
+// readPlugin stores the parameters that the server itself uses, and looks the plugin up in the catalog.
+func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlugins, d engine.Data) (err error) {
 	before := c.Plugin
 	if before != "" && c.External == nil {
 		return c.otherKind(before)
 	}
 	c.External = cmp.Or(c.External, &externalConfig{})
-	if takeStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
+	if readStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
 		c.External.Version = ""
 	}
 	if c.Plugin == before && !d.Has("plugin_version") {
-		return c.takeCommon(d) // the stored version is kept, even while a pin overrides it
+		return c.readCommonParams(d) // the stored version is kept, even while a pin overrides it
 	}
-	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
+	readStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
 		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
 			return engine.Invalidf("plugin_name %q is not one of the built-in plugins (%s): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err
 	}
-	return c.takeCommon(d)
+	return c.readCommonParams(d)
 }
 
-// takePluginConfig adds the request's other parameters to the plugin's configuration.
-func (c *connection) takePluginConfig(req *engine.Request) error {
+// readPluginConfig adds the request's other parameters to the plugin's configuration.
+func (c *connection) readPluginConfig(req *engine.Request) error {
 	var given map[string]any
 	if len(bytes.TrimSpace(req.Body)) > 0 && json.Unmarshal(req.Body, &given) != nil {
 		return engine.Invalidf("a numeric parameter is too large: send it as a string")
@@ -178,7 +178,7 @@ func (c *connection) takePluginConfig(req *engine.Request) error {
 	}
 	config := pluginConfigOf(c.settings(c.Password))
 	maps.Copy(config, given)
-	if err := c.takeURL(req.Data, maskAny); err != nil {
+	if err := c.readURL(req.Data, maskAny); err != nil {
 		return err
 	}
 	for name, value := range map[string]string{"connection_url": c.URL, "username": req.Data.String("username"), "password": req.Data.String("password")} {

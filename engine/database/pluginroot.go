@@ -29,7 +29,7 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 		return false, false, err
 	}
 	p, change := srv.(*pluginServer), dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
-	if already && kindOf(b.backend, c).accepts(ctx, c, c.Username, c.Root.Pending) {
+	if already && kindOf(b.backend, c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
 	setWith := func(password string) error { // uses a new instance, which must log in: see backend.trySetRoot

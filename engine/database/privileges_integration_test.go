@@ -62,7 +62,7 @@ func TestRedisConnectionThatCouldSaveMustSave(t *testing.T) {
 				must(0, m.Committer().Commit(t.Context(), func(_ ctx, req *engine.Request) error { return requireSaving(t.Context(), req, m.connection("r")) }))
 			},
 		} {
-			m.server.Do(t, "ACL", "SETUSER", redistest.Admin, "+acl|save", ">"+redistest.Password)
+			m.server.RunCommand(t, "ACL", "SETUSER", redistest.Admin, "+acl|save", ">"+redistest.Password)
 			m.must(engine.Delete, "config/r", nil)
 			config := m.server.Connection()
 			config["plugin_name"], config["verify_connection"] = redisPlugin, false
@@ -90,7 +90,7 @@ func TestRedisDelayedPasswordIsRepaired(t *testing.T) {
 		repair()
 		m.must(engine.Update, "rotate-role/app", nil)
 		m.must(engine.Update, "rotate-role/app", nil)
-		m.server.Do(t, "ACL", "SETUSER", "app", "resetpass", ">"+delayed)
+		m.server.RunCommand(t, "ACL", "SETUSER", "app", "resetpass", ">"+delayed)
 		s := m.static("app")
 		s.Watch.Next -= 3600
 		must(0, m.Committer().Commit(t.Context(), func(_ ctx, req *engine.Request) error {
@@ -106,7 +106,7 @@ func TestRedisDelayedPasswordIsRepaired(t *testing.T) {
 
 func TestRedisLeastPrivilege(t *testing.T) {
 	withRedisAndValkey(t, redistest.Options{}, func(t *testing.T, m redisMount) {
-		m.server.Do(t, "ACL", "SETUSER", "least", "on", ">p", "+acl|setuser", "+acl|deluser")
+		m.server.RunCommand(t, "ACL", "SETUSER", "least", "on", ">p", "+acl|setuser", "+acl|deluser")
 		m.must(engine.Delete, "config/r", nil)
 		config := m.server.Connection()
 		config["plugin_name"], config["username"], config["password"] = redisPlugin, "least", "p"
@@ -122,7 +122,7 @@ func TestRedisLeastPrivilege(t *testing.T) {
 			}
 		}
 		m.wantUsers("app", "least")
-		m.server.Do(t, "ACL", "SETUSER", "least", "+acl|getuser")
+		m.server.RunCommand(t, "ACL", "SETUSER", "least", "+acl|getuser")
 		m.must(engine.Update, "static-roles/app", redisStaticRole("app"))
 		m.wantLogin("app", m.appPassword(), true)
 		m.fails(engine.Update, "rotate-root/r", nil, engine.Invalid, "persistence_mode=none")

@@ -23,8 +23,8 @@ func withRedisAndValkey(t *testing.T, o redistest.Options, test func(t *testing.
 		t.Run(name, func(t *testing.T) {
 			o.Valkey = name == "valkey"
 			m := redisMount{newEmptyMount(t), redistest.New(t, o)}
-			m.server.Do(t, "ACL", "SETUSER", redistest.Admin, "resetkeys", "resetchannels", "-@all", "+@admin")
-			m.server.Do(t, "ACL", "SETUSER", "app", "on", ">first", ">second", "~app:*", "+get")
+			m.server.RunCommand(t, "ACL", "SETUSER", redistest.Admin, "resetkeys", "resetchannels", "-@all", "+@admin")
+			m.server.RunCommand(t, "ACL", "SETUSER", "app", "on", ">first", ">second", "~app:*", "+get")
 			config := m.server.Connection()
 			config["plugin_name"], config["verify_connection"] = name+"-database-plugin", false
 			m.must(engine.Update, "config/r", config)
@@ -125,7 +125,7 @@ func TestRedisRoleRules(t *testing.T) {
 
 		m.wantWarning("roles/plain", object{"db_name": "r", "revocation_statements": "FLUSHALL"}, "always deletes")
 		creds, _ := m.issue("plain")
-		if user := m.server.Do(t, "ACL", "GETUSER", creds.Username); !slices.Contains(user, "-@all +@read") || !slices.Contains(user, "~*") {
+		if user := m.server.RunCommand(t, "ACL", "GETUSER", creds.Username); !slices.Contains(user, "-@all +@read") || !slices.Contains(user, "~*") {
 			t.Errorf("the default rules: %q", user)
 		}
 
@@ -135,7 +135,7 @@ func TestRedisRoleRules(t *testing.T) {
 				t.Errorf("%s is read back as %s", rules, got)
 			}
 			creds, _ := m.issue("narrow")
-			if user := m.server.Do(t, "ACL", "GETUSER", creds.Username); slices.Contains(user, "~*") {
+			if user := m.server.RunCommand(t, "ACL", "GETUSER", creds.Username); slices.Contains(user, "~*") {
 				t.Errorf("%s gives the default rules: %q", rules, user)
 			}
 		}
@@ -148,7 +148,7 @@ func TestRedisStaticRoleAndRoot(t *testing.T) {
 		first := m.appPassword()
 		m.wantLogin("app", first, true)
 		m.wantLogin("app", "second", false)
-		m.server.Do(t, "ACL", "SETUSER", "app", "nopass")
+		m.server.RunCommand(t, "ACL", "SETUSER", "app", "nopass")
 		m.wantWarning("rotate-root/r", nil, "")
 		m.wantWarning("rotate-role/app", nil, "")
 		m.server.Restart(t)
@@ -156,12 +156,12 @@ func TestRedisStaticRoleAndRoot(t *testing.T) {
 		m.wantLogin("app", m.appPassword(), true)
 		m.wantLogin(redistest.Admin, redistest.Password, false)
 		m.wantLogin(redistest.Admin, m.connection("r").Password, true)
-		if user := m.server.Do(t, "ACL", "GETUSER", "app"); !slices.Contains(user, "-@all +get") || !slices.Contains(user, "~app:*") {
+		if user := m.server.RunCommand(t, "ACL", "GETUSER", "app"); !slices.Contains(user, "-@all +get") || !slices.Contains(user, "~app:*") {
 			t.Errorf("the rules have changed: %q", user)
 		}
 		m.fails(engine.Update, "static-roles/missing", redisStaticRole("missing"), engine.Upstream, `has no user "missing"`)
 		m.fails(engine.Read, "static-creds/missing", nil, engine.Invalid, "unknown role")
-		m.server.Do(t, "ACL", "DELUSER", "app")
+		m.server.RunCommand(t, "ACL", "DELUSER", "app")
 		m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "has no user")
 		m.wantUsers()
 	})
@@ -216,7 +216,7 @@ func TestRedisRootIsSavedBeforeTheOldPasswordIsForgotten(t *testing.T) {
 			}
 			must(m.Work(time.Now()))
 		}
-		m.server.Do(t, "ACL", "SETUSER", redistest.Admin, "resetpass", ">new")
+		m.server.RunCommand(t, "ACL", "SETUSER", redistest.Admin, "resetpass", ">new")
 		repair := m.breakSaving()
 		resume()
 		if c := m.connection("r"); c.Password != redistest.Password || c.Root.Pending != "new" {
@@ -272,7 +272,7 @@ func TestRedisWithOtherNodes(t *testing.T) {
 		_, lease := m.issue("reader")
 		valkey := m.connection("r").Plugin == valkeyPlugin
 		replica := redistest.New(t, redistest.Options{Valkey: valkey, Config: []string{fmt.Sprintf("replicaof %s %d", m.server.Host, m.server.Port)}})
-		poll.Until(t, "the replica to connect", func() bool { return len(m.server.Do(t, "ROLE")) >= 3 })
+		poll.Until(t, "the replica to connect", func() bool { return len(m.server.RunCommand(t, "ROLE")) >= 3 })
 		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "has replicas")
 		m.fails(engine.Update, "static-roles/app", redisStaticRole("app"), engine.Upstream, "has replicas")
 		m.fails(engine.Update, "rotate-root/r", nil, engine.Upstream, "has replicas")

@@ -74,11 +74,11 @@ func (redisParams) names() []string {
 	return []string{"host", "port", "tls", "insecure_tls", "ca_cert", "tls_certificate", "private_key", "persistence_mode", "single_node", "connection_url"}
 }
 
-func (redisParams) take(c *connection, d engine.Data) error {
+func (redisParams) readParams(c *connection, d engine.Data) error {
 	r := &c.Redis
 	isNew := r.Host == ""
-	takeStrings(d, map[string]*string{"host": &r.Host, "ca_cert": &c.CA, "tls_certificate": &c.Certificate, "private_key": &c.Key, "persistence_mode": &r.Persistence})
-	takeBools(d, map[string]*bool{"tls": &r.TLS, "insecure_tls": &r.InsecureTLS, "single_node": &r.SingleNode})
+	readStrings(d, map[string]*string{"host": &r.Host, "ca_cert": &c.CA, "tls_certificate": &c.Certificate, "private_key": &c.Key, "persistence_mode": &r.Persistence})
+	readBools(d, map[string]*bool{"tls": &r.TLS, "insecure_tls": &r.InsecureTLS, "single_node": &r.SingleNode})
 	r.SaveOptional = (isNew || r.SaveOptional) && r.savesIfPossible()
 	if d.Has("port") {
 		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
@@ -87,16 +87,16 @@ func (redisParams) take(c *connection, d engine.Data) error {
 		if d.String("host") != "" {
 			return engine.Invalidf("set either connection_url, or host and port")
 		}
-		if err := takeRedisURL(c, d.String("connection_url")); err != nil {
+		if err := readRedisURL(c, d.String("connection_url")); err != nil {
 			return err
 		}
 	}
 	return checkRandomNames(c)
 }
 
-// takeRedisURL stores the parts of a connection_url as separate parameters, so that the password can be rotated.
+// readRedisURL stores the parts of a connection_url as separate parameters, so that the password can be rotated.
 // It never turns TLS off.
-func takeRedisURL(c *connection, raw string) error {
+func readRedisURL(c *connection, raw string) error {
 	u, err := url.Parse(strings.Replace(raw, "{{username}}:{{password}}@", "", 1))
 	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" {
 		return engine.Invalidf("connection_url must have the form valkey://user:password@host:6379, without options; use valkeys:// or rediss:// for TLS")
@@ -149,9 +149,9 @@ func checkRandomNamesFor(c *connection, displayName, role string) error {
 	return nil
 }
 
-// takeRedisRole validates a role's ACL rules, and warns about ignored statements. It stores a string of rules verbatim.
+// readRedisRole validates a role's ACL rules, and warns about ignored statements. It stores a string of rules verbatim.
 // If "[]" were unpacked like SQL statements, it would select the default, which allows reading all keys.
-func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
+func readRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	var rules string
 	if json.Unmarshal(d.Raw("creation_statements"), &rules) == nil && strings.TrimSpace(rules) != "" {
 		r.Creation = []string{rules}
@@ -180,7 +180,7 @@ func importRedis(r takeover.Record) {
 
 func (redisParams) apply(c *connection, s *dbms.Settings) { s.Redis = dbms.Redis(c.Redis) }
 
-func (redisParams) show(c *connection, d *Details) {
+func (redisParams) addDetails(c *connection, d *Details) {
 	r := c.Redis
 	d.Certificate = c.Certificate
 	d.RedisDetails = RedisDetails{Host: r.Host, Port: r.Port, TLS: r.TLS, InsecureTLS: r.InsecureTLS, CACert: c.CA, Persistence: r.Persistence, SingleNode: r.SingleNode}

@@ -165,7 +165,7 @@ func TestReplacedPasswordIsFoundIfAppliedLate(t *testing.T) {
 		m.retries(1)
 		db.users["app"], db.users["admin"] = app, admin
 		m.retries(2)
-		if s, c := m.static("app"), m.connection("db"); s.current() != app || s.Pending == app || c.Password != admin || c.Root.Pending == admin {
+		if s, c := m.static("app"), m.connection("db"); s.currentPassword() != app || s.Pending == app || c.Password != admin || c.Root.Pending == admin {
 			t.Errorf("static role %+v, root rotation %+v", s, c.Root)
 		}
 	})
@@ -180,7 +180,7 @@ func TestHalfAppliedRotationServesTheNewPassword(t *testing.T) {
 			t.Errorf("response %+v", resp)
 		}
 		m.retries(5)
-		if s := m.static("app"); s.current() != password || db.users["app"] != password || s.Pending == "" && m.connection("db").External == nil {
+		if s := m.static("app"); s.currentPassword() != password || db.users["app"] != password || s.Pending == "" && m.connection("db").External == nil {
 			t.Errorf("the password changed again, or the rotation counts as finished: %+v", s)
 		}
 	})

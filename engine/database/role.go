@@ -126,7 +126,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	warnings := r.accountWarnings(c)
 	usesRules := c != nil && c.params() == redisParams{}
 	if usesRules {
-		if warnings, err = takeRedisRole(r, d); err != nil {
+		if warnings, err = readRedisRole(r, d); err != nil {
 			return nil, err
 		}
 	}

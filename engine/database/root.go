@@ -122,7 +122,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	set, sure, err := b.trySetRoot(acting, c)
 	if !sure && err != nil {
 		b.servers.close(name) // an open connection would hide that the old password no longer logs in
-		replace := rejected(err) && c.Root.Tries > 0 && sparse(attempt, c.Root.Tries) && k.accepts(acting, c, c.Username, c.Password)
+		replace := isRejection(err) && c.Root.Tries > 0 && isSampledAttempt(attempt, c.Root.Tries) && k.acceptsPassword(acting, c, c.Username, c.Password)
 		if lerr := postpone(ctx, committer, c, attempt, replace); lerr != nil { // its queue item stays due
 			b.logger.Warn("failed to schedule another attempt to rotate a connection's password", "connection", name, "error", lerr)
 		}
@@ -156,7 +156,7 @@ func adoptEarlier(ctx context.Context, committer engine.Committer, k kind, c *co
 		return nil
 	}
 	for _, password := range slices.Backward(append(slices.Clip(c.Root.Earlier), c.Root.Pending)) {
-		if !k.accepts(ctx, c, c.Username, password) {
+		if !k.acceptsPassword(ctx, c, c.Username, password) {
 			continue
 		}
 		if password == c.Root.Pending {

@@ -28,7 +28,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	}
 	defer release()
 	if check {
-		return watcher{b}.work(ctx, committer, id)
+		return watcher{b}.runCheck(ctx, committer, id)
 	}
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.resumeRoot(ctx, committer, name)
@@ -61,7 +61,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 			if err != nil || s == nil {
 				return err
 			}
-			return s.retry(req, rotation.Attempt{})
+			return s.scheduleRetry(req, rotation.Attempt{})
 		})
 	}
 	if err != nil || !due {
@@ -143,7 +143,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending), Accounts: s.Accounts})
 	}
 	if err != nil {
-		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && rejected(err)}
+		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && isRejection(err)}
 		if k := kindOf(b, c); k.open != nil {
 			f.diagnose(ctx, k, c, s)
 		}

@@ -37,17 +37,17 @@ func (sqlParams) names() []string {
 	return []string{"connection_url", "max_open_connections", "max_idle_connections", "max_connection_lifetime", "disable_escaping", "tls_ca"}
 }
 
-// takeSQL stores the shared parameters. masked returns a connection_url as a read shows it.
-func (sqlParams) takeSQL(c *connection, d engine.Data, masked func(string) string) error {
-	if err := c.takeURL(d, masked); err != nil {
+// readSQLParams stores the shared parameters. masked returns a connection_url as a read shows it.
+func (sqlParams) readSQLParams(c *connection, d engine.Data, masked func(string) string) error {
+	if err := c.readURL(d, masked); err != nil {
 		return err
 	}
-	takeStrings(d, map[string]*string{"tls_ca": &c.CA})
+	readStrings(d, map[string]*string{"tls_ca": &c.CA})
 	if d.Has("max_open_connections") {
-		c.MaxOpen = bounded(d.Int("max_open_connections"))
+		c.MaxOpen = clampLimit(d.Int("max_open_connections"))
 	}
 	if d.Has("max_idle_connections") {
-		c.MaxIdle = bounded(d.Int("max_idle_connections"))
+		c.MaxIdle = clampLimit(d.Int("max_idle_connections"))
 	}
 	if d.Has("max_connection_lifetime") {
 		c.MaxLifetime = int64(d.Duration("max_connection_lifetime").Seconds())
@@ -58,9 +58,9 @@ func (sqlParams) takeSQL(c *connection, d engine.Data, masked func(string) strin
 	return nil
 }
 
-// takeURL ignores a masked connection_url that a client read and wrote back. It rejects an edited or outdated
+// readURL ignores a masked connection_url that a client read and wrote back. It rejects an edited or outdated
 // masked URL, because the mask would replace the password.
-func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
+func (c *connection) readURL(d engine.Data, masked func(string) string) error {
 	const stars = "*****"
 	url := d.String("connection_url")
 	switch {
@@ -75,7 +75,7 @@ func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 
 func (sqlParams) apply(*connection, *dbms.Settings) {}
 
-func (sqlParams) show(c *connection, d *Details) {
+func (sqlParams) addDetails(c *connection, d *Details) {
 	d.CA = c.CA
 	d.MaxOpen, d.MaxIdle, d.MaxLifetime, d.Escaped = &c.MaxOpen, &c.MaxIdle, (time.Duration(c.MaxLifetime) * time.Second).String(), &c.Escaped
 }
@@ -86,11 +86,11 @@ func (p postgresParams) names() []string {
 	return append(p.sqlParams.names(), "password_authentication", "tls_certificate", "private_key")
 }
 
-func (p postgresParams) take(c *connection, d engine.Data) error {
-	if err := p.takeSQL(c, d, postgres.Mask); err != nil {
+func (p postgresParams) readParams(c *connection, d engine.Data) error {
+	if err := p.readSQLParams(c, d, postgres.Mask); err != nil {
 		return err
 	}
-	takeStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
+	readStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
 	if d.Has("password_authentication") {
 		c.Hash = d.String("password_authentication") == "scram-sha-256"
 		if c.authentication() != cmp.Or(d.String("password_authentication"), "password") {
@@ -103,8 +103,8 @@ func (p postgresParams) take(c *connection, d engine.Data) error {
 	return nil
 }
 
-func (p postgresParams) show(c *connection, d *Details) {
-	p.sqlParams.show(c, d)
+func (p postgresParams) addDetails(c *connection, d *Details) {
+	p.sqlParams.addDetails(c, d)
 	d.URL, d.Authentication, d.Certificate = postgres.Mask(c.URL), c.authentication(), c.Certificate
 }
 
@@ -118,12 +118,12 @@ func (c *connection) authentication() string {
 // open returns the limit on open connections. The default is applied here, so that a stored 0 reads back as 0.
 func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
 
-// idle returns the limit on idle connections. A stored 0 means the open limit, and reads back as 0.
-func (c *connection) idle() int {
+// maxIdle returns the limit on idle connections. A stored 0 means the open limit, and reads back as 0.
+func (c *connection) maxIdle() int {
 	if c.MaxIdle == 0 || c.open() > 0 && c.MaxIdle > c.open() {
 		return max(c.open(), 0)
 	}
 	return c.MaxIdle
 }
 
-func bounded(n int64) int { return int(min(max(n, -1), 10_000)) }
+func clampLimit(n int64) int { return int(min(max(n, -1), 10_000)) }

@@ -124,11 +124,11 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if c != nil && !c.allows(s.name) {
 		return nil, c.notAllowed(s.name)
 	}
-	if s.current() == "" {
+	if s.currentPassword() == "" {
 		return nil, engine.Errorf(engine.Unavailable, "the password of the static role %q has not been set yet: try again", s.name)
 	}
 	ttl := max(s.Planned-time.Now().Unix(), 0)
-	resp := &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.current()}, ttl, s.times()}}
+	resp := &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.currentPassword()}, ttl, s.times()}}
 	if s.inDoubt() && s.Tries > 0 {
 		resp.Warnings = []string{fmt.Sprintf("a rotation failed and may have applied in part, so this password may not work everywhere: write to rotate-role/%s to retry it and see the error", s.name)}
 	} else if s.Tries > 0 {

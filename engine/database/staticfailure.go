@@ -29,21 +29,21 @@ type staticFailure struct {
 	assumed bool   // no login has confirmed working
 }
 
-// rejected reports whether err is the database's own response to a statement.
-func rejected(err error) bool {
+// isRejection reports whether err is the database's own response to a statement.
+func isRejection(err error) bool {
 	f, ok := errors.AsType[*dbms.Failure](err)
 	return ok && f.Rejected
 }
 
-// sparse selects manual attempts, and automatic attempts 1, 2, 4, 8 and so on. It rate-limits failed logins,
+// isSampledAttempt selects manual attempts, and automatic attempts 1, 2, 4, 8 and so on. It rate-limits failed logins,
 // which lock accounts, and the storing of further passwords.
-func sparse(a rotation.Attempt, tries int) bool {
+func isSampledAttempt(a rotation.Attempt, tries int) bool {
 	return a.Manual || bits.OnesCount(uint(tries+1)) == 1
 }
 
 // diagnose finds out which password works after a failure, and whether to replace the pending one.
 func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *static) {
-	retry, due := s.Doubt > 1, sparse(f.Attempt, s.Tries)
+	retry, due := s.Doubt > 1, isSampledAttempt(f.Attempt, s.Tries)
 	if !f.doubt && !retry && len(s.Earlier) == 0 || s.Probed && !due {
 		f.replace = f.rejected && retry && !f.doubt
 		return
@@ -57,7 +57,7 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	}
 	f.replace = f.rejected && retry && (!f.doubt || due)
 	// The current password goes first, so that no login fails while clients have a valid one.
-	current := s.current()
+	current := s.currentPassword()
 	if current != "" {
 		if err := k.login(ctx, c, s.Username, current); !refused(err) {
 			if err == nil {
@@ -72,7 +72,7 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 		others = append(others, s.Earlier[rand.N(len(s.Earlier))]) // trying all would lock the account
 	}
 	for _, password := range others {
-		if password != "" && password != current && k.accepts(ctx, c, s.Username, password) {
+		if password != "" && password != current && k.acceptsPassword(ctx, c, s.Username, password) {
 			f.working = password
 			return
 		}
@@ -101,11 +101,11 @@ func (f *staticFailure) record(ctx context.Context, committer engine.Committer, 
 		if err != nil || s == nil || s.Pending != f.pending {
 			return err
 		}
-		before := s.current()
-		if f.apply(s); s.current() != before {
+		before := s.currentPassword()
+		if f.apply(s); s.currentPassword() != before {
 			req.Emit(rotated(name))
 		}
-		return s.retry(req, f.Attempt)
+		return s.scheduleRetry(req, f.Attempt)
 	})
 }
 
@@ -131,15 +131,15 @@ func (f *staticFailure) apply(s *static) {
 	}
 }
 
-// retry stores s after a failed attempt.
-func (s *static) retry(req *engine.Request, a rotation.Attempt) error {
+// scheduleRetry stores s after a failed attempt.
+func (s *static) scheduleRetry(req *engine.Request, a rotation.Attempt) error {
 	var next time.Time
 	s.Tries, next = a.Retry(s.Tries)
 	return s.save(req, next.Unix())
 }
 
-// current returns the password that clients get.
-func (s *static) current() string {
+// currentPassword returns the password that clients get.
+func (s *static) currentPassword() string {
 	if s.Applied && s.Pending != "" {
 		return s.Pending
 	}

@@ -17,8 +17,8 @@ type watcher struct{ *backend }
 // because the retry waits for its lock. Fencing in Redis depends on optional permissions.
 func unfenced(c *connection) bool { return c.External != nil || c.params() == (redisParams{}) }
 
-// work runs a check for the rotation id, whose lock is held.
-func (b watcher) work(ctx context.Context, committer engine.Committer, id string) error {
+// runCheck runs a check for the rotation id, whose lock is held.
+func (b watcher) runCheck(ctx context.Context, committer engine.Committer, id string) error {
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.checkRoot(ctx, committer, name)
 	}

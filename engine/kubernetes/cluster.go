@@ -58,9 +58,9 @@ func (b *backend) isOwnCluster(host string) bool {
 	return own != "" && slices.Contains([]string{own, service, service + ".svc", service + ".svc.cluster.local"}, strings.TrimSuffix(host, ":443"))
 }
 
-// resolve fills in the pod's token and CA, but only for the pod's own cluster. It then uses the address from the kubelet,
+// resolveCluster fills in the pod's token and CA, but only for the pod's own cluster. It then uses the address from the kubelet,
 // so that neither the config nor DNS can redirect the token.
-func (b *backend) resolve(c *config) (endpoint, error) {
+func (b *backend) resolveCluster(c *config) (endpoint, error) {
 	host, err := b.host(c)
 	if err != nil {
 		return endpoint{}, err
@@ -89,7 +89,7 @@ func (b *backend) configuredCluster(ctx context.Context, v storage.View) (*clust
 	if found, err := storage.GetJSON(ctx, v, configKey, &c); err != nil || !found {
 		return nil, cmp.Or(err, engine.Invalidf("the engine is not configured: write its config first"))
 	}
-	e, err := b.resolve(&c)
+	e, err := b.resolveCluster(&c)
 	if err != nil {
 		return nil, err
 	}

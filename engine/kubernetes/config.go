@@ -65,8 +65,8 @@ func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, err
 	return nil, nil
 }
 
-// check inspects only environment variables, as in Vault.
-func (b *backend) check(context.Context, *engine.Request) (*engine.Response, error) {
+// checkEnvironment inspects only environment variables, as in Vault.
+func (b *backend) checkEnvironment(context.Context, *engine.Request) (*engine.Response, error) {
 	if b.pod.Host() == "" {
 		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: set kubernetes_host in the config")
 	}

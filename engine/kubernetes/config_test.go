@@ -49,7 +49,7 @@ func TestPodCredentialsStayInTheirCluster(t *testing.T) {
 		"https://kubernetes.default.svc": true, "https://kubernetes.default.svc.cluster.local:443/": true,
 		"http://kubernetes.default.svc": false, "https://kubernetes.default.svc.invalid": false, f.proxy.URL + "/proxy": false,
 	} {
-		if e, err := f.Engine.(*backend).resolve(&config{Host: host}); (err == nil) != isOwn || isOwn && e.url != f.proxy.URL {
+		if e, err := f.Engine.(*backend).resolveCluster(&config{Host: host}); (err == nil) != isOwn || isOwn && e.url != f.proxy.URL {
 			t.Errorf("%s resolves to %s, %v", host, e.url, err)
 		}
 	}

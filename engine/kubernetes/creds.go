@@ -40,7 +40,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
-	if err := r.admit(in); err != nil {
+	if err := r.applyRestrictions(in); err != nil {
 		return nil, err
 	}
 	lease, warnings, err := r.newLease(in, req.Mount)
@@ -67,9 +67,9 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	return &engine.Response{Data: is.creds, Warnings: warnings, Lease: lease}, nil
 }
 
-// admit applies the role's defaults and restrictions. The namespace selector needs an API call, so it is checked later.
-func (r *role) admit(in *credsRequest) error {
-	if in.Namespace == "" && len(r.Namespaces) == 1 && r.Selector == "" && !r.lists("*") {
+// applyRestrictions applies the role's defaults and restrictions. The namespace selector needs an API call, so it is checked later.
+func (r *role) applyRestrictions(in *credsRequest) error {
+	if in.Namespace == "" && len(r.Namespaces) == 1 && r.Selector == "" && !r.listsNamespace("*") {
 		in.Namespace = r.Namespaces[0]
 	}
 	if len(in.Audiences) == 0 {
@@ -80,7 +80,7 @@ func (r *role) admit(in *credsRequest) error {
 		return engine.Invalidf("kubernetes_namespace is required, because the role allows more than one namespace")
 	case len(content.IsDNS1123Label(in.Namespace)) > 0:
 		return engine.Invalidf("kubernetes_namespace %.100q is not a valid namespace name", in.Namespace)
-	case !r.lists(in.Namespace) && r.Selector == "":
+	case !r.listsNamespace(in.Namespace) && r.Selector == "":
 		return errNamespace(in.Namespace)
 	case in.ClusterWide && r.RoleType != kube.ClusterRole:
 		return engine.Invalidf("cluster_role_binding needs a role with kubernetes_role_type=ClusterRole")
@@ -92,7 +92,7 @@ func (r *role) admit(in *credsRequest) error {
 
 // restrictsClusterBinding reports whether a ClusterRoleBinding is forbidden because it would exceed the role's namespaces.
 func (r *role) restrictsClusterBinding() bool {
-	return r.RoleType == kube.ClusterRole && r.ServiceAccount == "" && !r.lists("*") && !r.AllowCluster
+	return r.RoleType == kube.ClusterRole && r.ServiceAccount == "" && !r.listsNamespace("*") && !r.AllowCluster
 }
 
 func errNamespace(name string) error {

@@ -56,7 +56,7 @@ func (b *backend) issue(ctx context.Context, is *issuance) error {
 // checkNamespace applies the role's selector to a namespace that the role does not list.
 func (is *issuance) checkNamespace(ctx context.Context) error {
 	namespace := is.request.Namespace
-	if is.role.lists(namespace) {
+	if is.role.listsNamespace(namespace) {
 		return nil
 	}
 	selector, err := kube.ParseSelector(is.role.Selector, namespacesParam)

@@ -53,7 +53,7 @@ func (b *backend) Routes() []engine.Route {
 			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    readConfig, Write: b.writeConfig, Delete: deleteConfig,
 		},
-		{Path: "check", Help: "Check that this server's environment variables specify a Kubernetes API server, as they do in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.check},
+		{Path: "check", Help: "Check that this server's environment variables specify a Kubernetes API server, as they do in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.checkEnvironment},
 		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: b.roles.List},
 		{
 			Path: "roles/{name}", Help: "A role. It defines which service account the generated tokens belong to, and in which namespaces callers may request tokens.", Fields: b.roles.Fields(nameHelp),

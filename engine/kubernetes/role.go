@@ -125,8 +125,8 @@ func (r *role) validateMetadata() error {
 	return nil
 }
 
-// lists reports whether allowed_kubernetes_namespaces covers namespace. Only "*" by itself is a wildcard.
-func (r *role) lists(namespace string) bool {
+// listsNamespace reports whether allowed_kubernetes_namespaces covers namespace. Only "*" by itself is a wildcard.
+func (r *role) listsNamespace(namespace string) bool {
 	return slices.Contains(r.Namespaces, "*") || slices.Contains(r.Namespaces, namespace)
 }
 

@@ -146,8 +146,8 @@ func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
 	return decodeAuthors(e.Value)
 }
 
-// attribute records the caller as the author of a change that s has saved. Each of kinds gets an entry.
-func (s *secret) attribute(ctx context.Context, req *engine.Request, operation string, now int64, kinds ...byte) error {
+// recordAuthor records the caller as the author of a change that s has saved. Each of kinds gets an entry.
+func (s *secret) recordAuthor(ctx context.Context, req *engine.Request, operation string, now int64, kinds ...byte) error {
 	all, err := s.loadAuthors(ctx)
 	if err != nil {
 		return err

@@ -160,7 +160,7 @@ func (s *secret) write(ctx context.Context, req *engine.Request, c config, data 
 		operation = "create"
 	}
 	v := s.add(c, data)
-	if err := s.attribute(ctx, req, operation, v.created, createdBy); err != nil {
+	if err := s.recordAuthor(ctx, req, operation, v.created, createdBy); err != nil {
 		return nil, err
 	}
 	tell(req, event, req.Path, s)

@@ -47,7 +47,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if err != nil {
 		return none, err
 	}
-	n, oldVersion, data, err := old.recoverable(ctx, req)
+	n, oldVersion, data, err := old.recoverableVersion(ctx, req)
 	if err != nil {
 		return none, err
 	}
@@ -79,7 +79,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	}
 	switch {
 	case refill:
-		return s.refill(ctx, req, n, data)
+		return s.restoreDestroyedVersion(ctx, req, n, data)
 	case !s.found && !pinned && !from.Copy: // a copy gets no history: reading the source does not show deleted versions
 		return s.restoreHistory(ctx, req, &old)
 	case has:
@@ -89,11 +89,11 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	v := s.addKeeping(c, data, min(uint64(s.history.len())+1, mostVersions))
 	tell(req, "data-write", req.Path, &s)
 	result.Version = s.current
-	return result, s.attribute(ctx, req, "recover", v.created, createdBy)
+	return result, s.recordAuthor(ctx, req, "recover", v.created, createdBy)
 }
 
-// recoverable returns the version that req asks for, and its data. s is a secret in a snapshot.
-func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, version, []byte, error) {
+// recoverableVersion returns the version that req asks for, and its data. s is a secret in a snapshot.
+func (s *secret) recoverableVersion(ctx context.Context, req *engine.Request) (uint64, version, []byte, error) {
 	n, v, err := s.pick(req)
 	switch {
 	case !s.found:
@@ -107,8 +107,8 @@ func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, 
 	return n, v, data, err
 }
 
-// refill restores the data of destroyed version n, for clients that pin that version.
-func (s *secret) refill(ctx context.Context, req *engine.Request, n uint64, data []byte) (engine.Recovered, error) {
+// restoreDestroyedVersion restores the data of destroyed version n, for clients that pin that version.
+func (s *secret) restoreDestroyedVersion(ctx context.Context, req *engine.Request, n uint64, data []byte) (engine.Recovered, error) {
 	v, _ := s.version(n)
 	s.set(n, version{created: v.created})
 	if n == s.current {
@@ -119,7 +119,7 @@ func (s *secret) refill(ctx context.Context, req *engine.Request, n uint64, data
 	now := time.Now().UnixNano()
 	s.save(now)
 	tell(req, "undelete", req.Path, s)
-	return engine.Recovered{Outcome: engine.Updated, Version: n}, s.attribute(ctx, req, "recover", now, updatedBy)
+	return engine.Recovered{Outcome: engine.Updated, Version: n}, s.recordAuthor(ctx, req, "recover", now, updatedBy)
 }
 
 // restoreHistory recreates the missing secret s from old, with its versions, settings and authors.
@@ -158,5 +158,5 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 	s.view.Put(authorsPrefix+s.path, by.encode())
 	s.save(now)
 	tell(req, "data-write", req.Path, s)
-	return result, s.attribute(ctx, req, "recover", now, updatedBy)
+	return result, s.recordAuthor(ctx, req, "recover", now, updatedBy)
 }

@@ -34,9 +34,9 @@ func change(ctx context.Context, req *engine.Request, operation string, edit fun
 	}
 	switch operation { // the names are Vault's, which records no author for destroy
 	case "delete":
-		err = s.attribute(ctx, req, "update", now, deletedBy, updatedBy)
+		err = s.recordAuthor(ctx, req, "update", now, deletedBy, updatedBy)
 	case "undelete":
-		err = s.attribute(ctx, req, "undelete", now, updatedBy)
+		err = s.recordAuthor(ctx, req, "undelete", now, updatedBy)
 	}
 	return nil, err
 }
@@ -117,5 +117,5 @@ func deleteLatest(ctx context.Context, req *engine.Request) (*engine.Response, e
 		return nil, nil
 	}
 	tell(req, "data-delete", "", &s)
-	return nil, s.attribute(ctx, req, "delete", now, deletedBy, updatedBy)
+	return nil, s.recordAuthor(ctx, req, "delete", now, deletedBy, updatedBy)
 }

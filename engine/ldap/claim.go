@@ -45,8 +45,8 @@ func (r *role) claims() []string {
 	return keys
 }
 
-// claim stores the role's claims. It fails if another role holds any of them, or any of the aliases.
-func (r *role) claim(ctx context.Context, req *engine.Request, aliases ...string) error {
+// storeClaims stores the role's claims. It fails if another role holds any of them, or any of the aliases.
+func (r *role) storeClaims(ctx context.Context, req *engine.Request, aliases ...string) error {
 	for _, key := range slices.Concat(r.claims(), aliases) {
 		owner, err := claimOwner(ctx, req, key)
 		if err != nil {
@@ -74,11 +74,11 @@ func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, e
 	}
 	r.Entry = entry.DN
 	if r.Next != 0 { // two stored roles would block each other, and the entry would never be rotated
-		return r.claim(ctx, req)
+		return r.storeClaims(ctx, req)
 	}
 	var aliases []string
 	for _, name := range c.usernames(entry) {
 		aliases = append(aliases, usernameClaim(name))
 	}
-	return r.claim(ctx, req, aliases...)
+	return r.storeClaims(ctx, req, aliases...)
 }

@@ -42,7 +42,7 @@ func (s *session) search(base string, scope int, filter string) (*ldap.Entry, er
 	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultInsufficientAccessRights):
 		return nil, nil
 	case err != nil:
-		return nil, engine.Errorf(engine.Upstream, "cannot search the directory at %q: %s", base, describe(err))
+		return nil, engine.Errorf(engine.Upstream, "cannot search the directory at %q: %s", base, describeError(err))
 	case len(result.Entries) == 0 || result.Entries[0].DN == "": // a password change without a DN would hit the bind account
 		return nil, nil
 	}

@@ -144,7 +144,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		into.Alert("static-role/"+old.name, "not imported: this role manages the engine's own bind account. Read that account's password on the old server, and write it to the config as bindpass")
 		return nil
 	}
-	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
+	if err := r.storeClaims(ctx, req); engine.KindOf(err) == engine.Invalid {
 		into.ReportLoss("static-role/"+old.name, "not imported: another static role manages the same LDAP entry and rotated its password more recently. Read that role's credentials instead")
 		return nil
 	} else if err != nil {

@@ -91,7 +91,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	}
 	defer release()
 	if check {
-		return b.check(ctx, committer, id)
+		return b.repairPassword(ctx, committer, id)
 	}
 	if name, ok := strings.CutPrefix(id, rolePrefix); ok {
 		return b.rotateIfDue(ctx, committer, name)

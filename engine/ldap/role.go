@@ -255,7 +255,7 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	}
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		created := *r
-		err := created.claim(ctx, req)
+		err := created.storeClaims(ctx, req)
 		if err == nil && lookupErr == nil {
 			err = created.claimEntry(ctx, req, s.config, entry)
 		}

@@ -121,10 +121,10 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 			return false, err
 		}
 	}
-	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); refused(err) {
+	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); hadNoEffect(err) {
 		return !resumed || c.Root.Tries >= rootRefusals, engine.Errorf(engine.Upstream,
 			"the directory refused to change the password of binddn: %s. Check that the account may change its own password, and that password_policy generates passwords that the directory accepts",
-			describe(err, c.BindPass, c.Root.Pending))
+			describeError(err, c.BindPass, c.Root.Pending))
 	} else if err == nil {
 		if valid, _ := s.tryBind(c.bindName(), c.Root.Pending); valid { // after an error the next attempt finds out
 			return false, nil

@@ -138,11 +138,11 @@ func (a *attempt) set(s *session) error {
 	if err == nil {
 		return nil
 	}
-	if !refused(err) {
+	if !hadNoEffect(err) {
 		if a.appliedDespite(s, err) {
 			return nil
 		}
-		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describe(err, a.pending))
+		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describeError(err, a.pending))
 	}
 	// Password quality, history and minimum age are refused with these codes.
 	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultInvalidAttributeSyntax)
@@ -154,7 +154,7 @@ func (a *attempt) set(s *session) error {
 	}
 	a.discard = !a.resumed || byPolicy
 	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
-		a.dn, describe(err, a.pending))
+		a.dn, describeError(err, a.pending))
 }
 
 // appliedDespite reports whether a retry set the password despite an ambiguous error: a directory or proxy can fail after

@@ -124,7 +124,7 @@ func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
 	if err == nil || ldapconn.BindRefused(err) {
 		return err == nil, nil
 	}
-	return false, engine.Errorf(engine.Upstream, "cannot bind to the directory: %s", describe(err, password))
+	return false, engine.Errorf(engine.Upstream, "cannot bind to the directory: %s", describeError(err, password))
 }
 
 // setPassword changes the password of an entry. old is empty unless the entry is the bind account.
@@ -157,15 +157,15 @@ func hasCode(err error, codes ...uint16) bool {
 	return ok && slices.Contains(codes, code)
 }
 
-// refused reports whether a write certainly had no effect. A proxy returns the excluded codes when it loses its backend.
-func refused(err error) bool {
+// hadNoEffect reports whether a write certainly had no effect. A proxy returns the excluded codes when it loses its backend.
+func hadNoEffect(err error) bool {
 	_, responded := ldapconn.ResultCode(err)
 	return responded && !hasCode(err, ldap.LDAPResultOperationsError, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded,
 		ldap.LDAPResultUnavailable, ldap.LDAPResultOther)
 }
 
-// describe returns the text of a directory's error. It omits a diagnostic that has four consecutive bytes of a password.
-func describe(err error, passwords ...auth.Secret) string {
+// describeError returns the text of a directory's error. It omits a diagnostic that has four consecutive bytes of a password.
+func describeError(err error, passwords ...auth.Secret) string {
 	code, responded := ldapconn.ResultCode(err)
 	e, _ := errors.AsType[*ldap.Error](err)
 	if !responded {

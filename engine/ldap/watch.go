@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// check repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
-func (b *backend) check(ctx context.Context, committer engine.Committer, id string) error {
+// repairPassword repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
+func (b *backend) repairPassword(ctx context.Context, committer engine.Committer, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	if id == rootWork {

@@ -69,7 +69,7 @@ func functions() template.FuncMap {
 			}
 			var out strings.Builder
 			for out.Len() < n {
-				out.WriteString(strings.ReplaceAll(strings.ReplaceAll(base64.RawURLEncoding.EncodeToString(noise(n)), "-", ""), "_", ""))
+				out.WriteString(strings.ReplaceAll(strings.ReplaceAll(base64.RawURLEncoding.EncodeToString(randomBytes(n)), "-", ""), "_", ""))
 			}
 			return out.String()[:n], nil
 		},
@@ -103,7 +103,7 @@ func functions() template.FuncMap {
 	}, nil)
 }
 
-func noise(n int) []byte {
+func randomBytes(n int) []byte {
 	b := make([]byte, n)
 	rand.Read(b)
 	return b

@@ -23,13 +23,13 @@ type declaration struct {
 // It can be global because a type's tags never change.
 var declarations sync.Map
 
-// declared panics on an invalid tag. That is a programming error, which the first call to Routes exposes.
-func declared[T any]() *declaration {
+// mustDeclaration panics on an invalid tag. That is a programming error, which the first call to Routes exposes.
+func mustDeclaration[T any]() *declaration {
 	t := reflect.TypeFor[T]()
 	if d, ok := declarations.Load(t); ok {
 		return d.(*declaration)
 	}
-	d, err := declare(t)
+	d, err := parseDeclaration(t)
 	if err != nil {
 		panic(err)
 	}
@@ -37,7 +37,7 @@ func declared[T any]() *declaration {
 	return d
 }
 
-func declare(t reflect.Type) (*declaration, error) {
+func parseDeclaration(t reflect.Type) (*declaration, error) {
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("param: %v is not a struct", t)
 	}
@@ -131,7 +131,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	}
 	old := f.Tag.Get("old")
 	p := &parameter{tag: f.Tag, options: options[1:], old: old, takesOld: old != ""}
-	p.Field = engine.Field{Name: name, Help: f.Tag.Get("help"), Required: p.is("required"), Of: f.Tag.Get("of"), Zero: f.Tag.Get("zero")}
+	p.Field = engine.Field{Name: name, Help: f.Tag.Get("help"), Required: p.hasOption("required"), Of: f.Tag.Get("of"), Zero: f.Tag.Get("zero")}
 	if err := p.setType(f.Type); err != nil {
 		return nil, err
 	}
@@ -146,8 +146,8 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid default: %w", err)
 	}
-	p.Default = given(d, p.Type, name)
-	if err := p.take(reflect.New(f.Type).Elem(), p.Default); err != nil {
+	p.Default = givenValue(d, p.Type, name)
+	if err := p.setField(reflect.New(f.Type).Elem(), p.Default); err != nil {
 		return nil, fmt.Errorf("invalid default: %w", err)
 	}
 	return p, nil
@@ -162,17 +162,17 @@ func (p *parameter) setType(t reflect.Type) error {
 	anything := raw || isValue(t)
 	meaning := map[string]bool{"required": true, "readonly": true, "writeonly": true, "omitempty": true, "object": anything, "any": anything}
 	switch k := t.Kind(); {
-	case anything && p.is("object"):
+	case anything && p.hasOption("object"):
 		p.Type = engine.Object
-	case anything && p.is("any"), raw:
+	case anything && p.hasOption("any"), raw:
 		p.Type = engine.Any
 	case t == reflect.TypeFor[time.Duration]():
 		p.Type = engine.Duration
-	case k == reflect.Int64 && p.is("seconds") && !isValue(t):
+	case k == reflect.Int64 && p.hasOption("seconds") && !isValue(t):
 		p.Type, meaning["seconds"] = engine.Duration, true
 	case isValue(t), k == reflect.String:
 		meaning["lower"], meaning["trim"] = true, k == reflect.String && !isValue(t)
-		if p.is("lower") {
+		if p.hasOption("lower") {
 			p.Type = engine.Name
 		}
 	case k == reflect.Bool:
@@ -194,14 +194,14 @@ func (p *parameter) setType(t reflect.Type) error {
 	return nil
 }
 
-// answer returns a struct type that describes the output of Show.
-func (d *declaration) answer() reflect.Type {
+// responseType returns a struct type that describes the output of Show.
+func (d *declaration) responseType() reflect.Type {
 	var fields []reflect.StructField
 	add := func(name string, t reflect.Type, tag string) {
 		fields = append(fields, reflect.StructField{Name: "F" + strconv.Itoa(len(fields)), Type: t, Tag: reflect.StructTag(fmt.Sprintf("json:%q %s", name, tag))})
 	}
 	for _, p := range d.parameters {
-		if p.is("writeonly") {
+		if p.hasOption("writeonly") {
 			continue
 		}
 		name, kind := p.Name, d.of.FieldByIndex(p.index).Type
@@ -210,7 +210,7 @@ func (d *declaration) answer() reflect.Type {
 		} else if kind == reflect.TypeFor[time.Duration]() {
 			kind = reflect.TypeFor[int64]()
 		}
-		if p.is("omitempty") {
+		if p.hasOption("omitempty") {
 			name += ",omitempty"
 		}
 		add(name, kind, fmt.Sprintf("help:%q enum:%q api:%q", p.tag.Get("answer"), p.tag.Get("enum"), p.tag.Get("api")))

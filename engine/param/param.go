@@ -54,8 +54,8 @@ type OldNames []string
 // Fields returns the route fields for the parameters of T. Former names come last.
 func Fields[T any]() []engine.Field {
 	var fields, old []engine.Field
-	for _, p := range declared[T]().parameters {
-		if p.is("readonly") {
+	for _, p := range mustDeclaration[T]().parameters {
+		if p.hasOption("readonly") {
 			continue
 		}
 		fields = append(fields, p.Field)
@@ -69,11 +69,11 @@ func Fields[T any]() []engine.Field {
 // New returns a T with its defaults set.
 func New[T any]() *T {
 	v := new(T)
-	for _, p := range declared[T]().parameters {
+	for _, p := range mustDeclaration[T]().parameters {
 		if p.Default == nil {
 			continue
 		}
-		if err := p.take(reflect.ValueOf(v).Elem().FieldByIndex(p.index), p.Default); err != nil {
+		if err := p.setField(reflect.ValueOf(v).Elem().FieldByIndex(p.index), p.Default); err != nil {
 			panic(err) // declare has validated the default
 		}
 	}
@@ -83,15 +83,15 @@ func New[T any]() *T {
 // Update sets the parameters present in d, and keeps the rest of v. A current name takes precedence over a former one.
 func Update[T any](d engine.Data, v *T) error {
 	to := reflect.ValueOf(v).Elem()
-	for _, p := range declared[T]().parameters {
+	for _, p := range mustDeclaration[T]().parameters {
 		name := p.Name
 		if !d.Has(name) && p.takesOld {
 			name = p.old
 		}
-		if p.is("readonly") || !d.Has(name) {
+		if p.hasOption("readonly") || !d.Has(name) {
 			continue
 		}
-		if err := p.take(to.FieldByIndex(p.index), given(d, p.Type, name)); err != nil {
+		if err := p.setField(to.FieldByIndex(p.index), givenValue(d, p.Type, name)); err != nil {
 			return err
 		}
 		if p.oldNames != nil && p.old != "" {
@@ -114,12 +114,12 @@ func Decode[T any](d engine.Data) (*T, error) {
 // Show returns v as response data. Nil lists and maps are shown as empty, unless tagged api:"null".
 func Show[T any](v *T) map[string]any {
 	data, from := map[string]any{}, reflect.ValueOf(v).Elem()
-	for _, p := range declared[T]().parameters {
+	for _, p := range mustDeclaration[T]().parameters {
 		f := from.FieldByIndex(p.index)
-		if p.is("writeonly") || p.is("omitempty") && empty(f) {
+		if p.hasOption("writeonly") || p.hasOption("omitempty") && isEmpty(f) {
 			continue
 		}
-		data[p.Name] = p.show(f)
+		data[p.Name] = p.formatField(f)
 		if p.oldNames != nil && p.old != "" && slices.Contains(from.FieldByIndex(p.oldNames).Interface().(OldNames), p.old) {
 			data[p.old] = data[p.Name]
 		}
@@ -132,5 +132,5 @@ type Answer[T any] struct{}
 
 // Like implements schema.Like.
 func (Answer[T]) Like() (named, form reflect.Type) {
-	return reflect.TypeFor[T](), declared[T]().answer()
+	return reflect.TypeFor[T](), mustDeclaration[T]().responseType()
 }

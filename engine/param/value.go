@@ -21,10 +21,10 @@ type parameter struct {
 	oldNames []int  // index of the struct's OldNames field, or nil
 }
 
-func (p *parameter) is(option string) bool { return slices.Contains(p.options, option) }
+func (p *parameter) hasOption(option string) bool { return slices.Contains(p.options, option) }
 
-// given returns a parameter's value as the Go type for t.
-func given(d engine.Data, t engine.Type, name string) any {
+// givenValue returns a parameter's value as the Go type for t.
+func givenValue(d engine.Data, t engine.Type, name string) any {
 	switch t {
 	case engine.Int:
 		return d.Int(name)
@@ -42,18 +42,18 @@ func given(d engine.Data, t engine.Type, name string) any {
 	return d.String(name)
 }
 
-func own(v reflect.Value) (Value, bool) {
+func asValue(v reflect.Value) (Value, bool) {
 	o, is := v.Addr().Interface().(Value)
 	return o, is
 }
 
-// take sets the field to value. It never writes through the old pointer, slice or map, which may be shared.
-func (p *parameter) take(to reflect.Value, value any) error {
+// setField sets the field to value. It never writes through the old pointer, slice or map, which may be shared.
+func (p *parameter) setField(to reflect.Value, value any) error {
 	if to.Kind() == reflect.Pointer {
 		to.Set(reflect.New(to.Type().Elem()))
 		to = to.Elem()
 	}
-	if o, is := own(to); is {
+	if o, is := asValue(to); is {
 		err := o.Take(value)
 		if _, told := errors.AsType[*engine.Error](err); err == nil || told {
 			return err
@@ -62,11 +62,11 @@ func (p *parameter) take(to reflect.Value, value any) error {
 	}
 	switch v := value.(type) {
 	case string:
-		if p.is("trim") {
+		if p.hasOption("trim") {
 			value = strings.TrimSpace(v)
 		}
 	case time.Duration:
-		if p.is("seconds") {
+		if p.hasOption("seconds") {
 			value = int64(v / time.Second)
 		}
 	}
@@ -74,15 +74,15 @@ func (p *parameter) take(to reflect.Value, value any) error {
 	return nil
 }
 
-// show converts a field to its API form.
-func (p *parameter) show(v reflect.Value) any {
+// formatField converts a field to its API form.
+func (p *parameter) formatField(v reflect.Value) any {
 	if v.Kind() == reflect.Pointer {
 		if v.IsNil() {
 			return nil
 		}
 		v = v.Elem()
 	}
-	if o, is := own(v); is {
+	if o, is := asValue(v); is {
 		return o.Shown()
 	}
 	switch value := v.Interface().(type) {
@@ -100,7 +100,7 @@ func (p *parameter) show(v reflect.Value) any {
 	return v.Interface()
 }
 
-func empty(v reflect.Value) bool {
+func isEmpty(v reflect.Value) bool {
 	k := v.Kind()
 	return v.IsZero() || (k == reflect.Slice || k == reflect.Map) && v.Len() == 0
 }

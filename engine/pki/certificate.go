@@ -246,7 +246,7 @@ func (s *signer) verify(cert *x509.Certificate) error {
 	if at.Before(cert.NotBefore) {
 		at = cert.NotBefore
 	}
-	if s.trust.holds(chain, cert, at) {
+	if s.trust.covers(chain, cert, at) {
 		return nil
 	}
 	if err := s.verifyChain(cert, at); err != nil {

@@ -376,7 +376,7 @@ func (m *revocationLists) makeList(ctx context.Context, v storage.View, i *issue
 	t := &x509.RevocationList{Number: big.NewInt(is.number), ThisUpdate: time.Unix(is.made, 0).UTC(), NextUpdate: time.Unix(s.Made, 0).UTC().Add(c.CRL.lives())}
 	if delta {
 		t.ExtraExtensions = []pkix.Extension{deltaIndicator(is.after)}
-	} else if t.ExtraExtensions, err = c.freshest(i); err != nil {
+	} else if t.ExtraExtensions, err = c.freshestCRLExtension(i); err != nil {
 		return nil, err
 	}
 	if !c.CRL.Disable {

@@ -78,8 +78,8 @@ func deltaIndicator(base int64) pkix.Extension {
 	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 27}, Critical: true, Value: value}
 }
 
-// freshest returns the extension that points from i's complete CRL to its delta CRLs, if their URLs are configured.
-func (c *config) freshest(i *issuer) ([]pkix.Extension, error) {
+// freshestCRLExtension returns the extension that points from i's complete CRL to its delta CRLs, if their URLs are configured.
+func (c *config) freshestCRLExtension(i *issuer) ([]pkix.Extension, error) {
 	at, err := c.urlsOf(i)
 	if err != nil || len(at.Delta) == 0 || !c.CRL.Delta {
 		return nil, nil // the CRL is usable without the extension, so ignore a URL template error

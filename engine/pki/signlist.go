@@ -35,7 +35,7 @@ func (h *listSigning) routes() []engine.Route {
 		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a CRL that lists the given certificates.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),
 			engine.Field{Name: "revoked_certs", Type: engine.Any, Help: "Revoked certificates, as a list of objects with serial_number, revocation_time (RFC 3339) and extensions."},
 			engine.Field{Name: "extensions", Type: engine.Any, Help: "CRL extensions, as a list of objects. Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64)."})},
-		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Combine several CRLs from the same issuer into one signed CRL.", Answers: answers, Write: h.combine, Fields: append(slices.Clip(common),
+		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Combine several CRLs from the same issuer into one signed CRL.", Answers: answers, Write: h.mergeCRLs, Fields: append(slices.Clip(common),
 			engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The CRLs to combine, in PEM format."})},
 	}
 }
@@ -176,8 +176,8 @@ func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error)
 	return all, nil
 }
 
-// combine merges CRLs into one. If a serial number appears twice, the earlier revocation wins.
-func (h *listSigning) combine(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+// mergeCRLs merges CRLs into one. If a serial number appears twice, the earlier revocation wins.
+func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
 	if err != nil {
 		return nil, err

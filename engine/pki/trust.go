@@ -19,19 +19,19 @@ type acceptance struct {
 	from, until time.Time
 }
 
-// holds reports whether the cached result also covers cert at that time. It assumes that cert's signature is valid.
-func (t *trust) holds(chain []*x509.Certificate, cert *x509.Certificate, at time.Time) bool {
+// covers reports whether the cached result also covers cert at that time. It assumes that cert's signature is valid.
+func (t *trust) covers(chain []*x509.Certificate, cert *x509.Certificate, at time.Time) bool {
 	if t == nil {
 		return false
 	}
 	a := t.last.Load()
-	return a != nil && slices.Equal(a.chain, chain) && ordinary(cert) && !cert.IsCA && !at.Before(a.from) && !at.After(a.until) && !at.After(cert.NotAfter) &&
+	return a != nil && slices.Equal(a.chain, chain) && hasOnlySafeExtensions(cert) && !cert.IsCA && !at.Before(a.from) && !at.After(a.until) && !at.After(cert.NotAfter) &&
 		!slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, cert.RawSubject) })
 }
 
 // add caches a verified chain, unless it constrains the certificates below it.
 func (t *trust) add(chain []*x509.Certificate) {
-	if t == nil || slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return !ordinary(c) }) {
+	if t == nil || slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return !hasOnlySafeExtensions(c) }) {
 		return
 	}
 	a := &acceptance{chain: chain, from: chain[0].NotBefore, until: chain[0].NotAfter}
@@ -46,8 +46,8 @@ func (t *trust) add(chain []*x509.Certificate) {
 	t.last.Store(a)
 }
 
-// ordinary reports whether c has no extension that could fail verification: no name or policy constraints, and nothing unknown.
-func ordinary(c *x509.Certificate) bool {
+// hasOnlySafeExtensions reports whether c has no extension that could fail verification: no name or policy constraints, and nothing unknown.
+func hasOnlySafeExtensions(c *x509.Certificate) bool {
 	return !slices.ContainsFunc(c.Extensions, func(e pkix.Extension) bool {
 		if id := e.Id; len(id) == 4 && id[0] == 2 && id[1] == 5 && id[2] == 29 {
 			// Key identifiers, key usages, SANs, basic constraints and CRL locations.

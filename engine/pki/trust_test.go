@@ -32,7 +32,7 @@ func TestTrustIsThatOfVerify(t *testing.T) {
 			for range 400 {
 				c, at := anyLeaf(t, s, r)
 				wrong := s.verifyChain(c, at)
-				if s.trust.holds(chain, c, at) {
+				if s.trust.covers(chain, c, at) {
 					if used++; wrong != nil {
 						t.Fatalf("at %s it is trusted with %+v: %v", at, c, wrong)
 					}

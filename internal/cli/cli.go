@@ -46,7 +46,7 @@ type IO struct {
 	// OutIsTerminal and ErrIsTerminal allow a closing newline after -field, and colours.
 	OutIsTerminal, ErrIsTerminal bool
 	// UnwrapOldSeal decrypts a root key with the seal in a server's configuration file. It is passed in because only the server reads such files.
-	UnwrapOldSeal func(ctx context.Context, configPath string, root vaultstorage.Wrapped) ([]byte, error)
+	UnwrapOldSeal func(ctx context.Context, configPath string, root vaultstorage.WrappedValue) ([]byte, error)
 	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
 	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
 	// DryRunTakeover tests an in-place import of a snapshot with a server's configuration.

@@ -209,7 +209,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 	}
 	carried := &call{screen: screen{sys, opts}, words: strings.Fields(path), args: flags.Args(), flags: flags}
 	stopStatus := showStatus(carried, c.activity, c.status)
-	err = describe(ctx, carried, body(ctx, carried))
+	err = printInterceptedRequest(ctx, carried, body(ctx, carried))
 	stopStatus()
 	return report(sys, adviseOnDenial(carried, err))
 }

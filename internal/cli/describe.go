@@ -12,15 +12,15 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// described reports whether err holds a request that -output-curl-string or -output-policy intercepted.
-func described(err error) bool {
+// isInterceptedRequest reports whether err holds a request that -output-curl-string or -output-policy intercepted.
+func isInterceptedRequest(err error) bool {
 	var curl *api.OutputStringError
 	var policy *api.OutputPolicyError
 	return errors.As(err, &curl) || errors.As(err, &policy)
 }
 
-// describe prints the intercepted request in err. It returns any other error unchanged.
-func describe(ctx context.Context, c *call, err error) error {
+// printInterceptedRequest prints the intercepted request in err. It returns any other error unchanged.
+func printInterceptedRequest(ctx context.Context, c *call, err error) error {
 	var text string
 	if curl, ok := errors.AsType[*api.OutputStringError](err); ok {
 		text, err = curlCommand(c, curl)

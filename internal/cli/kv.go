@@ -233,7 +233,7 @@ Prints a secret. Use -field to print only one value, and -version to print an ol
 			var version int
 			var snapshot snapshotID
 			mountFlag(f, &mount)
-			snapshot.declare(f)
+			snapshot.registerFlags(f)
 			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				path := target.path("data")

@@ -28,7 +28,7 @@ func kvMetadataGetCommand() *command {
 			var mount string
 			var snapshot snapshotID
 			mountFlag(f, &mount)
-			snapshot.declare(f)
+			snapshot.registerFlags(f)
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				if err := target.requireV2("Metadata"); err != nil {
 					return err

@@ -22,7 +22,7 @@ query parameters.
     $ {cmd} auth/kubernetes/role/my-role`,
 		setup: func(f *flag.FlagSet) action {
 			var snapshot snapshotID
-			snapshot.declare(f)
+			snapshot.registerFlags(f)
 			return func(ctx context.Context, c *call) error { return runRead(ctx, c, snapshot) }
 		},
 	}
@@ -292,7 +292,7 @@ type page struct {
 func (p *page) declare(f *flag.FlagSet) {
 	f.StringVar(&p.after, "after", "", "List only the keys that sort after this key.")
 	f.IntVar(&p.limit, "limit", 0, "Maximum number of keys to list. 0 lists all keys.")
-	p.snapshot.declare(f)
+	p.snapshot.registerFlags(f)
 }
 
 // list fetches the page of the keys below path; nil is none.

@@ -107,7 +107,7 @@ func (l *login) withToken(ctx context.Context, c *call, client *api.Client) (*ap
 	client.SetToken(token)
 	secret, err := client.Auth().Token().LookupSelfWithContext(ctx)
 	switch {
-	case described(err):
+	case isInterceptedRequest(err):
 		return nil, err
 	case err != nil:
 		return nil, fmt.Errorf("error looking up token: %w", err)

@@ -53,7 +53,7 @@ func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error)
 	var resp struct{ Data doctor.Report }
 	err := requestJSON(ctx, client, http.MethodGet, "sys/doctor", nil, &resp)
 	switch {
-	case described(err), err == nil && resp.Data.Status != "":
+	case isInterceptedRequest(err), err == nil && resp.Data.Status != "":
 		return resp.Data, err
 	case err == nil:
 		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")

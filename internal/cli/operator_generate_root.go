@@ -133,7 +133,7 @@ func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) e
 func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client) error {
 	alsoNeeds(c, "sys/generate-root/attempt", "read", "sudo")
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
-	if err != nil && !described(err) {
+	if err != nil && !isInterceptedRequest(err) {
 		return apiError("Error reading the progress", err)
 	}
 	nonce := g.nonce

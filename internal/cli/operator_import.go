@@ -76,12 +76,12 @@ func importCommand() *command {
 			identity := f.String("identity", "", "`File` with the age private key that decrypts an export.")
 			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
 			var old oldServer
-			old.declare(f)
+			old.registerFlags(f)
 			var inPlace inPlaceOptions
-			inPlace.declare(f)
+			inPlace.registerFlags(f)
 			send := request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
-				case inPlace.given():
+				case inPlace.isSet():
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
 					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. -from takes the address of a running server")

@@ -87,9 +87,9 @@ func (f *importFile) isExport() bool {
 }
 
 // readSealing reads the seal configuration of a snapshot or data directory.
-func (f *importFile) readSealing() (vaultstorage.Sealing, error) {
+func (f *importFile) readSealing() (vaultstorage.SealInfo, error) {
 	if f.dir != nil {
-		return f.dir.Sealing()
+		return f.dir.SealInfo()
 	}
 	return vaultstorage.ReadSeal(f)
 }

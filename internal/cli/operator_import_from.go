@@ -21,7 +21,7 @@ type oldServer struct {
 	interval                   ttl
 }
 
-func (o *oldServer) declare(f *flag.FlagSet) {
+func (o *oldServer) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. The command copies that server's data through the API instead of reading a file.")
 	f.StringVar(&o.namespace, "from-namespace", "", "With -from: copy only this namespace of the old server, and the namespaces below it.")
 	f.StringVar(&o.caFile, "from-ca-cert", "", "With -from: `file` with the CA certificate of the old server.")

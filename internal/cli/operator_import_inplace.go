@@ -17,13 +17,13 @@ type inPlaceOptions struct {
 	configs   list
 }
 
-func (o *inPlaceOptions) declare(f *flag.FlagSet) {
+func (o *inPlaceOptions) registerFlags(f *flag.FlagSet) {
 	f.BoolVar(&o.enabled, "in-place", false, "Import the data that Vault has left in the server's own storage directory.")
 	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 	f.Var(&o.configs, "config", "With -in-place and -dry-run: `path` of Vault's configuration file or directory. May be repeated.")
 }
 
-func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
+func (o *inPlaceOptions) isSet() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
 func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {

@@ -40,7 +40,7 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 
 // unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal that is configured in the file named by
 // sealConfig. If sealConfig is empty or the seal is not supported, it asks the user for the plaintext.
-func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root vaultstorage.Wrapped) ([]byte, error) {
+func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root vaultstorage.WrappedValue) ([]byte, error) {
 	if sealConfig == "" {
 		return c.readUnwrappedKey(ctx, root)
 	}
@@ -112,7 +112,7 @@ func parseKeys(text, location string) ([]string, error) {
 }
 
 // readUnwrappedKey reads and checks the plaintext of root.Sealed. unwrapHelp tells the user how to get that plaintext.
-func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.Wrapped) ([]byte, error) {
+func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedValue) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {
 		return nil, usagef("%s", help)

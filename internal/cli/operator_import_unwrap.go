@@ -19,7 +19,7 @@ var (
 )
 
 // unwrapHelp returns instructions for unwrapping a key that an auto seal has encrypted.
-func unwrapHelp(root vaultstorage.Wrapped) string {
+func unwrapHelp(root vaultstorage.WrappedValue) string {
 	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
@@ -48,7 +48,7 @@ func unwrapHelp(root vaultstorage.Wrapped) string {
 
 // kmsCommand returns a shell command that prints the unwrapped key in base64. It also returns the placeholders that the user must
 // replace in that command. It returns "" if it cannot build a command for this seal.
-func kmsCommand(root vaultstorage.Wrapped) (command, placeholders string) {
+func kmsCommand(root vaultstorage.WrappedValue) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "
 	switch root.SealType {

@@ -18,7 +18,7 @@ func TestUnwrapCommands(t *testing.T) {
 			`--body '{"alg":"RSA-OAEP-256","value":"a-b_"}' --query value --output tsv`},
 		{"ocikms", "ocid1.key", "YS1iXw=="},
 	} {
-		if help := unwrapHelp(vaultstorage.Wrapped{SealType: c.seal, KeyID: c.keyID, Ciphertext: []byte("x"), DataKey: []byte("a-b_")}); !strings.Contains(help, "\n    "+c.want+"\n") {
+		if help := unwrapHelp(vaultstorage.WrappedValue{SealType: c.seal, KeyID: c.keyID, Ciphertext: []byte("x"), DataKey: []byte("a-b_")}); !strings.Contains(help, "\n    "+c.want+"\n") {
 			t.Errorf("%s:\n%s", c.seal, help)
 		}
 	}
@@ -38,7 +38,7 @@ func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 				for at := range len(text) + 1 {
 					altered := valid
 					altered[field] = text[:at] + code + text[at:]
-					root := vaultstorage.Wrapped{SealType: seal, KeyID: altered[0], Ciphertext: []byte(altered[1])}
+					root := vaultstorage.WrappedValue{SealType: seal, KeyID: altered[0], Ciphertext: []byte(altered[1])}
 					if command, _ := kmsCommand(root); strings.Contains(command, "evil") || strings.Contains(unwrapHelp(root), "\x1b") {
 						t.Errorf("%s: %q", seal, unwrapHelp(root))
 					}

@@ -36,7 +36,7 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 		return nil, usagef("Invalid bucket URL: %w", err)
 	}
 	if strings.HasSuffix(config.Prefix, ".snap") {
-		if err := selection.refuse(c); err != nil {
+		if err := selection.rejectFlags(c); err != nil {
 			return nil, err
 		}
 	}
@@ -84,8 +84,8 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	return q, nil
 }
 
-// failure describes a bucket error. It does not wrap err, because the hints about VAULT_ADDR do not apply.
-func (b *snapshotBucket) failure(attempt string, err error) error {
+// describeError describes a bucket error. It does not wrap err, because the hints about VAULT_ADDR do not apply.
+func (b *snapshotBucket) describeError(attempt string, err error) error {
 	text := printable(err.Error())
 	pathErr, local := errors.AsType[*fs.PathError](err)
 	is := func(target error) bool { return errors.Is(err, target) }
@@ -117,7 +117,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	defer b.Close()
 	chosen, err := b.Select(ctx, b.query)
 	if err != nil {
-		return nil, b.failure("Error choosing a snapshot", err)
+		return nil, b.describeError("Error choosing a snapshot", err)
 	}
 	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
 	if !chosen.Created.IsZero() {
@@ -142,7 +142,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	progress := newProgress(c.IO, "Downloading", max(0, chosen.Size), false)
 	if err := b.Download(ctx, chosen, io.MultiWriter(file, progress), nil); err != nil {
 		progress.stop()
-		return nil, b.failure("Error downloading the snapshot", err)
+		return nil, b.describeError("Error downloading the snapshot", err)
 	}
 	progress.finish("")
 	size, err := file.Seek(0, io.SeekCurrent)

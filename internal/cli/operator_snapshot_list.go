@@ -45,7 +45,7 @@ func snapshotListCommand() *command {
 				defer b.Close()
 				list, err := b.list(ctx)
 				if err != nil {
-					return b.failure("Error listing the snapshots", err)
+					return b.describeError("Error listing the snapshots", err)
 				}
 				return printSnapshots(c, list)
 			}

@@ -56,7 +56,7 @@ func snapshotRestoreCommand() *command {
 // describeRestore substitutes a plain write for the streaming request, which the client library cannot describe.
 func describeRestore(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
 	if !isCatalogURL(c.args[0]) {
-		if err := selection.refuse(c); err != nil {
+		if err := selection.rejectFlags(c); err != nil {
 			return err
 		}
 	} else if c.options.curl {

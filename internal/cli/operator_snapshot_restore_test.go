@@ -112,7 +112,7 @@ func TestKeysAsPeopleSaveThem(t *testing.T) {
 // Users of other providers forget the endpoint, and then read about a key that Amazon does not know.
 func TestBucketErrorMentionsTheDefaultEndpoint(t *testing.T) {
 	for endpoint, want := range map[string]bool{"": true, "http://127.0.0.1:9000": false} {
-		err := (&snapshotBucket{assumesAmazon: endpoint == ""}).failure("Error", syscall.ECONNREFUSED)
+		err := (&snapshotBucket{assumesAmazon: endpoint == ""}).describeError("Error", syscall.ECONNREFUSED)
 		if strings.Contains(err.Error(), "AWS_ENDPOINT_URL is not set") != want || hint(err) != "" {
 			t.Errorf("%q: %v%s", endpoint, err, hint(err))
 		}

@@ -35,8 +35,8 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 	return s
 }
 
-// refuse fails if a selection flag was given for an argument that names one snapshot.
-func (*snapshotSelection) refuse(c *call) error {
+// rejectFlags fails if a selection flag was given for an argument that names one snapshot.
+func (*snapshotSelection) rejectFlags(c *call) error {
 	for _, name := range []string{"at", "cluster-id"} {
 		if c.given(name) {
 			return usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
@@ -58,7 +58,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	if isCatalogURL(name) {
 		return downloadSnapshot(ctx, c, selection)
 	}
-	if err := selection.refuse(c); err != nil {
+	if err := selection.rejectFlags(c); err != nil {
 		return nil, err
 	}
 	file, err := os.Open(strings.TrimPrefix(name, offsite.FileScheme))

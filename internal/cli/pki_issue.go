@@ -23,7 +23,7 @@ type intermediate struct {
 	data          map[string]any
 }
 
-func (i *intermediate) declare(f *flag.FlagSet) {
+func (i *intermediate) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, \"existing\" uses the key that key_ref names, and \"kms\" uses a Vault managed key.")
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
@@ -40,7 +40,7 @@ and sign-intermediate.
     $ {cmd} -issuer_name=web pki/issuer/root pki_int common_name="Web CA" key_type=ec ttl=43800h`,
 		setup: func(f *flag.FlagSet) action {
 			var i intermediate
-			i.declare(f)
+			i.registerFlags(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[1])
 				if i.data, err = c.data(2); err != nil {
@@ -74,8 +74,8 @@ func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCerti
 	return readPKICertificate(ctx, client, i.parent)
 }
 
-// split divides the parameters between the generate and sign requests. Only sign gets unknown ones, so a typo causes one warning.
-func (i *intermediate) split() (generate, sign map[string]any) {
+// splitParams divides the parameters between the generate and sign requests. Only sign gets unknown ones, so a typo causes one warning.
+func (i *intermediate) splitParams() (generate, sign map[string]any) {
 	keyOnly := strings.Fields("key_type key_bits key_name key_ref managed_key_name managed_key_id add_basic_constraints")
 	both := strings.Fields(`common_name alt_names ip_sans uri_sans other_sans exclude_cn_from_sans serial_number key_usage
 		ou organization country locality province street_address postal_code`)
@@ -96,7 +96,7 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	if err != nil {
 		return err
 	}
-	generate, sign := i.split()
+	generate, sign := i.splitParams()
 	csr, err := writeForData(ctx, client, i.mount+"/intermediate/generate/"+i.keySource, generate)
 	if err != nil {
 		return usagef("Error generating a CSR in %s: %w", i.mount, err)

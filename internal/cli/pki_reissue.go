@@ -29,7 +29,7 @@ TEMPLATE's key.
     $ {cmd} -issuer_name=web-2 pki/issuer/root pki_int/issuer/web pki_int`,
 		setup: func(f *flag.FlagSet) action {
 			var i intermediate
-			i.declare(f)
+			i.registerFlags(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[2])
 				if i.data, err = c.data(3); err != nil {

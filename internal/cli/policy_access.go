@@ -23,7 +23,7 @@ type accessQuery struct {
 	apiPath           bool
 }
 
-func (q *accessQuery) declare(f *flag.FlagSet) {
+func (q *accessQuery) registerFlags(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
 	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+". The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
@@ -97,7 +97,7 @@ rule that grants the access. PATH is an API path, or the path of a secret as you
     $ {cmd} -capability=update sys/policies/acl/admin`,
 		setup: func(f *flag.FlagSet) action {
 			var q accessQuery
-			q.declare(f)
+			q.registerFlags(f)
 			limit := limitFlag(f, "Maximum number of results.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				params := q.parameters(c.args[0])
@@ -124,7 +124,7 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
     $ {cmd} -role=my-role -capability=list secret/team`,
 		setup: func(f *flag.FlagSet) action {
 			var q accessQuery
-			q.declare(f)
+			q.registerFlags(f)
 			subjects := map[string]*string{
 				"role":     f.String("role", "", "Role or user to check. Pass its `name`, or a path such as auth/kubernetes/role/app."),
 				"accessor": f.String("accessor", "", "Check the token that has this `accessor`."),

@@ -121,7 +121,7 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 
 func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	path := target.path("data")
-	secret, err := o.send(ctx, client, source, target)
+	secret, err := o.sendRecovery(ctx, client, source, target)
 	if err != nil {
 		return apiError("Error recovering "+path, err)
 	}
@@ -153,7 +153,7 @@ func recoverWarnings(secret *api.Secret) []string {
 // resolve splits arg at its mount. Without -mount, a KV version 2 path may include data/ or metadata/.
 func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Client, arg string) (kvTarget, error) {
 	target, err := resolveKV(ctx, c, client, o.mount, arg)
-	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: send reports it better
+	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
 		return kvTarget{key: cleanPath(arg)}, nil
 	}
 	if section, key, _ := strings.Cut(target.key, "/"); target.v2 && o.mount == "" && (section == "data" || section == "metadata") {
@@ -162,8 +162,8 @@ func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Clien
 	return target, err
 }
 
-// send recovers one path. The client library's Recover cannot send a body.
-func (o *recoverOptions) send(ctx context.Context, client *api.Client, source, target kvTarget) (*api.Secret, error) {
+// sendRecovery recovers one path. The client library's Recover cannot send a body.
+func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target kvTarget) (*api.Secret, error) {
 	req := client.NewRequest(http.MethodPut, "/v1/"+target.path("data"))
 	req.Params.Set("recover_snapshot_id", o.snapshotID)
 	if source != target {
@@ -232,7 +232,7 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 // snapshotID is the -snapshot-id flag of a read command. Empty selects the live data.
 type snapshotID string
 
-func (id *snapshotID) declare(f *flag.FlagSet) {
+func (id *snapshotID) registerFlags(f *flag.FlagSet) {
 	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
 }
 

@@ -41,7 +41,7 @@ func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api
 	for i, name := range names {
 		c.statusLine.set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
 		line := recoveredPath{Path: target.child(name).path("data")}
-		secret, err := o.send(ctx, client, source.child(name), target.child(name))
+		secret, err := o.sendRecovery(ctx, client, source.child(name), target.child(name))
 		if stopped = line.record(secret, err); stopped != nil {
 			stopped = apiError("Error recovering "+line.Path+". Run the command again to continue", stopped)
 			break

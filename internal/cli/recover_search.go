@@ -43,7 +43,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 		return err
 	}
 	for i, snapshot := range snapshots {
-		paths, err := s.try(ctx, snapshot, snapshotSearch.recoverFrom)
+		paths, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
 		switch {
 		case err != nil:
 			return err
@@ -135,9 +135,9 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	return slices.Concat(merged, a, b)
 }
 
-// try loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use (if not nil) before unloading. A
+// loadAndPlan loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use (if not nil) before unloading. A
 // snapshot that cannot be checked stops the search: skipping it could recover an older value than the user expects.
-func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot) error) ([]string, error) {
+func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot) error) ([]string, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
 		return nil, answerf("Error loading %s, so the search stopped: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
@@ -162,7 +162,7 @@ func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use
 
 // recoverFrom requires snapshot to be loaded.
 func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot) error {
-	s.describe(ctx, snapshot)
+	s.printChoice(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
 		return answerf("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
 			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. If it is the right one, run:\n"+
@@ -176,7 +176,7 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapshot, recovered []string) error {
 	s.options.overwrite = false
 	for _, snapshot := range older {
-		paths, err := s.try(ctx, snapshot, nil)
+		paths, err := s.loadAndPlan(ctx, snapshot, nil)
 		if err != nil {
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
@@ -207,7 +207,7 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 	}
 	for _, pair := range pairs {
 		path := pair[1].path("data")
-		secret, err := dry.send(ctx, s.client, pair[0], pair[1])
+		secret, err := dry.sendRecovery(ctx, s.client, pair[0], pair[1])
 		switch {
 		case snapshotLacksPath(err):
 		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report will show the rejection
@@ -237,8 +237,8 @@ func snapshotLacksPath(err error) bool {
 	return strings.HasPrefix(text, nothingToRecover) || strings.HasPrefix(text, "the snapshot has no ") // returned by a list request
 }
 
-// describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
-func (s snapshotSearch) describe(ctx context.Context, snapshot scheduledSnapshot) {
+// printChoice prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
+func (s snapshotSearch) printChoice(ctx context.Context, snapshot scheduledSnapshot) {
 	text := fmt.Sprintf("Snapshot: %s\nTaken:    %s", printable(snapshot.URL), formatTime(snapshot.Created))
 	if changes := s.fieldChanges(ctx); len(changes) > 0 {
 		text += "\nChanges:  " + printable(strings.Join(changes, ", "))

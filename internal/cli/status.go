@@ -52,7 +52,7 @@ func fetchStatus(ctx context.Context, client *api.Client) (*sealStatus, error) {
 
 // statusError is an API error with exit code 1, since 2 means sealed here.
 func statusError(attempt string, err error) error {
-	if described(err) {
+	if isInterceptedRequest(err) {
 		return err
 	}
 	var failed *failure

@@ -43,11 +43,11 @@ func (m *metrics) begin() (done func()) {
 	}
 }
 
-func (m *metrics) injected(namespace, kind string) {
+func (m *metrics) countInjection(namespace, kind string) {
 	m.injections.WithLabelValues(namespace, kind).Inc()
 }
 
-func (m *metrics) failed(namespace string) { m.failures.WithLabelValues(namespace).Inc() }
+func (m *metrics) countFailure(namespace string) { m.failures.WithLabelValues(namespace).Inc() }
 
 // ServeHTTP writes the metrics in the Prometheus text format.
 func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {

@@ -68,7 +68,7 @@ func (i *Injector) admit(ctx context.Context, r *request) *response {
 	object := owner(r)
 	switch {
 	case err != nil:
-		i.metrics.failed(r.Namespace)
+		i.metrics.countFailure(r.Namespace)
 		i.logger.Warn("rejected a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
 		if !r.DryRun {
 			i.warn(ctx, object, "FailedInjection", "Cannot inject an agent into the pod: "+err.Error())
@@ -77,7 +77,7 @@ func (i *Injector) admit(ctx context.Context, r *request) *response {
 	case change == nil:
 		return &response{UID: r.UID, Allowed: true}
 	}
-	i.metrics.injected(r.Namespace, change.Kind)
+	i.metrics.countInjection(r.Namespace, change.Kind)
 	i.logger.Debug("injecting an agent into a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
 	if len(change.Warnings) > 0 && !r.DryRun {
 		i.warn(ctx, object, "IgnoredAnnotations", strings.Join(change.Warnings, "\n"))

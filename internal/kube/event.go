@@ -26,7 +26,7 @@ func (c *Client) Warn(ctx context.Context, about Object, component, reason, mess
 	sum := sha256.Sum256([]byte(about.Kind + about.UID + about.Name + reason + message))
 	now := time.Now().UTC().Format(time.RFC3339)
 	event := map[string]any{
-		"apiVersion": "v1", "kind": "Event", "type": "Warning", "reason": reason, "message": cut(message, 1024), "count": 1, "firstTimestamp": now, "lastTimestamp": now,
+		"apiVersion": "v1", "kind": "Event", "type": "Warning", "reason": reason, "message": truncateText(message, 1024), "count": 1, "firstTimestamp": now, "lastTimestamp": now,
 		"metadata": map[string]string{"namespace": about.Namespace, "name": component + "." + hex.EncodeToString(sum[:8])}, "involvedObject": about,
 		"source": map[string]string{"component": component}, "reportingComponent": component, "reportingInstance": component,
 	}
@@ -41,8 +41,8 @@ func (c *Client) Warn(ctx context.Context, about Object, component, reason, mess
 	return err
 }
 
-// cut truncates text to at most n bytes, at a character boundary.
-func cut(text string, n int) string {
+// truncateText truncates text to at most n bytes, at a character boundary.
+func truncateText(text string, n int) string {
 	if len(text) <= n {
 		return text
 	}

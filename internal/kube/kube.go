@@ -225,7 +225,7 @@ func statusError(host string, q question, resp *http.Response) error {
 	if json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&status) == nil && status.Kind == "Status" {
 		e.Reason = status.Reason
 		if q.bearer == "" || !strings.Contains(status.Message, q.bearer) {
-			e.Message = cut(status.Message, 600)
+			e.Message = truncateText(status.Message, 600)
 		}
 	}
 	return e

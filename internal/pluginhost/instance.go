@@ -81,7 +81,7 @@ func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
 // attach returns the running attachment. The caller must call its calls.Done.
 func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 	for range 3 { // it can be stopped, or crash, between its start and the call
-		a, pending, err := i.next()
+		a, pending, err := i.attachmentOrAttempt()
 		if pending == nil {
 			return a, err
 		}
@@ -97,8 +97,8 @@ func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 	return nil, errors.New("the plugin keeps exiting right after it starts")
 }
 
-// next returns the running attachment, the error of a recent start, or an attempt to wait for.
-func (i *Instance) next() (*Attachment, *attempt, error) {
+// attachmentOrAttempt returns the running attachment, the error of a recent start, or an attempt to wait for.
+func (i *Instance) attachmentOrAttempt() (*Attachment, *attempt, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.closed {

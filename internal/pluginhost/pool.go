@@ -93,7 +93,7 @@ func (p *Pool) Close() {
 func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 	key := fmt.Sprintf("%q %q %q %x %q", c.Path, c.Args, c.Env, c.SHA256, protocol.CookieKey)
 	for {
-		w, first := p.join(key)
+		w, first := p.joinWorker(key)
 		if first {
 			go p.run(w, c, protocol)
 		}
@@ -107,8 +107,8 @@ func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 	}
 }
 
-// join adds a user to the worker with that key, creating the worker if needed.
-func (p *Pool) join(key string) (w *worker, first bool) {
+// joinWorker adds a user to the worker with that key, creating the worker if needed.
+func (p *Pool) joinWorker(key string) (w *worker, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for w := range p.workers {

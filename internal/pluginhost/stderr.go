@@ -26,13 +26,13 @@ func (w *stderr) Write(b []byte) (int, error) {
 	case line[0] == '{':
 		w.logEntry(line)
 	default:
-		w.text(string(line))
+		w.recordLine(string(line))
 	}
 	return len(b), nil
 }
 
-// text keeps the first line that is not a log entry, or the first line of a Go crash.
-func (w *stderr) text(line string) {
+// recordLine keeps the first line that is not a log entry, or the first line of a Go crash.
+func (w *stderr) recordLine(line string) {
 	if w.log != nil {
 		w.log.Debug("plugin output", "line", line)
 	}

@@ -21,7 +21,7 @@ const oldSealToken = "VAULT_FROM_SEAL_TOKEN"
 // UnwrapOldSeal decrypts root.Sealed with the seal in the configuration of a Vault or OpenBao server, for 'operator import -seal-config'.
 // It tries disabled stanzas too: until a seal migration has finished, the data is under the old seal.
 // The error is errors.ErrUnsupported if this release lacks that type of seal, and no plugin is configured for it.
-func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.Wrapped) ([]byte, error) {
+func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.WrappedValue) ([]byte, error) {
 	if _, ok := sealKinds[root.SealType]; !ok && !hasSealPlugin(configPath, root.SealType) {
 		return nil, errors.ErrUnsupported
 	}
@@ -42,7 +42,7 @@ func hasSealPlugin(path, sealType string) bool {
 	if settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }) != nil {
 		return false
 	}
-	body, err := d.plugins.use("kms", sealType)
+	body, err := d.plugins.claimBlock("kms", sealType)
 	return body != nil || err != nil
 }
 

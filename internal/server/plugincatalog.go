@@ -55,7 +55,7 @@ func (p *pluginSettings) declared(d *settings.Decoder, id catalog.ID, body *sett
 		return plugin, err
 	case c.Path == "" || c.SHA256 == nil:
 		return plugin, errors.New("its block must set command and sha256sum")
-	case id.Type == catalog.Database && slices.Contains(database.Builtin(), id.Name), id.Type != catalog.Database && mount.Reserved(builtin(), id.Name):
+	case id.Type == catalog.Database && slices.Contains(database.Builtin(), id.Name), id.Type != catalog.Database && mount.IsReservedType(builtin(), id.Name):
 		return plugin, errors.New("that name is reserved for a built-in type: choose another name")
 	}
 	plugin = catalog.Plugin{SHA256: c.SHA256, Args: c.Args, Env: c.Env}

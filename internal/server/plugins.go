@@ -57,8 +57,8 @@ func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setter
 	}
 }
 
-// use returns a plugin's block, or nil, and marks it as used.
-func (p *pluginSettings) use(kind, name string) (body *settings.Block, err error) {
+// claimBlock returns a plugin's block, or nil, and marks it as used.
+func (p *pluginSettings) claimBlock(kind, name string) (body *settings.Block, err error) {
 	for i := range p.blocks {
 		b := &p.blocks[i]
 		if b.kind != kind || b.name != name {

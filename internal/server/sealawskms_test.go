@@ -52,7 +52,7 @@ func TestAWSKMSVariables(t *testing.T) {
 func TestImportUnderASealThatIsNotBuiltIn(t *testing.T) {
 	const stanza = "seal \"ocikms\" {}\n"
 	write(t, map[string]string{"plain.hcl": stanza, "plugin.hcl": stanza + `plugin "kms" "ocikms" {}`})
-	root := vaultstorage.Wrapped{SealType: "ocikms"}
+	root := vaultstorage.WrappedValue{SealType: "ocikms"}
 	if _, err := UnwrapOldSeal(t.Context(), "plain.hcl", root); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("without a plugin: %v", err)
 	}

@@ -19,7 +19,7 @@ func checkSeals(seals []SealStanza) error {
 		if s.Disabled && s.Type == seal.Shamir && !s.Multi {
 			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: remove the block; a migration from shamir needs only the new seal's block", s.at)
 		}
-		slot, problem := s.slot()
+		slot, problem := s.uniqueKey()
 		if first, ok := taken[slot]; ok {
 			return fmt.Errorf("%s: %s conflicts with the seal at %s: %s", s.at, s, first.at, problem)
 		}
@@ -30,8 +30,8 @@ func checkSeals(seals []SealStanza) error {
 	return errors.Join(checkSingletons(seals), checkPerNode(seals))
 }
 
-// slot returns a key that must be unique among the stanzas, and the advice for a conflict.
-func (s SealStanza) slot() (slot, problem string) {
+// uniqueKey returns a key that must be unique among the stanzas, and the advice for a conflict.
+func (s SealStanza) uniqueKey() (slot, problem string) {
 	switch {
 	case s.Type == peerSeal:
 		return "peer:", "keep one"

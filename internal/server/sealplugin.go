@@ -59,7 +59,7 @@ func bindPluginsOfFile(path string, seals []SealStanza) error {
 func (p *pluginSettings) bindSeals(d *settings.Decoder, seals []SealStanza) error {
 	for i := range seals {
 		s := &seals[i]
-		body, err := p.use("kms", s.Type)
+		body, err := p.claimBlock("kms", s.Type)
 		if err != nil {
 			return err
 		}

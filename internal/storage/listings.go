@@ -11,19 +11,19 @@ type Listings struct {
 	limit int // bytes per generation
 
 	mu         sync.Mutex
-	young, old map[Folder]listed // by full path; two generations, as in Cache
-	size       int               // bytes in young
+	young, old map[Folder]cachedListing // by full path; two generations, as in Cache
+	size       int                      // bytes in young
 }
 
-// listed includes every change of a folder up to version. It may include later ones, which are safe to apply again.
-type listed struct {
+// cachedListing includes every change of a folder up to version. It may include later ones, which are safe to apply again.
+type cachedListing struct {
 	version uint64
 	names   Names
 }
 
 // NewListings returns a cache of at most limit bytes.
 func NewListings(limit int) *Listings {
-	return &Listings{limit: limit / 2, young: map[Folder]listed{}}
+	return &Listings{limit: limit / 2, young: map[Folder]cachedListing{}}
 }
 
 // Get returns all names of f, as v.Names does.
@@ -37,22 +37,22 @@ func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 	if changes.Version != 0 && changes.Version == kept.version {
 		return kept.names, nil
 	}
-	names, err := refresh(ctx, v.tx, f, kept.names, changes)
+	names, err := refreshListing(ctx, v.tx, f, kept.names, changes)
 	if err == nil && changes.Version != 0 {
-		l.keep(f, listed{changes.Version, names})
+		l.put(f, cachedListing{changes.Version, names})
 	}
 	return names, err
 }
 
-// refresh applies changes to old. If they do not determine the result, it lists the folder again.
-func refresh(ctx context.Context, tx *Tx, f Folder, old Names, changes Changes) (Names, error) {
+// refreshListing applies changes to old. If they do not determine the result, it lists the folder again.
+func refreshListing(ctx context.Context, tx *Tx, f Folder, old Names, changes Changes) (Names, error) {
 	if changes.Complete && !old.lossy {
 		present, sure, err := presence(ctx, tx, f, changes)
 		if err != nil {
 			return Names{}, err
 		}
 		if sure {
-			return old.with(present), nil
+			return old.withChanges(present), nil
 		}
 	}
 	return tx.View("").Names(ctx, f, "", 0)
@@ -84,7 +84,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 }
 
 // find returns version 0 if f is not cached.
-func (l *Listings) find(f Folder) listed {
+func (l *Listings) find(f Folder) cachedListing {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	found, ok := l.young[f]
@@ -96,8 +96,8 @@ func (l *Listings) find(f Folder) listed {
 	return found
 }
 
-// keep caches a listing if it fits.
-func (l *Listings) keep(f Folder, made listed) {
+// put caches a listing if it fits.
+func (l *Listings) put(f Folder, made cachedListing) {
 	if len(made.names.text) > l.limit {
 		return // not worth a copy
 	}
@@ -111,8 +111,8 @@ func (l *Listings) keep(f Folder, made listed) {
 const listedOverhead = 128
 
 // add inserts into the young generation, and first rotates the generations if it is full.
-func (l *Listings) add(f Folder, made listed) {
-	size := func(m listed) int { return listedOverhead + len(f.Path) + m.names.size() }
+func (l *Listings) add(f Folder, made cachedListing) {
+	size := func(m cachedListing) int { return listedOverhead + len(f.Path) + m.names.size() }
 	if size(made) > l.limit {
 		return
 	}
@@ -120,7 +120,7 @@ func (l *Listings) add(f Folder, made listed) {
 		l.size -= size(before)
 	}
 	if l.size+size(made) > l.limit {
-		l.old, l.young, l.size = l.young, map[Folder]listed{}, 0
+		l.old, l.young, l.size = l.young, map[Folder]cachedListing{}, 0
 	}
 	delete(l.old, f)
 	l.young[f] = made

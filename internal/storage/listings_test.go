@@ -14,9 +14,9 @@ func TestEmptiedListingsStayWithinTheLimit(t *testing.T) {
 		full.add(name)
 		gone[name] = false
 	}
-	names, l := full.end(), NewListings(limit)
+	names, l := full.finish(), NewListings(limit)
 	for i := range folders {
-		l.keep(Folder{Path: fmt.Sprint(i, "/")}, listed{1, names.with(gone)})
+		l.put(Folder{Path: fmt.Sprint(i, "/")}, cachedListing{1, names.withChanges(gone)})
 	}
 	held := 0
 	for _, one := range l.young {

@@ -46,7 +46,7 @@ func (v View) Names(ctx context.Context, f Folder, after string, limit int) (Nam
 			break
 		}
 	}
-	return n.end(), nil
+	return n.finish(), nil
 }
 
 func (v View) names(ctx context.Context, f Folder, after string) iter.Seq2[string, error] {
@@ -82,8 +82,8 @@ func (n Names) at(i int) (name string) {
 	return name
 }
 
-// with returns a copy of n that adds the names that are true in present, and drops the false ones. n must not be lossy.
-func (n Names) with(present map[string]bool) Names {
+// withChanges returns a copy of n that adds the names that are true in present, and drops the false ones. n must not be lossy.
+func (n Names) withChanges(present map[string]bool) Names {
 	room := len(n.text)
 	for name := range present {
 		room += len(name) + len(`"",]}`)
@@ -100,7 +100,7 @@ func (n Names) with(present map[string]bool) Names {
 		}
 	}
 	out.copy(n, next, n.Len())
-	return out.end()
+	return out.finish()
 }
 
 // namesWriter builds Names. Until end, a comma follows each name.
@@ -138,7 +138,7 @@ func (w *namesWriter) copy(n Names, from, to int) {
 	}
 }
 
-func (w *namesWriter) end() Names {
+func (w *namesWriter) finish() Names {
 	if w.Len() > 0 {
 		w.text = w.text[:len(w.text)-1]
 	}

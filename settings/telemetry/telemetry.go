@@ -65,7 +65,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 	}
 	// A user who configures a destination expects metrics there, so these keys are errors. Keys that only tune it are ignored.
 	for _, name := range []string{"circonus_api_token", "circonus_submission_url", "stackdriver_project_id"} {
-		known[name] = unsent(path)
+		known[name] = rejectUnsupported(path)
 	}
 	d.Ignore(known, notYet, "lease_metrics_epsilon", "num_lease_metrics_buckets",
 		"add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics", "stackdriver_location", "stackdriver_namespace", "stackdriver_debug_logs")
@@ -92,8 +92,8 @@ func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
 	return nil
 }
 
-// unsent rejects an unsupported metrics service, unless the value is empty.
-func unsent(path string) settings.Setter {
+// rejectUnsupported rejects an unsupported metrics service, unless the value is empty.
+func rejectUnsupported(path string) settings.Setter {
 	return func(f settings.Field) error {
 		if f.Value == "" {
 			return nil

@@ -82,7 +82,7 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 	for i, w := range sides[0].workloads {
 		fmt.Fprintf(b.log, "bench: %s\n", w.name)
 		for _, s := range sides {
-			if _, err := s.take(); err != nil {
+			if _, err := s.sampleCPU(); err != nil {
 				return nil, err
 			}
 		}
@@ -95,7 +95,7 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 		}
 		var spent []time.Duration
 		for _, s := range sides {
-			each, err := s.take()
+			each, err := s.sampleCPU()
 			if err != nil {
 				return nil, err
 			}
@@ -137,8 +137,8 @@ func (s *side) turn(ctx context.Context, i, conns int, length time.Duration) err
 	return err
 }
 
-// take returns the CPU time for each request since the last take. It includes work between the turns, such as compactions.
-func (s *side) take() (time.Duration, error) {
+// sampleCPU returns the CPU time for each request since the last call. It includes work between the turns, such as compactions.
+func (s *side) sampleCPU() (time.Duration, error) {
 	now, err := cpuTime(s.pids...)
 	each := (now - s.spent) / time.Duration(max(1, s.requests))
 	s.spent, s.requests = now, 0

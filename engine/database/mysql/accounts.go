@@ -82,7 +82,7 @@ func droppedAccounts(texts []string) (names []string) {
 func parseStatements(texts []string) (statements []statement, indirect bool) {
 	for _, text := range texts {
 		for text != "" {
-			s, rest, err := dialect{}.next(text, dbms.Values{Name: nameMarker, Password: "password"})
+			s, rest, err := dialect{}.nextStatement(text, dbms.Values{Name: nameMarker, Password: "password"})
 			text, indirect = rest, indirect || err != nil || indirectStart.MatchString(s.text)
 			statements = append(statements, s)
 		}

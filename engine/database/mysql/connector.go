@@ -31,7 +31,7 @@ type connector struct {
 }
 
 func newConnector(s dbms.Settings) (driver.Connector, error) {
-	config, err := configure(s)
+	config, err := driverConfig(s)
 	if err != nil {
 		return nil, err
 	}

@@ -128,7 +128,7 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
 	err := r.run(ctx, statements, alreadyGone)
 	_, malformed := errors.AsType[*dbms.Failure](err)
-	if n := errorNumber(err); malformed || n != 0 && !interrupted(n) {
+	if n := errorNumber(err); malformed || n != 0 && !isInterrupted(n) {
 		r.stateful = true // a transaction may be open
 		r.cleanUpFailed = true
 		return nil

@@ -64,9 +64,9 @@ func WithoutDatabase(text string) string {
 	return text[:slash] + text[slash+len(d.database):]
 }
 
-// configure returns the driver's configuration. The driver's own parser is not used: it looks up names in global
+// driverConfig returns the driver's configuration. The driver's own parser is not used: it looks up names in global
 // registries, reads time zone files, and quotes values in errors.
-func configure(s dbms.Settings) (*mysql.Config, error) {
+func driverConfig(s dbms.Settings) (*mysql.Config, error) {
 	c := mysql.NewConfig()
 	c.Logger, c.Timeout = &mysql.NopLogger{}, connectTimeout
 	if err := parseDSN(c, s); err != nil {

@@ -49,14 +49,14 @@ func FuzzDSN(f *testing.F) {
 	f.Add(Example)
 	f.Add("u:p@/:)@tcp([::1])/a%20b?tls=true&timeout=1s&sql_mode=%27%27&allowAllFiles=false")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := configure(dbms.Settings{URL: text, Username: "u", Password: "p"})
+		c, err := driverConfig(dbms.Settings{URL: text, Username: "u", Password: "p"})
 		if err != nil {
 			return
 		}
 		if c.AllowAllFiles || c.MultiStatements || c.TLSConfig != "" || c.ServerPubKey != "" || !strings.HasPrefix(c.Net, "tcp") {
 			t.Errorf("%q: %+v", text, c)
 		}
-		masked, err := configure(dbms.Settings{URL: Mask(text), Username: "u"})
+		masked, err := driverConfig(dbms.Settings{URL: Mask(text), Username: "u"})
 		if err != nil || masked.Passwd != "" && masked.Passwd != "*****" || masked.Addr != c.Addr {
 			t.Errorf("%q is shown as %q: %v", text, Mask(text), err)
 		}

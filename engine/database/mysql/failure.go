@@ -32,18 +32,18 @@ func errorNumber(err error) uint16 {
 	return 0
 }
 
-// interrupted reports whether a statement was stopped midway by a shutdown, a failed commit, KILL or a time limit.
-func interrupted(number uint16) bool {
+// isInterrupted reports whether a statement was stopped midway by a shutdown, a failed commit, KILL or a time limit.
+func isInterrupted(number uint16) bool {
 	return slices.Contains([]uint16{1053, 1180, 1317, 1927, 1969, 3024}, number)
 }
 
-func denied(err error) bool {
+func isDenied(err error) bool {
 	return slices.Contains([]uint16{errDatabaseAccess, errTableAccess, errColumnAccess, errPrivilegeNeeded}, errorNumber(err))
 }
 
 // cannotProbe reports whether a bare ALTER USER failed without showing whether the account exists.
 // That statement is a syntax error before MySQL 5.7 and MariaDB 10.2.
-func cannotProbe(err error) bool { return denied(err) || errorNumber(err) == errSyntax }
+func cannotProbe(err error) bool { return isDenied(err) || errorNumber(err) == errSyntax }
 
 // accountExists reports whether err is the failure of CREATE USER for an existing account of user.
 func accountExists(err error, user string) bool {
@@ -64,22 +64,22 @@ func connectFailure(err error) error {
 	e, ok := errors.AsType[*mysql.MySQLError](err)
 	switch {
 	case !ok:
-		return refusal("cannot connect to the database: %s", cause(err))
+		return refusal("cannot connect to the database: %s", describeCause(err))
 	case e.Number == errAccessDenied || e.Number == errAccessDeniedNoPassword:
 		return &dbms.Failure{Login: true, Text: fmt.Sprintf("the database rejected the connection's username and password, or requires TLS for that user (error %d)", e.Number)}
 	}
 	return refusal("the database refused the connection: %.500s (error %d)", e.Message, e.Number)
 }
 
-// failure explains why an operation failed, without any part of the password.
-func (c *session) failure(err error) error {
+// explainFailure explains why an operation failed, without any part of the password.
+func (c *session) explainFailure(err error) error {
 	f, ok := errors.AsType[*dbms.Failure](err)
 	if !ok {
-		f = &dbms.Failure{Text: "the database did not respond: " + cause(err)}
+		f = &dbms.Failure{Text: "the database did not respond: " + describeCause(err)}
 	}
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
-		f.Rejected = !interrupted(e.Number)
+		f.Rejected = !isInterrupted(e.Number)
 		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
 		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
 			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
@@ -89,8 +89,8 @@ func (c *session) failure(err error) error {
 	return f
 }
 
-// cause describes a driver or network error without quoting it, because it may contain connection settings.
-func cause(err error) string {
+// describeCause describes a driver or network error without quoting it, because it may contain connection settings.
+func describeCause(err error) string {
 	switch {
 	case errors.Is(err, mysql.ErrNoTLS):
 		return "the connection requires TLS, but the database does not support TLS"

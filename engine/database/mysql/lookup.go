@@ -9,7 +9,7 @@ import (
 // listAccounts returns the user's accounts on all hosts. visible is false if the connection may not read mysql.user.
 func (c *session) listAccounts(ctx context.Context) (accounts []string, visible bool, err error) {
 	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
-	if denied(err) {
+	if isDenied(err) {
 		return nil, false, nil
 	}
 	if err != nil {
@@ -61,7 +61,7 @@ func (c *session) alterUser(ctx context.Context, arguments string) error {
 	if err != nil {
 		return err
 	}
-	s, _, err := d.next("ALTER USER "+arguments, c.values)
+	s, _, err := d.nextStatement("ALTER USER "+arguments, c.values)
 	if err == nil {
 		_, err = c.conn.ExecContext(ctx, s.text)
 	}

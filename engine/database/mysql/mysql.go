@@ -106,7 +106,7 @@ func (s *Server) withSession(ctx context.Context, v dbms.Values, do func(*sessio
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // closes it
 	}
 	if err != nil {
-		return c.failure(err)
+		return c.explainFailure(err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (s *Server) ChooseAccounts(ctx context.Context, user string, all bool) (cho
 // RemainingAccounts returns the user's accounts, except those that the server reports as missing.
 func (s *Server) RemainingAccounts(ctx context.Context, user string, accounts []string) (remaining []string, err error) {
 	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
-		remaining, err = c.alterable(ctx, accounts)
+		remaining, err = c.alterableAccounts(ctx, accounts)
 		return err
 	})
 	return remaining, err
@@ -45,30 +45,30 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 	}
 	switch {
 	case !visible && all:
-		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s", grantListing, advice(parameter, ""))
+		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s", grantListing, rotationAdvice(parameter, ""))
 	case !visible:
 		listed = []string{AnyHost}
 	case len(listed) == 0:
 		return nil, refusal("the database has no user with this name")
 	}
-	accounts, err := c.alterable(ctx, listed)
+	accounts, err := c.alterableAccounts(ctx, listed)
 	switch {
 	case err != nil:
 		return nil, err
 	case len(accounts) == 0 && visible:
 		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address", c.describe(listed...))
 	case len(accounts) == 0:
-		return nil, refusal("the database has no account %s: check the username, %s, or %s", c.describe(AnyHost), grantListing, advice(parameter, ""))
+		return nil, refusal("the database has no account %s: check the username, %s, or %s", c.describe(AnyHost), grantListing, rotationAdvice(parameter, ""))
 	case all || len(accounts) == 1:
 		return accounts, nil
 	case slices.Contains(accounts, AnyHost):
 		return []string{AnyHost}, nil
 	}
-	return nil, refusal("the user has several accounts (%s): %s", c.describe(accounts...), advice(parameter, accounts[0]))
+	return nil, refusal("the user has several accounts (%s): %s", c.describe(accounts...), rotationAdvice(parameter, accounts[0]))
 }
 
-// alterable drops the accounts that the server reports as missing, including those that skip-name-resolve disables.
-func (c *session) alterable(ctx context.Context, accounts []string) (kept []string, err error) {
+// alterableAccounts drops the accounts that the server reports as missing, including those that skip-name-resolve disables.
+func (c *session) alterableAccounts(ctx context.Context, accounts []string) (kept []string, err error) {
 	for _, name := range accounts {
 		switch err := c.alterUser(ctx, name); {
 		case err == nil || cannotProbe(err):
@@ -109,15 +109,15 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 	if err != nil {
 		return nil, parameter, err
 	}
-	remote, err := c.alterable(ctx, without(listed, []string{own, account("localhost"), account("127.0.0.1"), account("::1")}))
+	remote, err := c.alterableAccounts(ctx, without(listed, []string{own, account("localhost"), account("127.0.0.1"), account("::1")}))
 	if err == nil && len(remote) > 0 {
-		err = refusal("this node logs in to %s, and other nodes that log in to %s would be locked out: %s", c.describe(own), c.describe(remote...), advice(parameter, own))
+		err = refusal("this node logs in to %s, and other nodes that log in to %s would be locked out: %s", c.describe(own), c.describe(remote...), rotationAdvice(parameter, own))
 	}
 	return []string{own}, parameter, err
 }
 
-// advice says how to replace the default rotation. example is an account that exists, or "".
-func advice(parameter, example string) string {
+// rotationAdvice says how to replace the default rotation. example is an account that exists, or "".
+func rotationAdvice(parameter, example string) string {
 	if example == "" {
 		example = account("<host>")
 	}
@@ -132,7 +132,7 @@ func (c *session) rotateDefault(ctx context.Context) error {
 	for _, name := range accounts {
 		err := c.run(ctx, []string{"ALTER USER " + name + " IDENTIFIED BY '{{password}}'"}, nil)
 		if errorNumber(err) == errCannotUser {
-			return refusal("the database cannot change the account %s (error %d). Check the password policy, or %s", c.describe(name), errCannotUser, advice(parameter, ""))
+			return refusal("the database cannot change the account %s (error %d). Check the password policy, or %s", c.describe(name), errCannotUser, rotationAdvice(parameter, ""))
 		}
 		if err != nil {
 			return err
@@ -164,7 +164,7 @@ func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user str
 		if err != nil || own == "" || slices.Contains(named, own) {
 			return err
 		}
-		return refusal("the statements change %s, but the connection logs in to %s: %s", c.describe(named...), c.describe(own), advice("root_rotation_statements", own))
+		return refusal("the statements change %s, but the connection logs in to %s: %s", c.describe(named...), c.describe(own), rotationAdvice("root_rotation_statements", own))
 	})
 }
 
@@ -176,7 +176,7 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 			return err
 		}
 		listed, visible, err := c.listAccounts(ctx)
-		only, remedy := "Only the account "+c.describe(rotated...)+" is rotated", advice(parameter, rotated[0])
+		only, remedy := "Only the account "+c.describe(rotated...)+" is rotated", rotationAdvice(parameter, rotated[0])
 		if len(rotated) > 1 {
 			only = "Only the accounts " + c.describe(rotated...) + " are rotated"
 		}

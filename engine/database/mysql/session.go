@@ -112,7 +112,7 @@ func (c *session) run(ctx context.Context, texts []string, skip func(error) bool
 	for _, text := range texts {
 		for text != "" {
 			var s statement
-			if s, text, err = d.next(text, c.values); err != nil {
+			if s, text, err = d.nextStatement(text, c.values); err != nil {
 				return err
 			}
 			if err := c.exec(ctx, s); err != nil && (skip == nil || !skip(err)) {
@@ -138,7 +138,7 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	_, err := c.conn.ExecContext(ctx, s.text)
 	n := errorNumber(err)
 	// MariaDB applies a statement for several accounts to those that it can.
-	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && !s.list
+	noEffect := n == errSyntax || n != 0 && !isInterrupted(n) && s.simple() && !s.list
 	c.changed = c.changed || !noEffect
 	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
 		c.applied = c.applied || s.setsPasswordOf(c.values.Name)

@@ -44,9 +44,9 @@ type statement struct {
 
 func (s statement) simple() bool { return simpleStart.MatchString(s.text + " ") }
 
-// next returns the first statement of text, without comments, and the text after its semicolon.
+// nextStatement returns the first statement of text, without comments, and the text after its semicolon.
 // It fills in values as it reads, so that no character of a value is ever read as syntax.
-func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err error) {
+func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest string, err error) {
 	var out strings.Builder
 	versioned := false // within /*! … */, which the server runs or skips, depending on its version
 	for text != "" && text[0] != ';' {
@@ -70,7 +70,7 @@ func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err
 			s.list = true
 		case text[0] == '{':
 			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {
-				if n, token = len(name), value(name, v); name == passwordPlaceholder || !bareWord.MatchString(token) {
+				if n, token = len(name), placeholderValue(name, v); name == passwordPlaceholder || !bareWord.MatchString(token) {
 					err = refusal("a statement has %s without quotes: write '%[1]s'", name)
 				}
 			}
@@ -125,7 +125,7 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 		if body == passwordPlaceholder && quote == '"' {
 			quote = '\'' // under ANSI_QUOTES it would be an identifier
 		}
-		q, text := string(quote), value(body, v)
+		q, text := string(quote), placeholderValue(body, v)
 		if d.escapes(quote) {
 			text = strings.ReplaceAll(text, `\`, `\\`)
 		}
@@ -134,14 +134,14 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 	// A longer string may be a statement for PREPARE, where one level of escaping is not enough.
 	var err error
 	return placeholder.ReplaceAllStringFunc(quoted, func(name string) string {
-		if strings.ContainsAny(value(name, v), "'\"`\\") {
+		if strings.ContainsAny(placeholderValue(name, v), "'\"`\\") {
 			err = refusal("a value that contains a quote or backslash cannot be inserted into a longer SQL string: put the placeholder alone in its quotes, as in '%s', or change the password policy", name)
 		}
-		return value(name, v)
+		return placeholderValue(name, v)
 	}), err
 }
 
-func value(placeholder string, v dbms.Values) string {
+func placeholderValue(placeholder string, v dbms.Values) string {
 	switch placeholder {
 	case passwordPlaceholder:
 		return string(v.Password)

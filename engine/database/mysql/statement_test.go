@@ -12,7 +12,7 @@ import (
 func split(d dialect, text string, v dbms.Values) (out []string, err error) {
 	for text != "" && err == nil {
 		var s statement
-		if s, text, err = d.next(text, v); s.text != "" {
+		if s, text, err = d.nextStatement(text, v); s.text != "" {
 			out = append(out, s.text)
 		}
 	}

@@ -124,17 +124,17 @@ func (s *Server) connect(ctx context.Context, client string, use func(*session) 
 	return use(c)
 }
 
-// do runs a command, such as "ACL SAVE". Its errors are *dbms.Failure.
-func (c *session) do(command string, args ...string) (any, error) {
-	replies, err := c.doAfterSend(command, args...)
+// runCommand runs a command, such as "ACL SAVE". Its errors are *dbms.Failure.
+func (c *session) runCommand(command string, args ...string) (any, error) {
+	replies, err := c.runPipeline(command, args...)
 	if err != nil {
 		return nil, err
 	}
 	return replies[0], nil
 }
 
-// doAfterSend flushes the commands queued with Send, followed by this one, and returns all replies.
-func (c *session) doAfterSend(command string, args ...string) ([]any, error) {
+// runPipeline flushes the commands queued with Send, followed by this one, and returns all replies.
+func (c *session) runPipeline(command string, args ...string) ([]any, error) {
 	// A process that was frozen may get here before the timer of its context fires.
 	if !c.deadline.IsZero() && time.Now().After(c.deadline) {
 		return nil, commandFailure(command, context.DeadlineExceeded)
@@ -153,8 +153,8 @@ func (c *session) doAfterSend(command string, args ...string) ([]any, error) {
 	return replies, nil
 }
 
-// field returns the value for key in a reply of alternating keys and values, or nil.
-func field(reply any, key string) any {
+// replyField returns the value for key in a reply of alternating keys and values, or nil.
+func replyField(reply any, key string) any {
 	list, _ := reply.([]any)
 	for i := 0; i+1 < len(list); i += 2 {
 		if stringOf(list[i]) == key {

@@ -37,7 +37,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 		if err := c.fence(""); err != nil { // few revocations need this permission, so test it now
 			return err
 		}
-		if _, err := c.do("ACL GETUSER", s.settings.Username); c.optional(err) != nil {
+		if _, err := c.runCommand("ACL GETUSER", s.settings.Username); c.ignoreDenial(err) != nil {
 			return err
 		}
 		saved, err := c.save()
@@ -74,18 +74,18 @@ func (c *session) save() (saved bool, err error) {
 	if mode == PersistNone {
 		return false, nil
 	}
-	_, err = c.do("ACL SAVE")
+	_, err = c.runCommand("ACL SAVE")
 	if err == nil || errors.Is(err, errNoACLFile) {
 		c.maySave.Store(true)
 	}
-	if denied(err) && (mode == "" || mode == PersistAuto) && c.settings.SaveOptional && !c.maySave.Load() {
-		return false, c.optional(err)
+	if isDenied(err) && (mode == "" || mode == PersistAuto) && c.settings.SaveOptional && !c.maySave.Load() {
+		return false, c.ignoreDenial(err)
 	}
 	if errors.Is(err, errNoACLFile) && mode != PersistACLFile {
 		if mode != PersistRewrite {
 			return false, nil
 		}
-		_, err = c.do("CONFIG REWRITE")
+		_, err = c.runCommand("CONFIG REWRITE")
 	}
 	if f, ok := errors.AsType[*dbms.Failure](err); ok && !f.Doubt {
 		return false, &dbms.Failure{Text: f.Text + saveAdvice, Doubt: true}
@@ -96,16 +96,16 @@ func (c *session) save() (saved bool, err error) {
 // checkTopology describes a server that is clustered, a sentinel or replicated, and returns "" for a standalone one.
 // It rejects such a server unless single_node is set, because other nodes would not get the users.
 func (c *session) checkTopology() (string, error) {
-	reply, err := c.do("ROLE")
-	if c.optional(err) != nil {
+	reply, err := c.runCommand("ROLE")
+	if c.ignoreDenial(err) != nil {
 		return "", err
 	}
 	role, _ := reply.([]any) // of a primary: "master", the offset, the replicas
 	topology := ""
 	switch {
-	case stringOf(field(c.hello, "mode")) != "standalone":
+	case stringOf(replyField(c.hello, "mode")) != "standalone":
 		topology = "runs in cluster or sentinel mode"
-	case stringOf(field(c.hello, "role")) != "master":
+	case stringOf(replyField(c.hello, "role")) != "master":
 		topology = "is a replica"
 	case len(role) == 3:
 		if replicas, _ := role[2].([]any); len(replicas) > 0 {

@@ -22,16 +22,16 @@ type deniedError struct{ error }
 
 func (e deniedError) Unwrap() error { return e.error }
 
-// denied reports a missing permission. Vault needs only ACL SETUSER, ACL DELUSER and, to rotate, ACL GETUSER.
+// isDenied reports a missing permission. Vault needs only ACL SETUSER, ACL DELUSER and, to rotate, ACL GETUSER.
 // So a safeguard that needs more is skipped if denied, and Check warns about it.
-func denied(err error) bool {
+func isDenied(err error) bool {
 	_, ok := errors.AsType[deniedError](err)
 	return ok
 }
 
-// optional ignores a denial, and records that a safeguard was skipped.
-func (c *session) optional(err error) error {
-	if denied(err) {
+// ignoreDenial ignores a denial, and records that a safeguard was skipped.
+func (c *session) ignoreDenial(err error) error {
+	if isDenied(err) {
 		c.skipped = true
 		return nil
 	}
@@ -46,7 +46,7 @@ func connectFailure(err error) error {
 	refusal, ok := errors.AsType[redis.Error](err)
 	switch {
 	case !ok:
-		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
+		return &dbms.Failure{Text: "cannot connect to the database: " + describeCause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
 		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. If rotate-root has just run, try again. " +
 			"If a database restart or failover has restored an earlier password, update the connection with that password"}
@@ -63,7 +63,7 @@ func commandFailure(command string, err error) error {
 	refusal, ok := errors.AsType[redis.Error](err)
 	switch {
 	case !ok:
-		return &dbms.Failure{Text: fmt.Sprintf("no response to %s: %s", command, cause(err)), Doubt: true}
+		return &dbms.Failure{Text: fmt.Sprintf("no response to %s: %s", command, describeCause(err)), Doubt: true}
 	case strings.Contains(string(refusal), "not configured to use an ACL file"):
 		return errNoACLFile
 	case strings.HasPrefix(string(refusal), "NOPERM"):
@@ -72,8 +72,8 @@ func commandFailure(command string, err error) error {
 	return &dbms.Failure{Text: fmt.Sprintf("the database rejected %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
 }
 
-// cause describes a network error without the address.
-func cause(err error) string {
+// describeCause describes a network error without the address.
+func describeCause(err error) string {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return "the database's TLS certificate has expired, is for another host, or is from an unknown CA: check host and ca_cert"
 	}

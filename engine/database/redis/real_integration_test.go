@@ -28,7 +28,7 @@ func withProxy(t *testing.T, test func(t *testing.T, s *Server, real *redistest.
 	for _, name := range []string{"redis", "valkey"} {
 		t.Run(name, func(t *testing.T) {
 			real := redistest.New(t, redistest.Options{Valkey: name == "valkey"})
-			real.Do(t, "ACL", "SETUSER", "app", "on", ">first", "+get")
+			real.RunCommand(t, "ACL", "SETUSER", "app", "on", ">first", "+get")
 			p := newProxy(t, real)
 			test(t, must(Open(settings(p.port))), real, p)
 		})
@@ -37,9 +37,9 @@ func withProxy(t *testing.T, test func(t *testing.T, s *Server, real *redistest.
 
 func TestExistingUserIsNotTakenOver(t *testing.T) {
 	withProxy(t, func(t *testing.T, s *Server, real *redistest.Server, _ *proxy) {
-		before := real.Do(t, "ACL", "GETUSER", "app")
+		before := real.RunCommand(t, "ACL", "GETUSER", "app")
 		f := wantFailure(t, s.Create(t.Context(), []string{"+@all"}, dbms.Values{Name: "app", Password: "new"}), "already has a user")
-		if after := real.Do(t, "ACL", "GETUSER", "app"); !f.Taken || !slices.Equal(before, after) {
+		if after := real.RunCommand(t, "ACL", "GETUSER", "app"); !f.Taken || !slices.Equal(before, after) {
 			t.Errorf("taken: %v, user %q", f.Taken, after)
 		}
 	})
@@ -91,7 +91,7 @@ func TestNothingIsSentAfterTheDeadline(t *testing.T) {
 	withProxy(t, func(t *testing.T, s *Server, real *redistest.Server, _ *proxy) {
 		err := s.connect(t.Context(), defaultClient, func(c *session) error {
 			c.deadline = time.Unix(1, 0)
-			_, err := c.do("ACL SETUSER", "late")
+			_, err := c.runCommand("ACL SETUSER", "late")
 			return err
 		})
 		if wantFailure(t, err, "timed out"); len(real.Users(t)) != 1 {
@@ -111,7 +111,7 @@ func TestRotationRaces(t *testing.T) {
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		p.before("SETUSER", func() { real.Do(t, "ACL", "DELUSER", "app") })
+		p.before("SETUSER", func() { real.RunCommand(t, "ACL", "DELUSER", "app") })
 		wantFailure(t, s.Run(t.Context(), nil, dbms.Values{Name: "app", Password: "new"}), "has no user")
 		if users := real.Users(t); len(users) != 0 {
 			t.Errorf("a deleted user is back: %q", users)
@@ -121,7 +121,7 @@ func TestRotationRaces(t *testing.T) {
 
 func TestErrorsNameTheCauseAndNoPassword(t *testing.T) {
 	real := redistest.New(t, redistest.Options{})
-	real.Do(t, "ACL", "SETUSER", redistest.Admin, "-acl")
+	real.RunCommand(t, "ACL", "SETUSER", redistest.Admin, "-acl")
 	_, err := must(Open(settings(real.Port))).Drop(t.Context(), nil, "app")
 	wantFailure(t, err, "may not run ACL DELUSER")
 

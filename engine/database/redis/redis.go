@@ -37,7 +37,7 @@ func (s *Server) Run(ctx context.Context, _ []string, v dbms.Values) error {
 	case !v.Expiration.IsZero():
 		return s.connect(ctx, defaultClient, func(c *session) error {
 			_, err := c.credentials(v.Name)
-			return c.optional(err)
+			return c.ignoreDenial(err)
 		})
 	}
 	return s.connect(ctx, defaultClient, func(*session) error { return nil })
@@ -54,8 +54,8 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
 	}
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
-		user, err := c.do("ACL GETUSER", v.Name)
-		if c.optional(err) != nil {
+		user, err := c.runCommand("ACL GETUSER", v.Name)
+		if c.ignoreDenial(err) != nil {
 			return err
 		}
 		if user != nil { // ACL SETUSER would merge the two
@@ -64,7 +64,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		if _, err := c.checkTopology(); err != nil {
 			return err
 		}
-		if _, err := c.do("ACL SETUSER", slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))...); err != nil {
+		if _, err := c.runCommand("ACL SETUSER", slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))...); err != nil {
 			return err
 		}
 		_, err = c.save()
@@ -76,10 +76,10 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 // because an earlier attempt may have deleted it without saving.
 func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool, err error) {
 	err = s.connect(ctx, defaultClient, func(c *session) error {
-		deleted, err := c.do("ACL DELUSER", name)
+		deleted, err := c.runCommand("ACL DELUSER", name)
 		if err == nil && deleted == int64(0) { // its creation may be in flight
 			if err = c.fence(name); err == nil {
-				deleted, err = c.do("ACL DELUSER", name)
+				deleted, err = c.runCommand("ACL DELUSER", name)
 			}
 		}
 		if err != nil {
@@ -113,37 +113,37 @@ func (c *session) setPassword(v dbms.Values) error {
 	if err := c.conn.Send("ACL", "GETUSER", v.Name); err != nil {
 		return commandFailure("ACL GETUSER", err)
 	}
-	replies, err := c.doAfterSend("ACL SETUSER", append([]string{v.Name}, onlyPassword(v.Password)...)...)
+	replies, err := c.runPipeline("ACL SETUSER", append([]string{v.Name}, onlyPassword(v.Password)...)...)
 	if err != nil {
 		return err
 	}
 	if replies[0] == nil { // deleted since the check, so ACL SETUSER has created a disabled user
-		if _, err := c.do("ACL DELUSER", v.Name); err != nil {
+		if _, err := c.runCommand("ACL DELUSER", v.Name); err != nil {
 			return err
 		}
 		return missingUser(v.Name)
 	}
 	if _, err = c.save(); err != nil {
 		// Clients get the old password until a retry succeeds, so put it back. If that fails too, the retry repairs it.
-		_, _ = c.do("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
+		_, _ = c.runCommand("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
 	}
 	return err
 }
 
 // credentials returns the ACL rules that describe the passwords of a user. It fails if the user does not exist.
 func (c *session) credentials(name string) ([]string, error) {
-	reply, err := c.do("ACL GETUSER", name)
+	reply, err := c.runCommand("ACL GETUSER", name)
 	if err != nil {
 		return nil, err
 	}
 	if reply == nil {
 		return nil, missingUser(name)
 	}
-	if slices.Contains(stringList(field(reply, "flags")), "nopass") {
+	if slices.Contains(stringList(replyField(reply, "flags")), "nopass") {
 		return []string{"nopass"}, nil
 	}
 	var rules []string
-	for _, hash := range stringList(field(reply, "passwords")) {
+	for _, hash := range stringList(replyField(reply, "passwords")) {
 		rules = append(rules, "#"+hash)
 	}
 	return rules, nil
@@ -170,9 +170,9 @@ func clientName(user string) string {
 // fence closes all other connections that modify the user. Each sets its client name before it sends a change,
 // so no earlier change can take effect after fence returns.
 func (c *session) fence(user string) error {
-	reply, err := c.do("CLIENT LIST", "TYPE", "normal")
+	reply, err := c.runCommand("CLIENT LIST", "TYPE", "normal")
 	if err != nil {
-		return c.optional(err)
+		return c.ignoreDenial(err)
 	}
 	name := " name=" + clientName(user) + " "
 	for line := range strings.Lines(stringOf(reply)) {
@@ -180,8 +180,8 @@ func (c *session) fence(user string) error {
 			continue
 		}
 		id, _, _ := strings.Cut(strings.TrimPrefix(line, "id="), " ")
-		if _, err := c.do("CLIENT KILL", "ID", id, "SKIPME", "yes"); err != nil {
-			return c.optional(err)
+		if _, err := c.runCommand("CLIENT KILL", "ID", id, "SKIPME", "yes"); err != nil {
+			return c.ignoreDenial(err)
 		}
 	}
 	return nil

@@ -95,8 +95,8 @@ func (d *decoder) autoAuth(f settings.Field) error {
 	a := &Auth{}
 	d.config.Auth = a
 	setters := settings.Setters{
-		"method":                           func(f settings.Field) error { return d.method(f, &a.Method) },
-		"sink":                             func(f settings.Field) error { return d.sink(f, a) },
+		"method":                           func(f settings.Field) error { return d.decodeMethod(f, &a.Method) },
+		"sink":                             func(f settings.Field) error { return d.decodeSink(f, a) },
 		"enable_reauth_on_new_credentials": settings.Boolean(&a.ReauthOnChange),
 	}
 	setters["sinks"] = d.Nested(settings.Setters{"sink": setters["sink"]})
@@ -107,7 +107,7 @@ func (d *decoder) autoAuth(f settings.Field) error {
 	return err
 }
 
-func (d *decoder) method(f settings.Field, m *Method) error {
+func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
 	if err := rejectDuplicate(f, m.Type != ""); err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func requireFields(pairs ...any) func() error {
 	}
 }
 
-func (d *decoder) sink(f settings.Field, a *Auth) error {
+func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err

@@ -113,7 +113,7 @@ func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	if len(paths) == 0 {
 		return nil, nil, errors.New("no configuration: specify a file or directory with -config=PATH")
 	}
-	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.root()) }); err != nil {
+	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.rootSetters()) }); err != nil {
 		return nil, d.Warnings, err
 	}
 	err := errors.Join(d.applyEnvironment(), d.applyFlags(flags))
@@ -138,7 +138,7 @@ func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
 	if err == nil {
-		err = d.Decode(tree, d.root())
+		err = d.Decode(tree, d.rootSetters())
 	}
 	if err == nil {
 		err = d.check()
@@ -170,11 +170,11 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 // override applies environment variables or flags. names maps them to settings, and value reads them. Empty values are ignored.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
-	for name, set := range d.log() {
+	for name, set := range d.logSetters() {
 		setters[name] = set
 	}
 	d.addConnectionSetters(setters)
-	setters["num_retries"] = retries(&d.config.Server.Retries)
+	setters["num_retries"] = parseRetries(&d.config.Server.Retries)
 	setters["exit_after_auth"] = settings.Boolean(&d.config.ExitAfterAuth)
 	setters["disable_redirects"] = settings.Boolean(&d.config.Server.NoRedirects)
 	setters["wrap_ttl"] = settings.Refused("there is no auto-auth token to wrap: add an auto_auth block")

@@ -34,7 +34,7 @@ const (
 	ForcedToken   = "force" // always the agent's token
 )
 
-func (d *decoder) listener(f settings.Field) error {
+func (d *decoder) decodeListener(f settings.Field) error {
 	kind, body, err := typedBlock(f, "agent_api", "proxy_api")
 	if err != nil {
 		return err
@@ -83,9 +83,9 @@ func (d *decoder) listener(f settings.Field) error {
 	return nil
 }
 
-// proxy returns the setters of the api_proxy block. The cache block accepts the same settings, for compatibility with older
+// proxySetters returns the setters of the api_proxy block. The cache block accepts the same settings, for compatibility with older
 // configurations.
-func (d *decoder) proxy() settings.Setters {
+func (d *decoder) proxySetters() settings.Setters {
 	consistent := d.Ignored("reads are always consistent")
 	return settings.Setters{
 		"use_auto_auth_token": settings.Parsed(&d.config.UseAutoAuthToken, func(text string) (string, error) {
@@ -105,15 +105,15 @@ func (d *decoder) proxy() settings.Setters {
 
 func (d *decoder) cache(f settings.Field) error {
 	d.config.Cache = true
-	setters := d.proxy()
-	setters["persist"] = d.persist
+	setters := d.proxySetters()
+	setters["persist"] = d.decodePersist
 	setters["disable_caching_dynamic_secrets"] = settings.Not(&d.config.Cache)
 	d.Ignore(setters, "key-value secrets are always read from the server", "cache_static_secrets",
 		"static_secret_token_capability_refresh_interval", "static_secret_token_capability_refresh_behavior")
 	return d.Nested(setters)(f)
 }
 
-func (d *decoder) persist(f settings.Field) error {
+func (d *decoder) decodePersist(f settings.Field) error {
 	if err := rejectDuplicate(f, d.config.Persist != nil); err != nil {
 		return err
 	}

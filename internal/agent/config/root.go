@@ -13,30 +13,30 @@ import (
 	"github.com/strongroom/strongroom/settings/telemetry"
 )
 
-func (d *decoder) root() settings.Setters {
+func (d *decoder) rootSetters() settings.Setters {
 	c := d.config
 	setters := settings.Setters{
-		"vault":           d.Nested(d.vault()),
+		"vault":           d.Nested(d.vaultSetters()),
 		"auto_auth":       d.autoAuth,
-		"template_config": d.Nested(d.render()),
-		"template":        d.template,
+		"template_config": d.Nested(d.renderSetters()),
+		"template":        d.decodeTemplate,
 		"env_template":    d.envTemplate,
-		"exec":            d.exec,
+		"exec":            d.decodeExec,
 		"pid_file":        settings.Text(&c.PIDFile),
 		"exit_after_auth": settings.Boolean(&c.ExitAfterAuth),
 		"cache":           d.cache,
-		"api_proxy":       d.Nested(d.proxy()),
-		"listener":        d.listener,
+		"api_proxy":       d.Nested(d.proxySetters()),
+		"listener":        d.decodeListener,
 		"telemetry":       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/agent/v1/metrics")),
 	}
-	maps.Copy(setters, d.log())
+	maps.Copy(setters, d.logSetters())
 	d.addConnectionSetters(setters)
 	return setters
 }
 
-func (d *decoder) vault() settings.Setters {
+func (d *decoder) vaultSetters() settings.Setters {
 	setters := d.server()
-	setters["retry"] = d.Nested(settings.Setters{"num_retries": retries(&d.config.Server.Retries)})
+	setters["retry"] = d.Nested(settings.Setters{"num_retries": parseRetries(&d.config.Server.Retries)})
 	return setters
 }
 
@@ -62,8 +62,8 @@ func parseAddress(address string) (string, error) {
 	return settings.ParseBaseURL(address)
 }
 
-// retries parses num_retries as documented: 0 selects the default, and -1 disables retries.
-func retries(to *int) settings.Setter {
+// parseRetries parses num_retries as documented: 0 selects the default, and -1 disables retries.
+func parseRetries(to *int) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Count(to, -1, math.MaxInt32)(f)
 		if *to == 0 {
@@ -73,7 +73,7 @@ func retries(to *int) settings.Setter {
 	}
 }
 
-func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
+func (d *decoder) logSetters() settings.Setters { return d.config.Log.Settings() }
 
 // addConnectionSetters adds disable_idle_connections and disable_keep_alives. Each setting lists features, such as templating,
 // that must open a new connection for every request. The two settings differ only in whether the client or the server closes the
@@ -94,7 +94,7 @@ func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	setters["disable_idle_connections"], setters["disable_keep_alives"] = set, set
 }
 
-func (d *decoder) render() settings.Setters {
+func (d *decoder) renderSetters() settings.Setters {
 	r := &d.config.Render
 	return settings.Setters{
 		"exit_on_retry_failure":         settings.Boolean(&r.ExitOnFailure),
@@ -111,7 +111,7 @@ func (d *decoder) render() settings.Setters {
 	}
 }
 
-func (d *decoder) exec(f settings.Field) error {
+func (d *decoder) decodeExec(f settings.Field) error {
 	if d.config.Exec != nil {
 		return f.Errorf("only one exec block is allowed: an agent runs one process")
 	}
@@ -121,7 +121,7 @@ func (d *decoder) exec(f settings.Field) error {
 	err := d.Nested(settings.Setters{
 		"command": func(f settings.Field) error {
 			_, e.Shell = f.Value.(string)
-			return command(&e.Command)(f)
+			return parseCommand(&e.Command)(f)
 		},
 		"child_process_stdout":      settings.Text(&e.Stdout),
 		"child_process_stderr":      settings.Text(&e.Stderr),
@@ -135,9 +135,9 @@ func (d *decoder) exec(f settings.Field) error {
 	return err
 }
 
-// command parses a command setting: either a shell command line, or a list of a binary and its arguments. For a list with one
+// parseCommand parses a command setting: either a shell command line, or a list of a binary and its arguments. For a list with one
 // element, child.Args decides whether to use a shell.
-func command(to *[]string) settings.Setter {
+func parseCommand(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {
 		case string:

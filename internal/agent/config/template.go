@@ -27,9 +27,9 @@ type Template struct {
 	MinWait, MaxWait  time.Duration // the wait setting: render once nothing has changed for MinWait, but wait at most MaxWait
 }
 
-func (d *decoder) template(f settings.Field) error {
+func (d *decoder) decodeTemplate(f settings.Field) error {
 	t := Template{At: f.At, CommandTimeout: 30 * time.Second, File: files.Options{Owner: -1, Group: -1, CreateDirs: true}}
-	setters := d.source(&t)
+	setters := d.sourceSetters(&t)
 	timeout := settings.Duration(&t.CommandTimeout)
 	setters["destination"] = settings.Text(&t.Destination)
 	setters["perms"] = d.Mode(&t.File.Mode)
@@ -38,8 +38,8 @@ func (d *decoder) template(f settings.Field) error {
 	setters["create_dest_dirs"] = settings.Boolean(&t.File.CreateDirs)
 	setters["backup"] = settings.Boolean(&t.File.Backup)
 	setters["sandbox_path"] = settings.Text(&t.Sandbox)
-	setters["command"], setters["command_timeout"] = command(&t.Command), timeout
-	setters["exec"] = d.Nested(settings.Setters{"command": command(&t.Command), "timeout": timeout})
+	setters["command"], setters["command_timeout"] = parseCommand(&t.Command), timeout
+	setters["exec"] = d.Nested(settings.Setters{"command": parseCommand(&t.Command), "timeout": timeout})
 	setters["wait"] = d.wait(&t)
 	if err := d.Nested(setters)(f); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (d *decoder) envTemplate(f settings.Field) error {
 		}
 		d.config.Env = append(d.config.Env, t)
 		added := &d.config.Env[len(d.config.Env)-1]
-		if err := d.Decode(body, d.source(added)); err != nil {
+		if err := d.Decode(body, d.sourceSetters(added)); err != nil {
 			return err
 		}
 		return added.check(f)
@@ -67,8 +67,8 @@ func (d *decoder) envTemplate(f settings.Field) error {
 	return settings.Labelled("NAME", decode)(f)
 }
 
-// source returns the setters that the template and env_template blocks have in common.
-func (d *decoder) source(t *Template) settings.Setters {
+// sourceSetters returns the setters that the template and env_template blocks have in common.
+func (d *decoder) sourceSetters(t *Template) settings.Setters {
 	return settings.Setters{
 		"source":               settings.Text(&t.Source),
 		"contents":             settings.Text(&t.Contents),

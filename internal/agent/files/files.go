@@ -102,7 +102,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 		}
 	}
 	err = atomicfile.WriteFunc(path, mode, func(f *os.File) error {
-		if err := fill(f, content, owner, group); err != nil || !exists || !o.Backup {
+		if err := writeContent(f, content, owner, group); err != nil || !exists || !o.Backup {
 			return err
 		}
 		return backup(path)
@@ -142,7 +142,7 @@ func Writable(path string) error {
 	return errors.Join(temp.Close(), os.Remove(temp.Name()))
 }
 
-func fill(f *os.File, content []byte, owner, group int) error {
+func writeContent(f *os.File, content []byte, owner, group int) error {
 	if _, err := f.Write(content); err != nil {
 		return err
 	}

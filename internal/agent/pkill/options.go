@@ -30,7 +30,7 @@ type options struct {
 	pattern      *regexp.Regexp // nil matches any
 }
 
-func (o *options) has(letter rune) bool { return strings.ContainsRune(o.switches, letter) }
+func (o *options) hasSwitch(letter rune) bool { return strings.ContainsRune(o.switches, letter) }
 
 func parse(kill bool, args []string) (*options, error) {
 	o := &options{signal: syscall.SIGTERM, parent: -1, user: -1}
@@ -100,7 +100,7 @@ func (o *options) compile(patterns []string) error {
 		return errors.New("specify exactly one pattern")
 	}
 	var err error
-	if o.pattern, err = regexp.Compile(patterns[0]); err == nil && o.has('x') {
+	if o.pattern, err = regexp.Compile(patterns[0]); err == nil && o.hasSwitch('x') {
 		o.pattern, err = regexp.Compile("^(?:" + patterns[0] + ")$")
 	}
 	return err

@@ -45,7 +45,7 @@ func (c command) run(args []string) int {
 		return exitUsage
 	}
 	code := exitNoMatch
-	for _, p := range o.choose(readProcesses(c.proc, c.self)) {
+	for _, p := range o.selectProcesses(readProcesses(c.proc, c.self)) {
 		if c.name == "pgrep" {
 			fmt.Fprintln(c.stdout, o.format(p))
 		} else if err := c.kill(p.pid, o.signal); err != nil {
@@ -55,7 +55,7 @@ func (c command) run(args []string) int {
 			}
 			fmt.Fprintf(c.stderr, "pkill: cannot signal %s (pid %d): %v%s\n", p.name, p.pid, err, hint)
 			continue
-		} else if o.has('e') {
+		} else if o.hasSwitch('e') {
 			fmt.Fprintf(c.stdout, "%s killed (pid %d)\n", p.name, p.pid)
 		}
 		code = exitMatched
@@ -63,13 +63,13 @@ func (c command) run(args []string) int {
 	return code
 }
 
-func (o *options) choose(all []process) []process {
-	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == o.has('v') })
+func (o *options) selectProcesses(all []process) []process {
+	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == o.hasSwitch('v') })
 	byAge := func(a, b process) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) }
 	switch {
-	case len(chosen) > 0 && o.has('n'):
+	case len(chosen) > 0 && o.hasSwitch('n'):
 		return []process{slices.MaxFunc(chosen, byAge)}
-	case len(chosen) > 0 && o.has('o'):
+	case len(chosen) > 0 && o.hasSwitch('o'):
 		return []process{slices.MinFunc(chosen, byAge)}
 	}
 	return chosen
@@ -81,7 +81,7 @@ func (o *options) matches(p process) bool {
 		return false
 	case o.pattern == nil, o.pattern.MatchString(p.name):
 		return true
-	case o.has('f'):
+	case o.hasSwitch('f'):
 		return o.pattern.MatchString(strings.Join(p.args, " "))
 	}
 	return o.pattern.MatchString(p.args[0])
@@ -91,9 +91,9 @@ func (o *options) matches(p process) bool {
 func (o *options) format(p process) string {
 	line := strconv.Itoa(p.pid)
 	switch {
-	case o.has('a'), o.has('l') && o.has('f'):
+	case o.hasSwitch('a'), o.hasSwitch('l') && o.hasSwitch('f'):
 		return line + " " + strings.Join(p.args, " ")
-	case o.has('l'):
+	case o.hasSwitch('l'):
 		return line + " " + p.name
 	}
 	return line

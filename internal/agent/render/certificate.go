@@ -48,7 +48,7 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
-	s.publishIssued(src, issued{value: pems, due: due})
+	s.publishIssued(src, issuedValue{value: pems, due: due})
 	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
 	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {

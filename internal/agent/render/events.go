@@ -39,7 +39,7 @@ func (s *Store) WatchEvents(ctx context.Context) {
 			continue
 		}
 		start := time.Now()
-		err := s.stream(ctx, token, tokenChanged, onConnect)
+		err := s.receiveEvents(ctx, token, tokenChanged, onConnect)
 		if ctx.Err() != nil {
 			return
 		}
@@ -70,8 +70,8 @@ func (s *Store) WatchEvents(ctx context.Context) {
 	}
 }
 
-// stream receives events until the token is replaced or the stream closes. It calls onConnect once it has subscribed.
-func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan struct{}, onConnect func()) error {
+// receiveEvents receives events until the token is replaced or the stream closes. It calls onConnect once it has subscribed.
+func (s *Store) receiveEvents(ctx context.Context, token string, tokenChanged <-chan struct{}, onConnect func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	client, err := webSocketClient(s.client)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// issued is a value that a write request created, such as a certificate or a secret ID. The value has no lease. The agent keeps
+// issuedValue is a value that a write request created, such as a certificate or a secret ID. The value has no lease. The agent keeps
 // it across a configuration reload.
-type issued struct {
+type issuedValue struct {
 	value any
 	token string // the token that created the value; empty if the value stays usable after a new login
 	due   time.Time
@@ -18,7 +18,7 @@ type issued struct {
 func (s *Store) Inherit(previous *Store) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
-	s.issued = map[string]issued{}
+	s.issued = map[string]issuedValue{}
 	for key, src := range previous.sources {
 		if src.issued.value != nil {
 			s.issued[key] = src.issued
@@ -30,7 +30,7 @@ func (s *Store) Inherit(previous *Store) {
 
 // takeInherited returns the value that was issued for src before a reload, and removes it from s.issued. It reports false if the
 // value is due for replacement or belongs to a different token.
-func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
+func (s *sourceSet) takeInherited(src *source, token string) (issuedValue, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	inherited, ok := s.issued[src.key()]
@@ -38,7 +38,7 @@ func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
 	return inherited, ok && subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1 && time.Now().Before(inherited.due)
 }
 
-func (s *sourceSet) publishIssued(src *source, created issued) {
+func (s *sourceSet) publishIssued(src *source, created issuedValue) {
 	s.mu.Lock()
 	src.issued = created
 	s.mu.Unlock()

@@ -29,7 +29,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 		s.waitForRefresh(src, tokenChanged, time.After(time.Until(inherited.due)))
 		return nil
 	}
-	resumed, err := s.resume(client, src)
+	resumed, err := s.resumeCachedLease(client, src)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
 	if src.kind == write && !leased {
-		created := issued{value: value, token: client.Token(), due: time.Now().Add(s.refreshDelay(src, secret))}
+		created := issuedValue{value: value, token: client.Token(), due: time.Now().Add(s.refreshDelay(src, secret))}
 		s.publishIssued(src, created)
 		s.waitForRefresh(src, tokenChanged, time.After(time.Until(created.due)))
 		return nil
@@ -67,9 +67,9 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 
 func recordName(src *source) string { return "secret/" + src.key() }
 
-// resume returns the leased secret that the previous agent cached for src. It returns nil if there is none or its lease has
+// resumeCachedLease returns the leased secret that the previous agent cached for src. It returns nil if there is none or its lease has
 // expired.
-func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
+func (s *Store) resumeCachedLease(client *api.Client, src *source) (*api.Secret, error) {
 	var record lease.Record
 	name := recordName(src)
 	if !s.diskCache.GetInherited(name, &record) {

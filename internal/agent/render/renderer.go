@@ -50,7 +50,7 @@ func NewRenderer(c *config.Config, store *Store, logger hclog.Logger, setEnv fun
 // Run renders until ctx is done. It calls complete once, when every template has been written.
 func (r *Renderer) Run(ctx context.Context, complete func()) {
 	for ctx.Err() == nil {
-		r.round(ctx)
+		r.renderRound(ctx)
 		if complete != nil && !slices.ContainsFunc(r.templates, func(p *templateState) bool { return p.written == nil }) {
 			complete()
 			complete = nil
@@ -64,7 +64,7 @@ func (r *Renderer) Run(ctx context.Context, complete func()) {
 	r.flushCommands()
 }
 
-func (r *Renderer) round(ctx context.Context) {
+func (r *Renderer) renderRound(ctx context.Context) {
 	now := time.Now()
 	restore := !now.Before(r.restoreAt)
 	if restore {
@@ -122,7 +122,7 @@ func (r *Renderer) render(p *templateState) {
 func (r *Renderer) write(p *templateState) {
 	changed, err := p.pending.write(&p.Template)
 	if err == nil && atomicfile.IsNull(p.Destination) { // there is no file to compare with, but the command must still run
-		previous := cmp.Or(p.written, &rendering{})
+		previous := cmp.Or(p.written, &renderResult{})
 		changed = changed || subtle.ConstantTimeCompare(bytes.TrimSpace(p.pending.content), bytes.TrimSpace(previous.content)) == 0
 	}
 	if c := p.command; c != nil && (changed || c.inherited) {

@@ -20,7 +20,7 @@ func TestCommandRunsWhenDiscardedOutputChanges(t *testing.T) {
 		content string
 		runs    bool
 	}{{"\n", false}, {"one", true}, {"one", false}, {"two", true}} {
-		p.pending, p.command = &rendering{content: []byte(step.content)}, &command{}
+		p.pending, p.command = &renderResult{content: []byte(step.content)}, &command{}
 		if r.write(p); p.command.due != step.runs {
 			t.Errorf("rendering %d: the command is due: %v", i, p.command.due)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/files"
 )
 
-// rendering is the result of one execution of a template.
-type rendering struct {
+// renderResult is the result of one execution of a template.
+type renderResult struct {
 	content []byte
 	extra   []output // the files that the template's writeToFile calls requested, in call order
 }
@@ -23,7 +23,7 @@ type output struct {
 }
 
 // write reports whether any file has changed, even if a later file fails.
-func (r *rendering) write(t *config.Template) (changed bool, err error) {
+func (r *renderResult) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {
 		outputs = append(outputs[:len(outputs):len(outputs)], output{t.Destination, r.content, t.File})
@@ -40,10 +40,10 @@ func (r *rendering) write(t *config.Template) (changed bool, err error) {
 
 // repairFor returns a rendering that restores a deleted or edited destination. It returns nil if the file is intact or
 // unreadable.
-func (r *rendering) repairFor(destination string) *rendering {
+func (r *renderResult) repairFor(destination string) *renderResult {
 	found, err := files.Read(destination)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && subtle.ConstantTimeCompare(found, r.content) == 0 {
-		return &rendering{content: r.content}
+		return &renderResult{content: r.content}
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ type sourceSet struct {
 
 	mu      sync.Mutex
 	sources map[string]*source
-	issued  map[string]issued // values inherited from the previous store after a reload
+	issued  map[string]issuedValue // values inherited from the previous store after a reload
 }
 
 // source is one query with its latest response. sourceSet.mu guards the second group of fields, from value to readers.
@@ -70,8 +70,8 @@ type source struct {
 	visible     any  // the value in the current snapshot
 	changed     bool // value has changed since the last snapshot
 	fetching    bool
-	issued      issued // set if value was created by a write and has no lease
-	lastErr     error  // error of the last attempt, or nil
+	issued      issuedValue // set if value was created by a write and has no lease
+	lastErr     error       // error of the last attempt, or nil
 	attempts    int
 	fingerprint [sha256.Size]byte
 	eventPath   string

@@ -32,7 +32,7 @@ type templateState struct {
 	renderAt, latest time.Time // time of the next execution, and the latest time that MaxWait allows for it
 	logged           string    // the last execution error that was logged
 
-	pending, written *rendering // may be nil
+	pending, written *renderResult // may be nil
 	failedWrites     int
 	retryAt          time.Time
 	backoff          remote.Backoff
@@ -131,7 +131,7 @@ func (noLogin) RecheckToken()                    {}
 type syntaxError struct{ error }
 
 // execute renders the template. It returns nil, nil if the template is still waiting for a value.
-func (p *templateState) execute() (*rendering, error) {
+func (p *templateState) execute() (*renderResult, error) {
 	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
 	p.store.release(p.reader, p.last.used, err == nil && !p.last.missing)
@@ -143,7 +143,7 @@ func (p *templateState) execute() (*rendering, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, redactError(err))
 	}
-	return &rendering{result.Output, p.last.extra}, nil
+	return &renderResult{result.Output, p.last.extra}, nil
 }
 
 // safeCauses matches parts of a template error that cannot contain a secret value, and so are safe to show.

@@ -192,7 +192,7 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		// Read the alias itself, because the entity's response omits those two fields.
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
-			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))
+			r.addNote(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))
 		}
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}

@@ -204,7 +204,7 @@ func (r *namespaceCopy) reportLoss(apiPath, reason string) {
 func (r *namespaceCopy) alert(apiPath, reason string) {
 	r.reportOnce((*takeover.Report).Alert, r.path+apiPath, reason)
 }
-func (r *namespaceCopy) note(apiPath, text string) {
+func (r *namespaceCopy) addNote(apiPath, text string) {
 	r.reportOnce((*takeover.Report).Note, r.path+apiPath, text)
 }
 

@@ -47,7 +47,7 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
-		r.note(apiPath, "on the new server, this role's tokens have a different signing key and subject; services that verify the tokens must fetch the public keys again")
+		r.addNote(apiPath, "on the new server, this role's tokens have a different signing key and subject; services that verify the tokens must fetch the public keys again")
 		fallthrough
 	case "scope":
 		data["template"] = r.translateAccessors(asString(data["template"]))
@@ -63,7 +63,7 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 		}
 		if origin := issuer.Scheme + "://" + issuer.Host; origin != r.from.Address() {
 			data["issuer"] = origin
-			r.note(apiPath, "the copied provider keeps the issuer URL "+origin+", so that URL must point to the new server")
+			r.addNote(apiPath, "the copied provider keeps the issuer URL "+origin+", so that URL must point to the new server")
 		}
 	}
 }

@@ -168,7 +168,7 @@ func raiseMaxVersions(ctx context.Context, m *mount, apiPath string, metadata ma
 	}
 	if asInt(kept) > limit {
 		metadata["max_versions"] = kept
-		m.note(apiPath, takeover.RaisedMaxVersions)
+		m.addNote(apiPath, takeover.RaisedMaxVersions)
 	}
 	return fatalOnly(err) // reportIfUnreadable reports a configuration that the token cannot read
 }

@@ -27,7 +27,7 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 }
 
 func checkCRLExpiry(ctx context.Context, r *run) {
-	config, _ := r.read(ctx, r.at("config/crl")) // the CRLs are public, so continue without the config
+	config, _ := r.read(ctx, r.apiPath("config/crl")) // the CRLs are public, so continue without the config
 	for _, i := range r.issuers {
 		if i.keyID == "" {
 			continue
@@ -56,7 +56,7 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	case off:
 		r.report(Informational, path, "The CRL is only valid until %s. This is not critical, because config/crl disables this CRL.", expiry)
 	default:
-		r.report(Critical, path, "The CRL is only valid until %s. To rebuild the CRL, send a read request to %s. Also set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
+		r.report(Critical, path, "The CRL is only valid until %s. To rebuild the CRL, send a read request to %s. Also set auto_rebuild=true at config/crl.", expiry, r.apiPath("crl/rotate"))
 	}
 }
 
@@ -65,7 +65,7 @@ func checkRootKeys(ctx context.Context, r *run) {
 		if !i.root || i.keyID == "" {
 			continue
 		}
-		switch key, ok := r.read(ctx, r.at("key/"+i.keyID)); {
+		switch key, ok := r.read(ctx, r.apiPath("key/"+i.keyID)); {
 		case !ok:
 		case key.text("managed_key_id") != "":
 			r.report(OK, i.path, "The private key of the root CA %s is in an HSM or KMS.", i.name)
@@ -76,14 +76,14 @@ func checkRootKeys(ctx context.Context, r *run) {
 }
 
 func checkRootLeaves(ctx context.Context, r *run) {
-	serials, ok := r.keys(ctx, r.at("certs"))
+	serials, ok := r.keys(ctx, r.apiPath("certs"))
 	if !ok {
 		return
 	}
 	sample := serials[:min(len(serials), r.settings["certs_to_fetch"].(int))]
 	reported := map[string]bool{}
 	for _, serial := range sample {
-		data, ok := r.get(ctx, r.at("cert/"+serial), false)
+		data, ok := r.get(ctx, r.apiPath("cert/"+serial), false)
 		if !ok {
 			return
 		}
@@ -99,6 +99,6 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		}
 	}
 	if len(reported) == 0 {
-		r.report(OK, r.at("certs"), "No root CA signed a leaf certificate. Checked %d of %d certificates.", len(sample), len(serials))
+		r.report(OK, r.apiPath("certs"), "No root CA signed a leaf certificate. Checked %d of %d certificates.", len(sample), len(serials))
 	}
 }

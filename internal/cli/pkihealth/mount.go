@@ -55,7 +55,7 @@ type issuer struct {
 	root       bool
 }
 
-func (m *mount) at(path string) string { return m.path + "/" + path }
+func (m *mount) apiPath(path string) string { return m.path + "/" + path }
 
 func (m *mount) tunePath() string { return "sys/mounts/" + m.path + "/tune" }
 
@@ -78,14 +78,14 @@ func (m *mount) fetch(ctx context.Context, path string, list bool) (object, erro
 
 // loadIssuers needs no permissions: issuers are public.
 func (m *mount) loadIssuers(ctx context.Context) error {
-	listed, err := m.fetch(ctx, m.at("issuers"), true)
+	listed, err := m.fetch(ctx, m.apiPath("issuers"), true)
 	if err != nil {
 		return err
 	}
 	all, _ := listed["key_info"].(map[string]any)
 	for _, id := range listed.list("keys") {
 		info, _ := all[id].(map[string]any)
-		i := issuer{path: m.at("issuer/" + id), name: object(info).text("issuer_name"), keyID: object(info).text("key_id")}
+		i := issuer{path: m.apiPath("issuer/" + id), name: object(info).text("issuer_name"), keyID: object(info).text("key_id")}
 		data, err := m.fetch(ctx, i.path+"/json", false)
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 
 // whyNoIssuers repeats the request raw, because the client library hides the error in a 404, such as a missing mount.
 func (m *mount) whyNoIssuers(ctx context.Context) error {
-	resp, err := m.client.Logical().ReadRawWithDataWithContext(ctx, m.at("issuers"), map[string][]string{"list": {"true"}})
+	resp, err := m.client.Logical().ReadRawWithDataWithContext(ctx, m.apiPath("issuers"), map[string][]string{"list": {"true"}})
 	if resp != nil {
 		resp.Body.Close()
 	}

@@ -8,15 +8,15 @@ import (
 
 // eachRole calls check for every role. It reports allFine if there are roles but no findings.
 func (r *run) eachRole(ctx context.Context, allFine string, check func(name, path string, role object)) {
-	names, _ := r.keys(ctx, r.at("roles"))
+	names, _ := r.keys(ctx, r.apiPath("roles"))
 	for _, name := range names {
-		path := r.at("roles/" + name)
+		path := r.apiPath("roles/" + name)
 		if role, _ := r.get(ctx, path, false); role != nil {
 			check(name, path, role)
 		}
 	}
 	if len(names) > 0 && len(r.findings) == 0 {
-		r.report(OK, r.at("roles"), "%s", allFine)
+		r.report(OK, r.apiPath("roles"), "%s", allFine)
 	}
 }
 
@@ -46,7 +46,7 @@ func checkNoStore(ctx context.Context, r *run) {
 			return
 		}
 		if !asked {
-			crl, _ = r.read(ctx, r.at("config/crl"))
+			crl, _ = r.read(ctx, r.apiPath("config/crl"))
 			asked = true
 		}
 		if crl["auto_rebuild"] == true {

@@ -8,7 +8,7 @@ import (
 )
 
 func checkAutoTidy(ctx context.Context, r *run) {
-	path := r.at("config/auto-tidy")
+	path := r.apiPath("config/auto-tidy")
 	config, ok := r.read(ctx, path)
 	if !ok {
 		return
@@ -29,14 +29,14 @@ func checkAutoTidy(ctx context.Context, r *run) {
 }
 
 func checkLastTidy(ctx context.Context, r *run) {
-	path := r.at("tidy-status")
+	path := r.apiPath("tidy-status")
 	status, ok := r.read(ctx, path)
 	if !ok {
 		return
 	}
 	last, err := time.Parse(time.RFC3339, cmp.Or(status.text("time_finished"), status.text("time_started")))
 	if err != nil {
-		r.report(Critical, path, "No tidy run has been recorded. Start one by writing to %s, or turn on auto-tidy.", r.at("tidy"))
+		r.report(Critical, path, "No tidy run has been recorded. Start one by writing to %s, or turn on auto-tidy.", r.apiPath("tidy"))
 		return
 	}
 	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {
@@ -45,17 +45,17 @@ func checkLastTidy(ctx context.Context, r *run) {
 	case severity == OK:
 		r.report(OK, path, "The last tidy ran on %s.", last.Format(time.DateOnly))
 	default:
-		r.report(severity, path, "No tidy has run since %s. Start one by writing to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.at("tidy"))
+		r.report(severity, path, "No tidy has run since %s. Start one by writing to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.apiPath("tidy"))
 	}
 }
 
 func checkCertCount(ctx context.Context, r *run) {
-	serials, ok := r.keys(ctx, r.at("certs"))
+	serials, ok := r.keys(ctx, r.apiPath("certs"))
 	switch status := grade(r.settings, "count", func(limit int) bool { return len(serials) >= limit }); {
 	case !ok:
 	case status == OK:
-		r.report(OK, r.at("certs"), "Stored certificates: %d.", len(serials))
+		r.report(OK, r.apiPath("certs"), "Stored certificates: %d.", len(serials))
 	default:
-		r.report(status, r.at("certs"), "Stored certificates: %d. Run tidy, shorten certificate TTLs, or set no_store=true on roles that issue many certificates.", len(serials))
+		r.report(status, r.apiPath("certs"), "Stored certificates: %d. Run tidy, shorten certificate TTLs, or set no_store=true on roles that issue many certificates.", len(serials))
 	}
 }

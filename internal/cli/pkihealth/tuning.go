@@ -49,12 +49,12 @@ func checkCacheHeaders(ctx context.Context, r *run) {
 }
 
 func checkACMEHeaders(ctx context.Context, r *run) {
-	config, ok := r.read(ctx, r.at("config/acme"))
+	config, ok := r.read(ctx, r.apiPath("config/acme"))
 	if !ok {
 		return
 	}
 	if config["enabled"] != true {
-		r.report(NotApplicable, r.at("config/acme"), "ACME is off.")
+		r.report(NotApplicable, r.apiPath("config/acme"), "ACME is off.")
 		return
 	}
 	tune, ok := r.read(ctx, r.tunePath())
@@ -70,7 +70,7 @@ func checkACMEHeaders(ctx context.Context, r *run) {
 
 // checkACME never connects to the address in config/cluster: a mount's setting must not choose where the operator's machine connects.
 func checkACME(ctx context.Context, r *run) {
-	path := r.at("config/acme")
+	path := r.apiPath("config/acme")
 	switch config, ok := r.read(ctx, path); {
 	case !ok:
 	case !slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root }):
@@ -78,10 +78,10 @@ func checkACME(ctx context.Context, r *run) {
 	case config["enabled"] != true:
 		r.report(Informational, path, "ACME is off. If you enable it, clients can renew their own certificates.")
 	default:
-		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
+		if cluster, ok := r.read(ctx, r.apiPath("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
 		} else if ok {
-			r.report(Warning, r.at("config/cluster"), "ACME is on, but has no HTTPS URL, which ACME clients need. At config/cluster, set the path parameter to this mount's https:// URL.")
+			r.report(Warning, r.apiPath("config/cluster"), "ACME is on, but has no HTTPS URL, which ACME clients need. At config/cluster, set the path parameter to this mount's https:// URL.")
 		}
 	}
 }

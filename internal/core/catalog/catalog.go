@@ -83,7 +83,7 @@ type Catalog struct {
 	Declared  map[ID][]Plugin // they take precedence over stored ones of the same version
 }
 
-func stored(ctx context.Context, r storage.Reader, id ID) (e Entry, err error) {
+func loadEntry(ctx context.Context, r storage.Reader, id ID) (e Entry, err error) {
 	_, err = storage.GetJSON(ctx, r, id.key(), &e)
 	return e, err
 }
@@ -98,7 +98,7 @@ func save(tx *storage.Tx, id ID, e Entry) error {
 
 // Get returns the stored and the declared versions of a plugin.
 func (c *Catalog) Get(ctx context.Context, r storage.Reader, id ID) (Entry, error) {
-	e, err := stored(ctx, r, id)
+	e, err := loadEntry(ctx, r, id)
 	for _, p := range c.Declared[id] {
 		p.Declared = true
 		e.add(p)
@@ -178,7 +178,7 @@ func (c *Catalog) refuseDeclared(id ID, version string) error {
 
 // Register adds or replaces one version.
 func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin) error {
-	e, err := stored(ctx, tx, id)
+	e, err := loadEntry(ctx, tx, id)
 	if err = cmp.Or(err, CheckName(id.Name), c.refuseDeclared(id, p.Version)); err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin)
 
 // Deregister removes one version, if it exists.
 func (c *Catalog) Deregister(ctx context.Context, tx *storage.Tx, id ID, version string) error {
-	e, err := stored(ctx, tx, id)
+	e, err := loadEntry(ctx, tx, id)
 	if err = cmp.Or(err, c.refuseDeclared(id, version)); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (c *Catalog) Pin(ctx context.Context, tx *storage.Tx, id ID, version string
 	if _, ok := all.Find(version); !ok && version != "" {
 		return engine.Invalidf("the %s has no version %s: register that version first", id, version)
 	}
-	e, err := stored(ctx, tx, id)
+	e, err := loadEntry(ctx, tx, id)
 	if err != nil {
 		return err
 	}

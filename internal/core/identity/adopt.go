@@ -11,7 +11,7 @@ import (
 // Adopt stores an imported entity with its aliases, timestamps and group memberships. It fails if an alias is taken, and returns a
 // *NameError if the name is invalid or taken.
 func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
-	if err := s.free(ctx, tx, e.Name, e.ID, "entity"); err != nil {
+	if err := s.checkNameAvailable(ctx, tx, e.Name, e.ID, "entity"); err != nil {
 		return err
 	}
 	for _, a := range e.Aliases {
@@ -39,7 +39,7 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 
 // Adopt stores an imported group, like Entities.Adopt. Memberships are stored with the entities.
 func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
-	if err := s.free(ctx, tx, g.Name, g.ID, "group"); err != nil {
+	if err := s.checkNameAvailable(ctx, tx, g.Name, g.ID, "group"); err != nil {
 		return err
 	}
 	if g.Alias != nil {
@@ -62,12 +62,12 @@ type NameError struct{ error }
 
 func (e *NameError) Unwrap() error { return e.error }
 
-// free rejects a name that is invalid or belongs to a record other than id.
-func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) error {
+// checkNameAvailable rejects a name that is invalid or belongs to a record other than id.
+func (x index) checkNameAvailable(ctx context.Context, tx *storage.Tx, name, id, what string) error {
 	if err := CheckName(name); err != nil {
 		return &NameError{err}
 	}
-	other, err := x.pointer(ctx, tx, x.nameKey(name))
+	other, err := x.readID(ctx, tx, x.nameKey(name))
 	if err == nil && other != "" && other != id {
 		err = &NameError{engine.Invalidf("another %s has the name %q", what, name)}
 	}

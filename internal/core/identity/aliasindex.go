@@ -39,7 +39,7 @@ func (x index) aliasOwner(ctx context.Context, tx *storage.Tx, accessor, name st
 
 // aliasesAt returns the owner ID stored at key, and those of the owner's aliases that map to key, in its current or legacy form.
 func (x index) aliasesAt(ctx context.Context, tx *storage.Tx, key string) (owner string, found []Alias, err error) {
-	if owner, err = x.pointer(ctx, tx, key); err != nil || owner == "" {
+	if owner, err = x.readID(ctx, tx, key); err != nil || owner == "" {
 		return "", nil, err
 	}
 	aliases, err := x.aliasesOf(ctx, tx, owner)

@@ -33,7 +33,7 @@ func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Enti
 	if err != nil || version != 0 {
 		return e, []uint64{version}, err
 	}
-	into, err := s.pointer(ctx, tx, s.mergedKey(id))
+	into, err := s.readID(ctx, tx, s.mergedKey(id))
 	if err != nil || into == "" {
 		return nil, nil, err
 	}
@@ -44,7 +44,7 @@ func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Enti
 
 // EntityByName returns nil if no entity has the name.
 func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string) (*Entity, error) {
-	e, err := s.pointed(ctx, tx, s.nameKey(name))
+	e, err := s.entityByIndexKey(ctx, tx, s.nameKey(name))
 	if err != nil || e == nil || !sameName(e.Name, name) { // see checkNameFree
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string
 
 // EntityByAlias returns the entity that owns the alias with that ID, or nil.
 func (s *Entities) EntityByAlias(ctx context.Context, tx *storage.Tx, id string) (*Entity, error) {
-	return s.pointed(ctx, tx, s.aliasKey(id))
+	return s.entityByIndexKey(ctx, tx, s.aliasKey(id))
 }
 
 // EntityByLogin returns the entity that has the alias name in the given mount, or nil.
@@ -73,8 +73,8 @@ func (s *Entities) aliases(ctx context.Context, tx *storage.Tx, id string) ([]Al
 	return e.Aliases, err
 }
 
-func (s *Entities) pointed(ctx context.Context, tx *storage.Tx, key string) (*Entity, error) {
-	id, err := s.pointer(ctx, tx, key)
+func (s *Entities) entityByIndexKey(ctx context.Context, tx *storage.Tx, key string) (*Entity, error) {
+	id, err := s.readID(ctx, tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity
 		return err
 	}
 	if old == nil || Fold(old.Name) != Fold(e.Name) {
-		other, err := s.pointed(ctx, tx, s.nameKey(e.Name))
+		other, err := s.entityByIndexKey(ctx, tx, s.nameKey(e.Name))
 		if other != nil {
 			err = checkNameFree("entity", e.Name, other.Name)
 		}
@@ -165,15 +165,15 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 		if err := s.DeleteEntity(ctx, tx, e); err != nil {
 			return err
 		}
-		if err := s.absorb(ctx, tx, next, e, keep); err != nil {
+		if err := s.mergeEntity(ctx, tx, next, e, keep); err != nil {
 			return err
 		}
 	}
 	return s.save(tx, next)
 }
 
-// absorb adds the aliases, groups and IDs of the deleted entity e to next.
-func (s *Entities) absorb(ctx context.Context, tx *storage.Tx, next, e *Entity, keep []string) error {
+// mergeEntity adds the aliases, groups and IDs of the deleted entity e to next.
+func (s *Entities) mergeEntity(ctx context.Context, tx *storage.Tx, next, e *Entity, keep []string) error {
 	for _, a := range e.Aliases {
 		if i := slices.IndexFunc(next.Aliases, func(x Alias) bool { return x.Accessor == a.Accessor }); i >= 0 {
 			mine := next.Aliases[i]

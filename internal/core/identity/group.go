@@ -78,7 +78,7 @@ func (s *Groups) aliases(ctx context.Context, tx *storage.Tx, id string) ([]Alia
 }
 
 func (s *Groups) pointedGroup(ctx context.Context, tx *storage.Tx, key string) (*Group, error) {
-	id, err := s.pointer(ctx, tx, key)
+	id, err := s.readID(ctx, tx, key)
 	if err != nil {
 		return nil, err
 	}

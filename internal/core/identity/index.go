@@ -49,8 +49,8 @@ func digest(text string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// pointer reads a key whose value is an ID; "" if there is none.
-func (x index) pointer(ctx context.Context, tx *storage.Tx, key string) (string, error) {
+// readID reads a key whose value is an ID; "" if there is none.
+func (x index) readID(ctx context.Context, tx *storage.Tx, key string) (string, error) {
 	id, _, err := x.names.Get(ctx, tx, key, key, func(b []byte) (string, error) { return string(b), nil })
 	return id, err
 }

@@ -43,7 +43,7 @@ func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []
 		if slices.Contains(e.Groups, g.ID) {
 			continue
 		}
-		if err := s.join(tx, e, g.ID); err != nil {
+		if err := s.joinGroup(tx, e, g.ID); err != nil {
 			return err
 		}
 	}
@@ -51,21 +51,21 @@ func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []
 		if want[id] {
 			continue
 		}
-		if err := s.leave(ctx, tx, id, g.ID); err != nil {
+		if err := s.leaveGroup(ctx, tx, id, g.ID); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Store) join(tx *storage.Tx, e *Entity, group string) error {
+func (s *Store) joinGroup(tx *storage.Tx, e *Entity, group string) error {
 	next := e.Clone()
 	next.Groups = append(next.Groups, group)
 	tx.Put(s.members.key(group, e.ID), nil)
 	return s.save(tx, next)
 }
 
-func (s *Store) leave(ctx context.Context, tx *storage.Tx, id, group string) error {
+func (s *Store) leaveGroup(ctx context.Context, tx *storage.Tx, id, group string) error {
 	tx.Delete(s.members.key(group, id))
 	e, err := s.Entity(ctx, tx, id)
 	if err != nil || e == nil || !slices.Contains(e.Groups, group) {
@@ -115,7 +115,7 @@ func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n
 			more = true
 			break
 		}
-		if err := s.leave(ctx, tx, strings.TrimPrefix(key, prefix), group); err != nil {
+		if err := s.leaveGroup(ctx, tx, strings.TrimPrefix(key, prefix), group); err != nil {
 			return 0, false, err
 		}
 		n++

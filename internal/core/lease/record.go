@@ -28,7 +28,7 @@ type Lease struct {
 	Renewable bool   `json:"renewable,omitempty"`
 	Revoke    []byte `json:"revoke"`          // the engine's
 	Tries     int    `json:"tries,omitempty"` // failed attempts to end it
-	Retry     int64  `json:"retry,omitempty"` // the previous Due, while End has brought the attempt forward
+	Retry     int64  `json:"retry,omitempty"` // the previous Due, while Expire has brought the attempt forward
 	Error     string `json:"error,omitempty"` // of the last one
 	Quota     string `json:"quota,omitempty"` // the mark of what counts it
 	// The nanoseconds by which the exact times are before Issued, Renewed and Expires; see engine.RoundUp.

@@ -80,9 +80,9 @@ func TestBookModel(t *testing.T) {
 					case 1:
 						return b.Extend(tx, l, time.Unix(now, 0), 100*time.Second)
 					case 2:
-						return b.End(tx, l)
+						return b.Expire(tx, l)
 					case 3:
-						return b.Failed(tx, l, errors.New(strings.Repeat("é", 200)))
+						return b.RecordFailure(tx, l, errors.New(strings.Repeat("é", 200)))
 					case 4:
 						return b.RequestFailed(tx, l, errors.New("refused"))
 					}

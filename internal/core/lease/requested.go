@@ -24,13 +24,13 @@ func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) 
 	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
 
-// Requeue is like Book.End, but clears the last error. Any error in the record then comes from a later attempt.
+// Requeue is like Book.Expire, but clears the last error. Any error in the record then comes from a later attempt.
 func (r Requests) Requeue(tx *storage.Tx, l *Lease) error {
 	l.Error = ""
 	if err := r.book.put(tx, l, l.Due); err != nil {
 		return err
 	}
-	return r.book.End(tx, l)
+	return r.book.Expire(tx, l)
 }
 
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.

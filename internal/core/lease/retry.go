@@ -22,8 +22,8 @@ const (
 // Irrevocable reports whether revoking the lease has failed MaxTries times.
 func (l *Lease) Irrevocable() bool { return l.Tries >= MaxTries }
 
-// End expires l, and queues its revocation for now. A lease that is already due keeps its place in the queue.
-func (b *Book) End(tx *storage.Tx, l *Lease) error {
+// Expire expires l, and queues its revocation for now. A lease that is already due keeps its place in the queue.
+func (b *Book) Expire(tx *storage.Tx, l *Lease) error {
 	now := time.Now()
 	if l.Due <= now.Unix() {
 		return nil
@@ -33,8 +33,8 @@ func (b *Book) End(tx *storage.Tx, l *Lease) error {
 	return b.put(tx, l, now.Unix())
 }
 
-// Failed records a failed attempt to revoke l, and queues the next one. An attempt that End moved up is treated as in RequestFailed.
-func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
+// RecordFailure records a failed attempt to revoke l, and queues the next one. An attempt that Expire moved up is treated as in RequestFailed.
+func (b *Book) RecordFailure(tx *storage.Tx, l *Lease, cause error) error {
 	latest := l.Retry
 	if l.Retry = 0; latest <= time.Now().Unix() {
 		l.Tries, latest = min(l.Tries+1, MaxTries), math.MaxInt64

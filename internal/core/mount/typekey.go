@@ -35,8 +35,8 @@ func findType(types map[string]Type, name string, auth bool) (Type, bool) {
 	return t, ok
 }
 
-// Reserved reports whether a built-in type has the name, so that no secrets or auth plugin may use it.
-func Reserved(types map[string]Type, name string) bool {
+// IsReservedType reports whether a built-in type has the name, so that no secrets or auth plugin may use it.
+func IsReservedType(types map[string]Type, name string) bool {
 	_, builtin := findType(types, name, false)
 	return builtin || slices.Contains([]string{"cubbyhole", "generic", "identity", "kv-v1", "kv-v2", "plugin", "system", "token"}, name)
 }

@@ -136,9 +136,9 @@ func (t *Template) ClaimNames() []string {
 	return names
 }
 
-// Fill evaluates the template for the caller c, and adds the results to claims. A parameter for which c has no value expands to an
-// empty value, as in Vault. Fill fails if claims become too large.
-func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) error {
+// AddClaims evaluates the template for the caller c, and adds the results to claims. A parameter for which c has no value expands to an
+// empty value, as in Vault. AddClaims fails if claims become too large.
+func (t *Template) AddClaims(claims map[string]any, c *identity.Caller, now time.Time) error {
 	size := templatelimit.SizeOf(claims).Memory()
 	evaluate := func(param paramFunc) any {
 		if size > maxClaimsSize {
@@ -149,7 +149,7 @@ func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time
 		return value
 	}
 	for name, node := range t.claims {
-		claims[name] = fill(node, evaluate)
+		claims[name] = evaluateNode(node, evaluate)
 	}
 	if size > maxClaimsSize {
 		return engine.Invalidf("the claims are larger than %d MiB: use fewer parameters in the template of the role or scope", maxClaimsSize>>20)
@@ -157,20 +157,20 @@ func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time
 	return nil
 }
 
-func fill(node any, evaluate func(paramFunc) any) any {
+func evaluateNode(node any, evaluate func(paramFunc) any) any {
 	switch n := node.(type) {
 	case paramFunc:
 		return evaluate(n)
 	case []any:
 		out := make([]any, 0, len(n))
 		for _, item := range n {
-			out = append(out, fill(item, evaluate))
+			out = append(out, evaluateNode(item, evaluate))
 		}
 		return out
 	case map[string]any:
 		out := make(map[string]any, len(n))
 		for k, item := range n {
-			out[k] = fill(item, evaluate)
+			out[k] = evaluateNode(item, evaluate)
 		}
 		return out
 	}

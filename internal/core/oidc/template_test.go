@@ -38,7 +38,7 @@ func TestTemplate(t *testing.T) {
 				continue
 			}
 			claims := map[string]any{}
-			if err := parsed.Fill(claims, ada(), now); err != nil {
+			if err := parsed.AddClaims(claims, ada(), now); err != nil {
 				t.Fatal(err)
 			}
 			if got, _ := json.Marshal(claims); string(got) != c.want {
@@ -78,7 +78,7 @@ func FuzzParseTemplate(f *testing.F) {
 			return
 		}
 		claims := map[string]any{"sub": "ada"}
-		if err := parsed.Fill(claims, ada(), time.Unix(1, 0)); err != nil {
+		if err := parsed.AddClaims(claims, ada(), time.Unix(1, 0)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := json.Marshal(claims); err != nil || claims["sub"] != "ada" {
@@ -98,7 +98,7 @@ func TestClaimsAreBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := parsed.Fill(claims, caller, time.Now()); (err != nil) != (i == 3) {
+		if err := parsed.AddClaims(claims, caller, time.Now()); (err != nil) != (i == 3) {
 			t.Errorf("template %d: %v", i, err)
 		}
 	}

@@ -39,12 +39,12 @@ func (b *backend) Running() (version, sha256 string) {
 	return c.Version, hex.EncodeToString(c.SHA256)
 }
 
-// use runs do on the plugin, and converts a failed call into an error for the client.
-func (b *backend) use(ctx context.Context, do func(*pluginhost.Attachment) error) error {
+// withPlugin runs do on the plugin, and converts a failed call into an error for the client.
+func (b *backend) withPlugin(ctx context.Context, do func(*pluginhost.Attachment) error) error {
 	if b.host.Standby {
 		return storage.ErrNotLeader
 	}
-	err := pluginError(b.id, b.host.instance(b.place, b.id).use(ctx, do))
+	err := pluginError(b.id, b.host.instance(b.place, b.id).withPlugin(ctx, do))
 	if failed, ok := errors.AsType[*engine.PluginError](err); ok {
 		return engine.Errorf(engine.Upstream, "%s", failed.Text)
 	}
@@ -80,7 +80,7 @@ func matchesPath(pattern, path string) bool {
 func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (*engine.Route, error) {
 	path = pluginPath(op, path)
 	var admitted access
-	if err := b.use(ctx, func(a *pluginhost.Attachment) error {
+	if err := b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		admitted = accessTo(a, path)
 		return nil
 	}); err != nil {
@@ -110,7 +110,7 @@ func handle(ctx context.Context, a *pluginhost.Attachment, req *pluginwire.Reque
 
 // send sends a request that the server originates. It also returns an error if the reply contains one.
 func (b *backend) send(ctx context.Context, req *pluginwire.Request) (resp *pluginwire.Response, err error) {
-	err = b.use(ctx, func(a *pluginhost.Attachment) error {
+	err = b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		reply, err := handle(ctx, a, req)
 		if err != nil {
 			return err
@@ -128,7 +128,7 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 	}
 	in.Unauthenticated = admitted.public
 	var reply *pluginwire.RequestReply
-	err = b.use(ctx, func(a *pluginhost.Attachment) (err error) {
+	err = b.withPlugin(ctx, func(a *pluginhost.Attachment) (err error) {
 		if accessTo(a, in.Path) != admitted {
 			return engine.Errorf(engine.Unavailable, "the %s was reloaded, and did not get the request: try again", b.id)
 		}
@@ -155,7 +155,7 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 		return false, err
 	}
 	var reply pluginwire.ExistenceReply
-	err = b.use(ctx, func(a *pluginhost.Attachment) error {
+	err = b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		return a.Call(ctx, backendService+"HandleExistenceCheck", &pluginwire.RequestArgs{Request: in}, &reply)
 	})
 	if err == nil && reply.Err != nil && reply.Err.Type != pluginwire.ErrorUnsupportedPath { // the request itself reports a wrong path

@@ -36,13 +36,13 @@ type Host struct {
 	pool *pluginhost.Pool
 
 	mu        sync.Mutex
-	backends  map[string]*running // by the UUID of their mount
+	backends  map[string]*mountInstance // by the UUID of their mount
 	databases map[*database]bool
 }
 
 // New returns a Host and registers it with c.Mounts. It starts no plugins.
 func New(c Config) *Host {
-	h := &Host{Config: c, pool: pluginhost.NewPool(pluginhost.DefaultTimeouts()), backends: map[string]*running{}, databases: map[*database]bool{}}
+	h := &Host{Config: c, pool: pluginhost.NewPool(pluginhost.DefaultTimeouts()), backends: map[string]*mountInstance{}, databases: map[*database]bool{}}
 	c.Mounts.UsePlugins(h)
 	return h
 }
@@ -80,8 +80,8 @@ var errStandby = errors.New("only the active node runs plugins")
 // errDisabled is returned to a plugin whose mount no longer exists.
 var errDisabled = errors.New("the mount has been disabled")
 
-// mounted returns the mount as tx sees it. A disabled mount is found until its leases are revoked.
-func (h *Host) mounted(ctx context.Context, tx *storage.Tx, at place) (*mount.Mounted, error) {
+// lookupMount returns the mount as tx sees it. A disabled mount is found until its leases are revoked.
+func (h *Host) lookupMount(ctx context.Context, tx *storage.Tx, at place) (*mount.Mounted, error) {
 	m, err := h.Mounts.ByUUID(ctx, tx, at.ns, at.uuid)
 	if m == nil && err == nil {
 		err = errDisabled
@@ -93,7 +93,7 @@ func (h *Host) mounted(ctx context.Context, tx *storage.Tx, at place) (*mount.Mo
 func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m *mount.Mounted) error) error {
 	for {
 		tx := storage.Begin(h.Store)
-		m, err := h.mounted(ctx, tx, at)
+		m, err := h.lookupMount(ctx, tx, at)
 		if err == nil {
 			err = do(tx, m)
 		}
@@ -106,7 +106,7 @@ func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m
 	}
 }
 
-func (h *Host) current(ctx context.Context, at place) (current *mount.Mounted, err error) {
+func (h *Host) currentMount(ctx context.Context, at place) (current *mount.Mounted, err error) {
 	err = h.transact(ctx, at, func(_ *storage.Tx, m *mount.Mounted) error {
 		current = m
 		return nil

@@ -20,8 +20,8 @@ type secret struct {
 	MaxTTL   time.Duration   `json:"max_ttl,omitempty"`
 }
 
-// times returns a lease's limits, treating missing or negative ones as 0.
-func times(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
+// leaseLimits returns a lease's limits, treating missing or negative ones as 0.
+func leaseLimits(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
 	if l == nil {
 		return 0, 0, false
 	}
@@ -30,8 +30,8 @@ func times(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
 
 func newLease(path string, resp *pluginwire.Response) (l *engine.Lease, err error) {
 	l = &engine.Lease{}
-	l.TTL, l.MaxTTL, l.Renewable = times(resp.Secret.Lease)
-	s := secret{Path: path, Internal: object(resp.Secret.Internal), Data: object(resp.Data), TTL: l.TTL, MaxTTL: l.MaxTTL}
+	l.TTL, l.MaxTTL, l.Renewable = leaseLimits(resp.Secret.Lease)
+	s := secret{Path: path, Internal: jsonObjectOrNil(resp.Secret.Internal), Data: jsonObjectOrNil(resp.Data), TTL: l.TTL, MaxTTL: l.MaxTTL}
 	if s.Internal == nil { // the SDK cannot revoke such a secret; its TTL is only a refresh hint, as in a KV store
 		l.Renewable = false
 		return l, nil
@@ -47,7 +47,7 @@ func secretRequest(req *engine.Request, operation string, stored []byte) (secret
 		return s, nil, fmt.Errorf("decode the lease of a plugin: %w", err)
 	}
 	o, out := origin(req), newRequest(req.Mount, operation, s.Path)
-	out.Data, out.Secret = orEmpty(s.Data), &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: text(o.LeaseID)}
+	out.Data, out.Secret = orEmpty(s.Data), &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: validUTF8(o.LeaseID)}
 	return s, out, nil
 }
 
@@ -79,13 +79,13 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.
 		return l, engine.Invalidf("the %s did not renew the lease: request a new secret", b.id)
 	}
 	o := origin(req)
-	s.TTL, s.MaxTTL, l.Renewable = times(resp.Secret.Lease)
+	s.TTL, s.MaxTTL, l.Renewable = leaseLimits(resp.Secret.Lease)
 	l.TTL = cmp.Or(o.Increment, s.TTL, req.Mount.DefaultTTL)
 	l.MaxTTL = time.Until(o.Issued.Add(min(cmp.Or(s.MaxTTL, req.Mount.MaxTTL), req.Mount.MaxTTL)))
 	if l.MaxTTL <= 0 {
 		return l, engine.Invalidf("the lease has reached its maximum TTL: request a new secret")
 	}
-	if internal := object(resp.Secret.Internal); internal != nil {
+	if internal := jsonObjectOrNil(resp.Secret.Internal); internal != nil {
 		s.Internal = internal
 	}
 	l.Revoke, err = json.Marshal(s)

@@ -27,7 +27,7 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	g := &engine.Grant{Policies: auth.Policies, NoDefaultPolicy: auth.NoDefaultPolicy, DisplayName: auth.DisplayName, Metadata: auth.Metadata, Role: auth.Metadata["role"],
 		Period: time.Duration(auth.Period), ExplicitMaxTTL: time.Duration(auth.ExplicitMaxTTL), NumUses: int(auth.NumUses), BoundCIDRs: auth.BoundCIDRs}
 	var renewable, known bool
-	g.TTL, g.MaxTTL, renewable = times(auth.Lease)
+	g.TTL, g.MaxTTL, renewable = leaseLimits(auth.Lease)
 	g.NotRenewable = !renewable
 	g.Type, known = map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
 	switch {
@@ -47,7 +47,7 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	if !renewable {
 		return g, nil
 	}
-	proof, err := json.Marshal(login{Path: path, Internal: object(auth.Internal), DisplayName: g.DisplayName, Alias: g.Alias, Groups: g.Groups, TTL: g.TTL, MaxTTL: g.MaxTTL, Period: g.Period})
+	proof, err := json.Marshal(login{Path: path, Internal: jsonObjectOrNil(auth.Internal), DisplayName: g.DisplayName, Alias: g.Alias, Groups: g.Groups, TTL: g.TTL, MaxTTL: g.MaxTTL, Period: g.Period})
 	g.Proof = string(proof)
 	return g, err
 }

@@ -17,7 +17,7 @@ import (
 // when ctx is done. Calls in flight stop only when the Host is closed.
 func (h *Host) Run(ctx context.Context) {
 	for {
-		if err := h.round(ctx); err != nil && ctx.Err() == nil {
+		if err := h.runRound(ctx); err != nil && ctx.Err() == nil {
 			h.Logger.Error("cannot list the plugin mounts; retrying in a minute", "error", err)
 		}
 		select {
@@ -28,10 +28,10 @@ func (h *Host) Run(ctx context.Context) {
 	}
 }
 
-func (h *Host) round(ctx context.Context) error {
-	known, _ := h.selectInstances(all)
+func (h *Host) runRound(ctx context.Context) error {
+	known, _ := h.selectInstances(selectAll)
 	for _, r := range known {
-		if _, err := h.current(ctx, r.place); errors.Is(err, errDisabled) {
+		if _, err := h.currentMount(ctx, r.place); errors.Is(err, errDisabled) {
 			h.Drop(r.uuid)
 		}
 	}
@@ -58,7 +58,7 @@ func (h *Host) round(ctx context.Context) error {
 }
 
 // periodic sends the rollback operation, unless the last one is still running.
-func (r *running) periodic() {
+func (r *mountInstance) periodic() {
 	if !r.working.CompareAndSwap(false, true) {
 		return
 	}
@@ -69,15 +69,15 @@ func (r *running) periodic() {
 }
 
 // rollback sends the rollback operation with data. mountPath is "" if it was not sent.
-func (r *running) rollback(data string) (mountPath string, err error) {
+func (r *mountInstance) rollback(data string) (mountPath string, err error) {
 	ctx := context.Background()
 	leave, err := r.host.Gate.Enter(ctx, r.uuid)
 	if err != nil {
 		return "", err
 	}
 	defer leave()
-	err = r.use(ctx, func(a *pluginhost.Attachment) error {
-		m, err := r.host.current(ctx, r.place)
+	err = r.withPlugin(ctx, func(a *pluginhost.Attachment) error {
+		m, err := r.host.currentMount(ctx, r.place)
 		if err != nil {
 			return err
 		}

@@ -48,8 +48,8 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 	return d, err
 }
 
-// Try returns an error if the plugin of e does not start with e's options.
-func (h *Host) Try(ctx context.Context, e mount.Entry) error {
+// CheckStarts returns an error if the plugin of e does not start with e's options.
+func (h *Host) CheckStarts(ctx context.Context, e mount.Entry) error {
 	id := pluginID(e)
 	c, err := h.command(ctx, id, e.Plugin.Version)
 	if err == nil {

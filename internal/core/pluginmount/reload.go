@@ -12,7 +12,7 @@ import (
 
 type Selection func(id catalog.ID, ns, mountUUID string) bool
 
-func all(catalog.ID, string, string) bool { return true }
+func selectAll(catalog.ID, string, string) bool { return true }
 
 // Reload restarts the selected plugins from their current catalog entries. It verifies all binaries first, and restarts nothing if one
 // fails.
@@ -59,7 +59,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 	return nil
 }
 
-func (h *Host) selectInstances(selected Selection) (backends []*running, databases []*database) {
+func (h *Host) selectInstances(selected Selection) (backends []*mountInstance, databases []*database) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range h.backends {

@@ -14,12 +14,12 @@ import (
 
 // newRequest returns a request without data. Plugins expect a connection in every request.
 func newRequest(m engine.Mount, operation, path string) *pluginwire.Request {
-	return &pluginwire.Request{ID: uuid.NewString(), Operation: operation, Path: text(path), Data: "{}",
+	return &pluginwire.Request{ID: uuid.NewString(), Operation: operation, Path: validUTF8(path), Data: "{}",
 		MountPoint: m.Path, MountType: m.Type, MountAccessor: m.Accessor, Connection: &pluginwire.Connection{}}
 }
 
-// text makes s valid UTF-8, as the protocol requires. JSON decoding would replace the same bytes.
-func text(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
+// validUTF8 makes s valid UTF-8, as the protocol requires. JSON decoding would replace the same bytes.
+func validUTF8(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
 
 func origin(req *engine.Request) engine.Origin {
 	o, _ := req.Server.(engine.Origin)
@@ -40,7 +40,7 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Data, out.DisplayName, out.EntityID, out.Connection = data, text(req.Caller.DisplayName), req.Caller.EntityID, connection(req)
+	out.Data, out.DisplayName, out.EntityID, out.Connection = data, validUTF8(req.Caller.DisplayName), req.Caller.EntityID, connection(req)
 	if o.RequestID != "" {
 		out.ID = o.RequestID
 	}
@@ -51,7 +51,7 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 	for name, values := range req.Header {
 		header := &pluginwire.Header{}
 		for _, v := range values {
-			header.Values = append(header.Values, text(v))
+			header.Values = append(header.Values, validUTF8(v))
 		}
 		out.Headers[name] = header
 	}
@@ -78,7 +78,7 @@ func requestData(body []byte, query map[string][]string) (string, error) {
 		}
 	}
 	encoded, err := json.Marshal(data)
-	return text(string(encoded)), err
+	return validUTF8(string(encoded)), err
 }
 
 func connection(req *engine.Request) *pluginwire.Connection {
@@ -100,8 +100,8 @@ func leaseTimes(o engine.Origin, ttl, maxTTL time.Duration) *pluginwire.Lease {
 		Issued: &pluginwire.Timestamp{Seconds: o.Issued.Unix(), Nanos: int32(o.Issued.Nanosecond())}}
 }
 
-// object returns encoded if it is a JSON object, or nil.
-func object(encoded string) json.RawMessage {
+// jsonObjectOrNil returns encoded if it is a JSON object, or nil.
+func jsonObjectOrNil(encoded string) json.RawMessage {
 	if !strings.HasPrefix(encoded, "{") || !json.Valid([]byte(encoded)) {
 		return nil
 	}
@@ -113,5 +113,5 @@ func orEmpty(object json.RawMessage) string {
 	if len(object) == 0 || string(object) == "null" {
 		return "{}"
 	}
-	return text(string(object))
+	return validUTF8(string(object))
 }

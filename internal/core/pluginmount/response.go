@@ -13,16 +13,16 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-func members(resp *pluginwire.Response) (data map[string]json.RawMessage) {
+func responseFields(resp *pluginwire.Response) (data map[string]json.RawMessage) {
 	if resp != nil {
 		_ = json.Unmarshal([]byte(resp.Data), &data) // anything but an object means no data
 	}
 	return data
 }
 
-// failure returns the HTTP status and message of a reply's error. The status is 0 if there is no error.
-func failure(reply *pluginwire.RequestReply) (status int, message string) {
-	data := members(reply.Response)
+// replyFailure returns the HTTP status and message of a reply's error. The status is 0 if there is no error.
+func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
+	data := responseFields(reply.Response)
 	if raw := data["error"]; raw != nil && string(raw) != "null" && (len(data) == 1 || len(data) == 2 && data["data"] != nil) {
 		if status = http.StatusBadRequest; json.Unmarshal(raw, &message) != nil {
 			message = string(raw)
@@ -64,7 +64,7 @@ func errorKind(status int) (engine.Kind, bool) {
 }
 
 func replyError(reply *pluginwire.RequestReply) error {
-	status, message := failure(reply)
+	status, message := replyFailure(reply)
 	if status == 0 {
 		return nil
 	}
@@ -75,7 +75,7 @@ func replyError(reply *pluginwire.RequestReply) error {
 func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestReply) (*engine.Response, error) {
 	resp := reply.Response
 	header := allowedHeaders(req.Mount, resp)
-	if status, message := failure(reply); status != 0 {
+	if status, message := replyFailure(reply); status != 0 {
 		if _, ok := errorKind(status); ok && len(header) == 0 {
 			return nil, replyError(reply)
 		}
@@ -83,7 +83,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 		body, err := json.Marshal(map[string][]string{"errors": {message}})
 		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body, Err: replyError(reply)}}, err
 	}
-	data := members(resp)
+	data := responseFields(resp)
 	if isMissing(req.Operation, resp, data) {
 		return nil, engine.ErrNotFound
 	}

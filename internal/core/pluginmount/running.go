@@ -23,8 +23,8 @@ func (h *Host) protocol(kind string) pluginhost.Protocol {
 	return pluginhost.Protocol{CookieKey: "VAULT_BACKEND_PLUGIN", CookieValue: "6669da05-b1c8-4f49-97d9-c8e5bed98e20", Versions: []int{5}, Env: env, Callbacks: true}
 }
 
-// running is the plugin instance of one mount. It survives changes to the mount, such as tuning.
-type running struct {
+// mountInstance is the plugin instance of one mount. It survives changes to the mount, such as tuning.
+type mountInstance struct {
 	*pluginhost.Instance
 	place
 	host *Host
@@ -37,12 +37,12 @@ type running struct {
 }
 
 // instance returns the instance of a mount, without starting it.
-func (h *Host) instance(at place, id catalog.ID) *running {
+func (h *Host) instance(at place, id catalog.ID) *mountInstance {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r := h.backends[at.uuid]
 	if r == nil {
-		r = &running{place: at, host: h, id: id}
+		r = &mountInstance{place: at, host: h, id: id}
 		r.Instance = h.pool.Open(pluginhost.Spec{Protocol: h.protocol(id.Type), Command: r.command, Setup: r.setup, Cleanup: backendService + "Cleanup"})
 		h.backends[at.uuid] = r
 	}
@@ -54,12 +54,12 @@ func (h *Host) Start(ctx context.Context, ns string, e mount.Entry) error {
 	return h.instance(place{ns, e.UUID}, pluginID(e)).start(ctx)
 }
 
-func (r *running) start(ctx context.Context) error {
-	return r.use(ctx, func(*pluginhost.Attachment) error { return nil })
+func (r *mountInstance) start(ctx context.Context) error {
+	return r.withPlugin(ctx, func(*pluginhost.Attachment) error { return nil })
 }
 
-// use wraps Use, and logs a failed start unless the previous one had the same error.
-func (r *running) use(ctx context.Context, use func(*pluginhost.Attachment) error) error {
+// withPlugin wraps Use, and logs a failed start unless the previous one had the same error.
+func (r *mountInstance) withPlugin(ctx context.Context, use func(*pluginhost.Attachment) error) error {
 	started := false
 	err := r.Use(ctx, func(a *pluginhost.Attachment) error {
 		started = true
@@ -70,27 +70,27 @@ func (r *running) use(ctx context.Context, use func(*pluginhost.Attachment) erro
 		return err
 	}
 	if last := r.failure.Swap(new(err.Error())); (last == nil || *last != err.Error()) && ctx.Err() == nil && !errors.Is(err, pluginhost.ErrClosed) {
-		if m, gone := r.host.current(ctx, r.place); gone == nil {
+		if m, gone := r.host.currentMount(ctx, r.place); gone == nil {
 			r.host.logger(r.id).Error("the plugin is not running, so requests to its mount fail", "mount", m.Entry.Path, "namespace_id", r.ns, "error", err)
 		}
 	}
 	return err
 }
 
-func (r *running) command(ctx context.Context) (pluginhost.Command, error) {
-	m, err := r.host.current(ctx, r.place)
+func (r *mountInstance) command(ctx context.Context) (pluginhost.Command, error) {
+	m, err := r.host.currentMount(ctx, r.place)
 	if err != nil {
 		return pluginhost.Command{}, err
 	}
 	return r.host.command(ctx, r.id, m.Entry.Plugin.Version)
 }
 
-func (r *running) setup(ctx context.Context, a *pluginhost.Attachment) error {
-	m, err := r.host.current(ctx, r.place)
+func (r *mountInstance) setup(ctx context.Context, a *pluginhost.Attachment) error {
+	m, err := r.host.currentMount(ctx, r.place)
 	if err != nil {
 		return err
 	}
-	callbacks := systemView{r.host, r.place, r.host.current}.callbacks()
+	callbacks := systemView{r.host, r.place, r.host.currentMount}.callbacks()
 	maps.Copy(callbacks, storageCallbacks(mountStorage{r.host, r.place}))
 	if err := createBackend(ctx, a, m.Entry, callbacks); err != nil {
 		return err

@@ -24,30 +24,30 @@ func (s systemView) callbacks() map[string]pluginhost.Callback {
 	return map[string]pluginhost.Callback{
 		service + "DefaultLeaseTTL":            s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.DefaultTTL) }),
 		service + "MaxLeaseTTL":                s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.MaxTTL) }),
-		service + "LocalMount":                 s.ofMount(func(m *mount.Mounted) int64 { return number(m.Entry.Local) }),
-		service + "CachingDisabled":            s.ofMount(func(m *mount.Mounted) int64 { return number(m.Entry.Config.ForceNoCache) }),
+		service + "LocalMount":                 s.ofMount(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Local) }),
+		service + "CachingDisabled":            s.ofMount(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Config.ForceNoCache) }),
 		service + "Tainted":                    pluginhost.Handle(s.disabled),
-		service + "ReplicationState":           pluginhost.Handle(nothing),
-		service + "MlockEnabled":               pluginhost.Handle(nothing),
+		service + "ReplicationState":           pluginhost.Handle(emptyReply),
+		service + "MlockEnabled":               pluginhost.Handle(emptyReply),
 		service + "PluginEnv":                  pluginhost.Handle(s.environment),
 		service + "ClusterInfo":                pluginhost.Handle(s.cluster),
 		service + "EntityInfo":                 pluginhost.Handle(s.entity),
 		service + "GroupsForEntity":            pluginhost.Handle(s.groups),
 		service + "GeneratePasswordFromPolicy": pluginhost.Handle(s.password),
 		// Plugins deregister their rotation job whenever a configuration has no schedule. Registering a job is not supported.
-		service + "DeregisterRotationJob": pluginhost.Handle(nothing),
+		service + "DeregisterRotationJob": pluginhost.Handle(emptyReply),
 		// Plugins fail or warn if these return an error.
-		"/pb.Events/SendEvent":               pluginhost.Handle(nothing),
-		"/pb.Observations/RecordObservation": pluginhost.Handle(nothing),
+		"/pb.Events/SendEvent":               pluginhost.Handle(emptyReply),
+		"/pb.Observations/RecordObservation": pluginhost.Handle(emptyReply),
 	}
 }
 
-// nothing responds with the zero value of any message.
-func nothing(context.Context, *pluginwire.Empty) (*pluginwire.Empty, error) {
+// emptyReply responds with the zero value of any message.
+func emptyReply(context.Context, *pluginwire.Empty) (*pluginwire.Empty, error) {
 	return &pluginwire.Empty{}, nil
 }
 
-func number(b bool) int64 {
+func boolToInt(b bool) int64 {
 	if b {
 		return 1
 	}
@@ -66,7 +66,7 @@ func (s systemView) ofMount(value func(*mount.Mounted) int64) pluginhost.Callbac
 
 func (s systemView) disabled(ctx context.Context, _ *pluginwire.Empty) (*pluginwire.Number, error) {
 	disabled, err := mount.Disabled(ctx, s.host.Store, s.uuid)
-	return &pluginwire.Number{Value: number(disabled)}, err
+	return &pluginwire.Number{Value: boolToInt(disabled)}, err
 }
 
 func (s systemView) environment(context.Context, *pluginwire.Empty) (*pluginwire.Environment, error) {

@@ -24,8 +24,8 @@ func (a *ACL) Grants(op engine.Operation, path string) Decision {
 	return a.decide(op, path, nil, false)
 }
 
-// Deciding returns the merged rule that Decide uses for op on path, or nil. The caller must not change it.
-func (a *ACL) Deciding(op engine.Operation, path string) *Rule {
+// DecidingRule returns the merged rule that Decide uses for op on path, or nil. The caller must not change it.
+func (a *ACL) DecidingRule(op engine.Operation, path string) *Rule {
 	if c := a.find(path, op.Lists()); c != nil {
 		return &c.Rule
 	}
@@ -104,7 +104,7 @@ func (r *Rule) Prefix() string {
 
 // Matches reports whether the rule's Pattern matches a request for op on path.
 func (r *Rule) Matches(op engine.Operation, path string) bool {
-	return strings.HasPrefix(path, r.Prefix()) && Compile(&Policy{Rules: []Rule{{Path: r.Pattern()}}}).Deciding(op, path) != nil
+	return strings.HasPrefix(path, r.Prefix()) && Compile(&Policy{Rules: []Rule{{Path: r.Pattern()}}}).DecidingRule(op, path) != nil
 }
 
 // Reaches reports whether the rule's Pattern matches folder, which ends in a slash, or any path below it.

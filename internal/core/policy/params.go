@@ -74,15 +74,15 @@ func allows(values []any, p Param) bool {
 	}
 	if text, ok := given.(string); ok {
 		if parts := p.Type.Texts(p.Value); len(parts) > 1 {
-			return slices.Contains(values, any(text)) || !slices.ContainsFunc(parts, func(part string) bool { return !among(values, part) })
+			return slices.Contains(values, any(text)) || !slices.ContainsFunc(parts, func(part string) bool { return !containsValue(values, part) })
 		}
 	}
-	if among(values, given) {
+	if containsValue(values, given) {
 		return true
 	}
 	list, _ := given.([]any)
 	for _, e := range list {
-		if !among(values, e) {
+		if !containsValue(values, e) {
 			return false
 		}
 	}
@@ -93,18 +93,18 @@ func allows(values []any, p Param) bool {
 // parse it, so that another spelling cannot bypass the rule.
 func denies(values []any, p Param) bool {
 	given, ok := decode(p.Value)
-	if !ok || among(values, given) {
+	if !ok || containsValue(values, given) {
 		return true
 	}
 	list, _ := given.([]any)
 	for _, e := range list {
-		if among(values, e) {
+		if containsValue(values, e) {
 			return true
 		}
 	}
 	if text, ok := given.(string); ok { // as in Vault, for every type: the handler or a later reader may split the string
 		for part := range strings.SplitSeq(text, ",") {
-			if among(values, strings.TrimSpace(part)) {
+			if containsValue(values, strings.TrimSpace(part)) {
 				return true
 			}
 		}
@@ -114,7 +114,7 @@ func denies(values []any, p Param) bool {
 	}
 	for _, text := range p.Type.Texts(p.Value) {
 		for _, v := range values {
-			if understood(p.Type, v, text) {
+			if matchesAsType(p.Type, v, text) {
 				return true
 			}
 		}
@@ -122,10 +122,10 @@ func denies(values []any, p Param) bool {
 	return false
 }
 
-// understood reports whether a rule's value matches text, as a handler of type t would parse it.
-func understood(t engine.Type, value any, text string) bool {
+// matchesAsType reports whether a rule's value matches text, as a handler of type t would parse it.
+func matchesAsType(t engine.Type, value any, text string) bool {
 	text = strings.ToLower(strings.TrimSpace(text))
-	if pattern, ok := value.(string); ok && globs(strings.ToLower(pattern), text) {
+	if pattern, ok := value.(string); ok && matchesGlob(strings.ToLower(pattern), text) {
 		return true
 	}
 	raw, err := json.Marshal(value)
@@ -139,10 +139,10 @@ func decode(raw json.RawMessage) (any, bool) {
 	return v, d.Decode(&v) == nil
 }
 
-func among(values []any, given any) bool {
+func containsValue(values []any, given any) bool {
 	for _, v := range values {
 		if pattern, ok := v.(string); ok {
-			if text, ok := given.(string); ok && globs(pattern, text) {
+			if text, ok := given.(string); ok && matchesGlob(pattern, text) {
 				return true
 			}
 		} else if equal(v, given) {
@@ -152,8 +152,8 @@ func among(values []any, given any) bool {
 	return false
 }
 
-// globs matches text against a pattern that may begin or end with "*".
-func globs(pattern, text string) bool {
+// matchesGlob matches text against a pattern that may begin or end with "*".
+func matchesGlob(pattern, text string) bool {
 	inner, head := strings.CutPrefix(pattern, "*")
 	if pattern == "*" {
 		return true
@@ -212,7 +212,7 @@ func equalNumbers(a, b json.Number) bool {
 	if a == b {
 		return true
 	}
-	if whole(a) && whole(b) {
+	if isInteger(a) && isInteger(b) {
 		return strings.TrimPrefix(a.String(), "-") == "0" && strings.TrimPrefix(b.String(), "-") == "0"
 	}
 	x, errX := a.Float64()
@@ -220,4 +220,4 @@ func equalNumbers(a, b json.Number) bool {
 	return errX == nil && errY == nil && x == y
 }
 
-func whole(n json.Number) bool { return !strings.ContainsAny(n.String(), ".eE") }
+func isInteger(n json.Number) bool { return !strings.ContainsAny(n.String(), ".eE") }

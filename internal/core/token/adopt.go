@@ -16,12 +16,12 @@ func (s *Store) Adopt(tx *storage.Tx, raw string, t *Token, parent string, over 
 		t.Hash = t.ID
 	}
 	if parent != "" {
-		t.Parent = over.from(s.ns, over.hash(parent))
+		t.Parent = over.idForNamespace(s.ns, over.hash(parent))
 	}
 	return s.put(tx, t)
 }
 
-// AdoptAnswer stores the response that the imported token t wraps; see Wrap.
-func (s *Store) AdoptAnswer(tx *storage.Tx, t *Token, payload []byte) {
+// AdoptResponse stores the response that the imported token t wraps; see Wrap.
+func (s *Store) AdoptResponse(tx *storage.Tx, t *Token, payload []byte) {
 	tx.Put(s.wrapKey(t.ID), payload)
 }

@@ -18,19 +18,19 @@ func (k keys) customKey(hash string) string { return CustomPrefix(k.ns) + hash }
 
 // byHash returns the record of the token with this hash, even if the token is no longer valid. It returns nil if there is none.
 func (s *Store) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
-	if t, err := s.stored(ctx, tx, hash); err != nil || t != nil {
+	if t, err := s.loadRecord(ctx, tx, hash); err != nil || t != nil {
 		return t, err
 	}
-	return s.indexed(ctx, tx, hash)
+	return s.byIndex(ctx, tx, hash)
 }
 
-// indexed returns the record that the index has for this hash, or nil.
-func (s *Records) indexed(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
+// byIndex returns the record that the index has for this hash, or nil.
+func (s *Records) byIndex(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
 	e, err := tx.Get(ctx, s.customKey(hash))
 	if err != nil || !e.Exists() {
 		return nil, err
 	}
-	return s.stored(ctx, tx, string(e.Value))
+	return s.loadRecord(ctx, tx, string(e.Value))
 }
 
 // assignID sets the ID of the new service token t, and returns the token's value.
@@ -38,7 +38,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 	switch {
 	case spec.Custom != "":
 		raw = spec.Custom + s.suffix
-		t.ID, t.Hash = random(43), s.hash(raw)
+		t.ID, t.Hash = randomBase62(43), s.hash(raw)
 		return raw, s.releaseValue(ctx, tx, t.Hash)
 	case spec.Raw != "":
 		raw = spec.Raw + s.suffix
@@ -51,7 +51,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 			t.ID, t.Hash = string(e.Value), t.ID
 		}
 	default:
-		raw = Prefix + random(24) + s.suffix
+		raw = Prefix + randomBase62(24) + s.suffix
 		t.ID = s.hash(raw)
 	}
 	return raw, tx.Expect(s.recordKey(t.ID), 0)

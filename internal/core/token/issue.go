@@ -38,10 +38,10 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	}
 	now := time.Now()
 	t = &Token{
-		Accessor: random(24) + s.suffix, Policies: Policies(spec.Policies, spec.NoDefaultPolicy), Path: spec.Path, Mount: spec.Mount.UUID,
+		Accessor: randomBase62(24) + s.suffix, Policies: Policies(spec.Policies, spec.NoDefaultPolicy), Path: spec.Path, Mount: spec.Mount.UUID,
 		DisplayName: spec.DisplayName, Role: spec.Role, Meta: spec.Metadata, Proof: spec.Proof, Created: now.Unix(), Uses: spec.NumUses, MaxUses: spec.NumUses,
 		Renewable: !spec.NotRenewable, BoundCIDRs: spec.BoundCIDRs,
-		ExplicitMaxTTL: whole(spec.ExplicitMaxTTL), Period: whole(spec.Period),
+		ExplicitMaxTTL: roundUpToSeconds(spec.ExplicitMaxTTL), Period: roundUpToSeconds(spec.Period),
 	}
 	t.Wraps, t.EntityID = spec.wraps, spec.EntityID
 	if err := assignable(t.Policies, t.Wraps); err != nil {
@@ -49,10 +49,10 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	}
 	if spec.Parent != nil {
 		over := cmp.Or(spec.Parents, s)
-		if t.Parent = over.from(s.ns, spec.Parent.ID); over.ns == s.ns { // an entity is valid only in its own namespace
+		if t.Parent = over.idForNamespace(s.ns, spec.Parent.ID); over.ns == s.ns { // an entity is valid only in its own namespace
 			t.EntityID = cmp.Or(spec.EntityID, spec.Parent.EntityID)
 		}
-		if err := over.adopt(ctx, tx, spec.Parent, spec.Type); err != nil {
+		if err := over.registerParent(ctx, tx, spec.Parent, spec.Type); err != nil {
 			return nil, "", nil, err
 		}
 	}
@@ -77,8 +77,8 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	return t, raw, warnings, s.put(tx, t)
 }
 
-// whole rounds d up to seconds, without overflowing for the maximum duration.
-func whole(d time.Duration) int64 {
+// roundUpToSeconds rounds d up to seconds, without overflowing for the maximum duration.
+func roundUpToSeconds(d time.Duration) int64 {
 	n := int64(d / time.Second)
 	if d%time.Second > 0 {
 		n++
@@ -112,14 +112,14 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 		}
 		ttl = limit
 	}
-	t.TTL, t.Max = whole(ttl), whole(limit)
+	t.TTL, t.Max = roundUpToSeconds(ttl), roundUpToSeconds(limit)
 	t.Created, t.CreatedEarly = engine.RoundUp(now)
 	t.Expires, t.ExpiresEarly = t.Created+t.TTL, t.CreatedEarly
 	return warnings
 }
 
-// seconds converts n to a duration, without overflowing for any result of whole.
-func seconds(n int64) time.Duration {
+// secondsToDuration converts n to a duration, without overflowing for any result of roundUpToSeconds.
+func secondsToDuration(n int64) time.Duration {
 	return time.Duration(min(n, math.MaxInt64/int64(time.Second))) * time.Second
 }
 

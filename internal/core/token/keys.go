@@ -16,8 +16,8 @@ type keys struct {
 
 func keysOf(ns string) keys { return keys{ns: ns, suffix: lease.Suffix(ns), prefix: prefixOf(ns)} }
 
-// from returns one of k's token IDs in the form that namespace ns stores.
-func (k keys) from(ns, id string) string {
+// idForNamespace returns one of k's token IDs in the form that namespace ns stores.
+func (k keys) idForNamespace(ns, id string) string {
 	if ns == k.ns {
 		return id
 	}

@@ -110,7 +110,7 @@ func (k OldKeys) open(body string) (*Token, error) {
 		}
 		return err
 	})
-	t.TTL = whole(ttl)
+	t.TTL = roundUpToSeconds(ttl)
 	t.Max, t.Expires = t.TTL, t.Created+t.TTL
 	if err != nil || t.TTL == 0 {
 		return nil, ErrInvalid

@@ -4,4 +4,4 @@ package token
 const Length = len(Prefix) + 24
 
 // OTP makes a one-time password to XOR such a token with: random base62.
-func OTP() string { return random(Length) }
+func OTP() string { return randomBase62(Length) }

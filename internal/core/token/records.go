@@ -26,8 +26,8 @@ func (s *Records) At(ns string) *Records {
 	return &Records{keys: keysOf(ns), cache: s.cache, leases: lease.Open(ns), counter: s.counter}
 }
 
-// far resolves an ID that may have a namespace suffix. It returns that namespace's records and the bare ID.
-func (s *Records) far(id string) (*Records, string) {
+// resolveNamespacedID resolves an ID that may have a namespace suffix. It returns that namespace's records and the bare ID.
+func (s *Records) resolveNamespacedID(id string) (*Records, string) {
 	if bare, ns, ok := strings.Cut(id, "."); ok {
 		return s.At(ns), bare
 	}
@@ -46,15 +46,15 @@ func (AnyMount) Has(string) bool { return true }
 // ByID returns the token with that ID, or ErrInvalid. A token is invalid if it or an ancestor is revoked, has expired, or came from a
 // disabled mount. Revoking a parent or disabling an auth method therefore takes effect immediately.
 func (s *Records) ByID(ctx context.Context, tx *storage.Tx, id string, mounts Mounts) (*Token, error) {
-	t, err := s.alone(ctx, tx, id)
+	t, err := s.byIDShallow(ctx, tx, id)
 	if err != nil {
 		return nil, err
 	}
-	return s.whole(ctx, tx, t, mounts)
+	return s.checkAncestry(ctx, tx, t, mounts)
 }
 
-// whole returns t if its ancestors are valid, and the mounts of t and its ancestors exist.
-func (s *Records) whole(ctx context.Context, tx *storage.Tx, t *Token, mounts Mounts) (*Token, error) {
+// checkAncestry returns t if its ancestors are valid, and the mounts of t and its ancestors exist.
+func (s *Records) checkAncestry(ctx context.Context, tx *storage.Tx, t *Token, mounts Mounts) (*Token, error) {
 	for a, err := range s.Line(ctx, tx, t) {
 		if err != nil {
 			return nil, err
@@ -66,14 +66,14 @@ func (s *Records) whole(ctx context.Context, tx *storage.Tx, t *Token, mounts Mo
 	return t, nil
 }
 
-// alone is like ByID, but checks neither ancestors nor mounts.
-func (s *Records) alone(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
+// byIDShallow is like ByID, but checks neither ancestors nor mounts.
+func (s *Records) byIDShallow(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
 	key := s.recordKey(id)
 	t, version, err := s.cache.Get(ctx, tx, key, key, decode)
 	if err != nil {
 		return nil, err
 	}
-	if version == 0 || t.over(time.Now()) {
+	if version == 0 || t.expiredAt(time.Now()) {
 		return nil, ErrInvalid
 	}
 	return t, nil
@@ -84,8 +84,8 @@ func (s *Records) Line(ctx context.Context, tx *storage.Tx, t *Token) iter.Seq2[
 	return func(yield func(*Token, error) bool) {
 		err, at, id := error(nil), s, ""
 		for yield(t, err) && err == nil && t.Parent != "" {
-			at, id = at.far(t.Parent)
-			t, err = at.alone(ctx, tx, id)
+			at, id = at.resolveNamespacedID(t.Parent)
+			t, err = at.byIDShallow(ctx, tx, id)
 		}
 	}
 }
@@ -145,23 +145,23 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 	return storage.PutJSON(tx, s.recordKey(t.ID), next)
 }
 
-// Lend records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores: t, a batch
+// RecordLease records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores: t, a batch
 // token's parent, or "" for none. It returns ErrInvalid if the owner has just expired or been revoked.
-func (s *Records) Lend(ctx context.Context, tx *storage.Tx, t *Token, ns string) (owner string, err error) {
+func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns string) (owner string, err error) {
 	at, id := s, t.ID
 	if t.Type == Batch {
-		at, id = s.far(t.Parent)
+		at, id = s.resolveNamespacedID(t.Parent)
 	}
 	if id == "" {
 		return "", nil
 	}
-	have, err := at.alone(ctx, tx, id)
+	have, err := at.byIDShallow(ctx, tx, id)
 	if err != nil || have.HasLeases {
-		return at.from(ns, id), err
+		return at.idForNamespace(ns, id), err
 	}
 	next := *have
 	next.HasLeases = true
-	return at.from(ns, id), storage.PutJSON(tx, at.recordKey(id), next)
+	return at.idForNamespace(ns, id), storage.PutJSON(tx, at.recordKey(id), next)
 }
 
 // Revoke revokes t, and with it its children and leases; see ByID and SweepBroken.
@@ -195,7 +195,7 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	}
 	// An earlier release does not read the index of custom tokens. After a rollback, it may have created t with the value of an
 	// older token, which byHash would now find again.
-	older, err := s.indexed(ctx, tx, t.ID)
+	older, err := s.byIndex(ctx, tx, t.ID)
 	if err != nil || older == nil {
 		return err
 	}
@@ -208,8 +208,8 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 		if err != nil {
 			return err
 		}
-		at, id := s.far(strings.TrimPrefix(child, s.childKey(t.ID, "")))
-		c, err := at.alone(ctx, tx, id)
+		at, id := s.resolveNamespacedID(strings.TrimPrefix(child, s.childKey(t.ID, "")))
+		c, err := at.byIDShallow(ctx, tx, id)
 		if err == ErrInvalid {
 			continue
 		} else if err != nil {
@@ -229,12 +229,12 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 
 // ownKey returns t's key in its parent's index of children.
 func (s *Records) ownKey(t *Token) string {
-	over, parent := s.far(t.Parent)
-	return over.childKey(parent, s.from(over.ns, t.ID))
+	over, parent := s.resolveNamespacedID(t.Parent)
+	return over.childKey(parent, s.idForNamespace(over.ns, t.ID))
 }
 
-// stored returns the record of id, even if it has expired, or nil.
-func (s *Records) stored(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
+// loadRecord returns the record of id, even if it has expired, or nil.
+func (s *Records) loadRecord(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
 	key := s.recordKey(id)
 	t, _, err := s.cache.Get(ctx, tx, key, key, decode)
 	return t, err
@@ -242,17 +242,17 @@ func (s *Records) stored(ctx context.Context, tx *storage.Tx, id string) (*Token
 
 // CreatedAt returns when the token of id was created, or the zero time if there is no such token.
 func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time.Time, error) {
-	t, err := s.stored(ctx, tx, id)
+	t, err := s.loadRecord(ctx, tx, id)
 	if err != nil || t == nil {
 		return time.Time{}, err
 	}
 	return time.Unix(t.Created, -t.CreatedEarly), nil
 }
 
-// End revokes the token id, created at path, unless it came from a mount other than mount ("": any). It reports whether the token is
+// RevokeByID revokes the token id, created at path, unless it came from a mount other than mount ("": any). It reports whether the token is
 // gone.
-func (s *Records) End(ctx context.Context, tx *storage.Tx, path, id, mount string) (bool, error) {
-	t, err := s.stored(ctx, tx, id)
+func (s *Records) RevokeByID(ctx context.Context, tx *storage.Tx, path, id, mount string) (bool, error) {
+	t, err := s.loadRecord(ctx, tx, id)
 	switch {
 	case err != nil:
 		return false, err

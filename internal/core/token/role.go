@@ -85,12 +85,14 @@ func (r *Role) Path(name string) string {
 	return path
 }
 
-// Listed reports whether the role has a list of allowed policies.
-func (r *Role) Listed() bool { return len(r.AllowedPolicies)+len(r.AllowedPoliciesGlob) > 0 }
+// HasAllowedPolicies reports whether the role has a list of allowed policies.
+func (r *Role) HasAllowedPolicies() bool {
+	return len(r.AllowedPolicies)+len(r.AllowedPoliciesGlob) > 0
+}
 
 // Decides reports whether the role lists allowed or disallowed policies. If it does not, the creator's own policies are the limit.
 func (r *Role) Decides() bool {
-	return r.Listed() || len(r.DisallowedPolicies)+len(r.DisallowedPoliciesGlob) > 0
+	return r.HasAllowedPolicies() || len(r.DisallowedPolicies)+len(r.DisallowedPoliciesGlob) > 0
 }
 
 // Kind returns the type of a new token, given the type that the caller asked for.
@@ -111,7 +113,7 @@ func (r *Role) Check(policies []string) error {
 		switch {
 		case r.disallows(p):
 			return engine.Invalidf("token policy %q is disallowed by this role", p)
-		case r.Listed() && p != "default" && !matches(r.AllowedPolicies, r.AllowedPoliciesGlob, p):
+		case r.HasAllowedPolicies() && p != "default" && !matches(r.AllowedPolicies, r.AllowedPoliciesGlob, p):
 			return engine.Invalidf("the role does not allow the policy %q: its allowed_policies are %q, and its allowed_policies_glob is %q", p, r.AllowedPolicies, r.AllowedPoliciesGlob)
 		}
 	}
@@ -128,11 +130,11 @@ func (r *Role) AllowsAlias(name string) bool {
 }
 
 func matches(names, globs []string, policy string) bool {
-	return slices.Contains(names, policy) || slices.ContainsFunc(globs, func(g string) bool { return glob(g, policy) })
+	return slices.Contains(names, policy) || slices.ContainsFunc(globs, func(g string) bool { return matchesGlob(g, policy) })
 }
 
-// glob reports whether text matches pattern, in which '*' is a wildcard.
-func glob(pattern, text string) bool {
+// matchesGlob reports whether text matches pattern, in which '*' is a wildcard.
+func matchesGlob(pattern, text string) bool {
 	head, rest, found := strings.Cut(pattern, "*")
 	if !found {
 		return pattern == text

@@ -11,10 +11,10 @@ import (
 func VisitValid(ctx context.Context, store storage.Store, records *Records, mounts Mounts, visit func(*Token) error) error {
 	return storage.Begin(store).View(records.recordKey("")).Visit(ctx, func(_ string, value []byte) error {
 		t, err := decode(value)
-		if err != nil || t.Wraps || t.over(time.Now()) {
+		if err != nil || t.Wraps || t.expiredAt(time.Now()) {
 			return err
 		}
-		if _, err := records.whole(ctx, storage.Begin(store), t, mounts); err == ErrInvalid {
+		if _, err := records.checkAncestry(ctx, storage.Begin(store), t, mounts); err == ErrInvalid {
 			return nil
 		} else if err != nil {
 			return err

@@ -107,16 +107,16 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	if err != nil {
 		return nil, err
 	}
-	if t == nil || t.over(time.Now()) {
+	if t == nil || t.expiredAt(time.Now()) {
 		return nil, ErrInvalid
 	}
-	return s.whole(ctx, tx, t, mounts)
+	return s.checkAncestry(ctx, tx, t, mounts)
 }
 
 const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-// random returns n base-62 characters (5.95 bits each).
-func random(n int) string {
+// randomBase62 returns n base-62 characters (5.95 bits each).
+func randomBase62(n int) string {
 	out := make([]byte, 0, n)
 	var buf [64]byte
 	for len(out) < n {

@@ -21,8 +21,8 @@ type Sweeper struct{ records *Records }
 // Expire is the lease.Expirer of tokens.
 func (s Sweeper) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) error {
 	tx.Delete(it.Key())
-	at, id := s.records.far(it.ID)
-	t, err := at.stored(ctx, tx, id)
+	at, id := s.records.resolveNamespacedID(it.ID)
+	t, err := at.loadRecord(ctx, tx, id)
 	if err != nil || t == nil || t.Expires != it.At {
 		return err
 	}
@@ -37,7 +37,7 @@ func (s Sweeper) SweepBroken(ctx context.Context, store storage.Store) (int, err
 		if err != nil {
 			return total, err
 		}
-		at, parent := s.records.far(strings.TrimPrefix(broken, queues+"broken/"))
+		at, parent := s.records.resolveNamespacedID(strings.TrimPrefix(broken, queues+"broken/"))
 		for n := sweepBatch; n == sweepBatch; {
 			tx := storage.Begin(store)
 			if n, err = at.endBatch(ctx, store, tx, parent); err != nil {
@@ -66,8 +66,8 @@ func (s *Records) endBatch(ctx context.Context, store storage.Store, tx *storage
 		if err != nil || n == sweepBatch {
 			return n, err
 		}
-		at, id := s.far(strings.TrimPrefix(child, prefix))
-		t, err := at.stored(ctx, tx, id)
+		at, id := s.resolveNamespacedID(strings.TrimPrefix(child, prefix))
+		t, err := at.loadRecord(ctx, tx, id)
 		if err != nil {
 			return n, err
 		}
@@ -89,7 +89,7 @@ func (s *Records) endBatch(ctx context.Context, store storage.Store, tx *storage
 			return n, err
 		}
 		if l != nil && !l.Over(time.Now()) {
-			if err := book.End(tx, l); err != nil {
+			if err := book.Expire(tx, l); err != nil {
 				return n, err
 			}
 		}
@@ -158,8 +158,8 @@ func (s Sweeper) tidyOne(ctx context.Context, tx *storage.Tx, key string, find f
 	if err != nil || id == "" {
 		return 0, err
 	}
-	at, id := s.records.far(id)
-	t, err := at.stored(ctx, tx, id)
+	at, id := s.records.resolveNamespacedID(id)
+	t, err := at.loadRecord(ctx, tx, id)
 	if err != nil || t != nil {
 		return 0, err
 	}

@@ -84,15 +84,15 @@ func (t *Token) Left(now time.Time) time.Duration {
 	return max(0, t.ExpiresAt().Sub(now))
 }
 
-// Granted is the TTL from the token's creation or last renewal, rounded down to seconds; 0 if it never expires.
-func (t *Token) Granted() time.Duration {
+// GrantedTTL is the TTL from the token's creation or last renewal, rounded down to seconds; 0 if it never expires.
+func (t *Token) GrantedTTL() time.Duration {
 	switch {
 	case t.Expires == 0:
 		return 0
 	case t.Renewed != 0:
 		return t.ExpiresAt().Sub(t.RenewedAt()).Truncate(time.Second)
 	}
-	return seconds(t.TTL)
+	return secondsToDuration(t.TTL)
 }
 
 // Allows reports whether the token's bound CIDRs allow addr.
@@ -110,7 +110,7 @@ func parseCIDR(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-func (t *Token) over(now time.Time) bool { return t.Expires != 0 && !now.Before(t.ExpiresAt()) }
+func (t *Token) expiredAt(now time.Time) bool { return t.Expires != 0 && !now.Before(t.ExpiresAt()) }
 
 // ErrInvalid means that the token does not exist, has expired or was revoked. Clients match on its text.
 var ErrInvalid error = &engine.Error{Kind: engine.Denied, Text: "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}

@@ -112,7 +112,7 @@ func TestGlob(t *testing.T) {
 		{"a", "a", true}, {"a", "b", false}, {"*", "", true}, {"a*", "a", true}, {"a*", "ba", false}, {"*a", "ba", true}, {"*a", "ab", false},
 		{"a*c", "abc", true}, {"a*c", "ac", true}, {"aa*aa", "aaa", false}, {"a*b*c", "a-b-b-c", true}, {"a*b*c", "a-c-b", false}, {"**", "x", true}, {"*ab*ab", "ab", false},
 	} {
-		if got := glob(c.pattern, c.text); got != c.want {
+		if got := matchesGlob(c.pattern, c.text); got != c.want {
 			t.Errorf("%q matches %q: %v", c.pattern, c.text, got)
 		}
 	}

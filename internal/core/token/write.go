@@ -13,9 +13,9 @@ import (
 // maxDepth is the maximum number of ancestors of a token.
 const maxDepth = 64
 
-// adopt checks that parent may create a token of that kind, and marks it as having children. A concurrent revocation of the parent
+// registerParent checks that parent may create a token of that kind, and marks it as having children. A concurrent revocation of the parent
 // conflicts with tx, so no child is left behind.
-func (s *Records) adopt(ctx context.Context, tx *storage.Tx, parent *Token, kind string) error {
+func (s *Records) registerParent(ctx context.Context, tx *storage.Tx, parent *Token, kind string) error {
 	if parent.Type == Batch {
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	}
@@ -64,19 +64,19 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	}
 	now := time.Now()
 	next := *t
-	ttl := seconds(cmp.Or(whole(increment), t.TTL))
+	ttl := secondsToDuration(cmp.Or(roundUpToSeconds(increment), t.TTL))
 	age := now.Sub(t.CreatedAt())
 	var warnings []string
 	if t.Period > 0 {
-		ttl = seconds(min(t.Period, t.Max))
-	} else if left := seconds(t.Max) - age; ttl > left {
+		ttl = secondsToDuration(min(t.Period, t.Max))
+	} else if left := secondsToDuration(t.Max) - age; ttl > left {
 		if increment > 0 { // a caller who asked for no TTL needs no warning
 			warnings = append(warnings, lease.CappedWarning(increment, left))
 		}
 		ttl = left
 	}
 	if t.ExplicitMaxTTL > 0 {
-		ttl = min(ttl, seconds(t.ExplicitMaxTTL)-age)
+		ttl = min(ttl, secondsToDuration(t.ExplicitMaxTTL)-age)
 	}
 	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
 		return nil, nil, engine.Invalidf("the token is older than the maximum TTL that applies to it, so it cannot be renewed: log in again before the token expires")

@@ -65,7 +65,7 @@ func TestReplace(t *testing.T) {
 		{[]volume.File{file("a", "2", 0o640), file("c", "2", 0o600)}, []string{"a=2 640", "c=2 600"}},
 		{[]volume.File{file("a/b", "3", 0o640)}, []string{"a/b=3 640"}},
 	} {
-		if err := replace(dir, step.files, os.Getgid()); err != nil {
+		if err := replaceFiles(dir, step.files, os.Getgid()); err != nil {
 			t.Fatal(err)
 		}
 		if got := listFiles(t, dir); !slices.Equal(got, step.want) {

@@ -182,7 +182,7 @@ func (v *publishedVolume) write(files []volume.File) error {
 	if sum == v.lastSum {
 		return nil
 	}
-	if err := replace(v.path, files, v.group); err != nil {
+	if err := replaceFiles(v.path, files, v.group); err != nil {
 		return err
 	}
 	v.lastSum = sum

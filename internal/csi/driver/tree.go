@@ -15,9 +15,9 @@ import (
 // Applications watch this link to detect that the files have changed.
 const dataLink = "..data"
 
-// replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. group is the
+// replaceFiles atomically replaces the content of dir with files, so a reader sees either all old or all new files. group is the
 // group ID of the files; -1 leaves them in root's group.
-func replace(dir string, files []volume.File, group int) error {
+func replaceFiles(dir string, files []volume.File, group int) error {
 	newDir, err := os.MkdirTemp(dir, "..")
 	if err != nil {
 		return err

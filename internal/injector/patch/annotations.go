@@ -112,8 +112,8 @@ func (n *annotationSet) keyFor(family, name string) string {
 	return family
 }
 
-// families returns the prefixes of the per-secret annotations. A full annotation name ends with the secret's name.
-func families() []string {
+// perSecretPrefixes returns the prefixes of the per-secret annotations. A full annotation name ends with the secret's name.
+func perSecretPrefixes() []string {
 	return []string{
 		"agent-inject-secret", "agent-inject-template-file", "agent-inject-template", "agent-inject-file", "agent-inject-command", "agent-inject-perms",
 		"agent-template-left-delim", "agent-template-right-delim", "error-on-missing-key", "secret-volume-path", "preserve-secret-case",
@@ -126,14 +126,14 @@ func (n *annotationSet) check() error {
 		if n.read[key] {
 			continue
 		}
-		index := slices.IndexFunc(families(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
+		index := slices.IndexFunc(perSecretPrefixes(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
 		switch {
 		case index < 0:
 			n.fail(key, "unknown annotation: correct its name, or remove it")
-		case key == families()[index]:
+		case key == perSecretPrefixes()[index]:
 			n.fail(key, "the annotation must end with the name of a secret: use %s-NAME", key)
 		default:
-			name := strings.TrimPrefix(key, families()[index]+"-")
+			name := strings.TrimPrefix(key, perSecretPrefixes()[index]+"-")
 			n.fail(key, "there is no secret %q in the annotations: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}

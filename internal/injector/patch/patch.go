@@ -41,7 +41,7 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 		return nil, nil
 	}
 	d := &builder{pod: p, annotations: n, cluster: cluster}
-	steps, kind := d.steps()
+	steps, kind := d.patchOperations()
 	if err := n.check(); err != nil {
 		return nil, err
 	}
@@ -63,8 +63,8 @@ type builder struct {
 	mounts     []object // the agent's volume mounts
 }
 
-// steps returns the patch operations and the value for [Change.Kind].
-func (d *builder) steps() (steps []operation, kind string) {
+// patchOperations returns the patch operations and the value for [Change.Kind].
+func (d *builder) patchOperations() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
 	if initOnly && !prePopulate {

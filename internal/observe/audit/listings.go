@@ -10,12 +10,12 @@ import (
 // needs a hash. For 10,000 keys, hashing costs forty times as much as the response.
 type listings struct {
 	mu   sync.Mutex
-	kept [4]recorded
+	kept [4]cachedListing
 	next int // the one to be replaced
 }
 
-// recorded is an immutable response and its audit form.
-type recorded struct {
+// cachedListing is an immutable response and its audit form.
+type cachedListing struct {
 	data, text []byte
 	plain      []string
 	numbers    bool // numbers are not hashed
@@ -38,7 +38,7 @@ func (l *listings) append(dst, data []byte, w *walker) []byte {
 	begin := len(dst)
 	dst = w.append(dst, data)
 	if text := dst[begin:]; max(len(text), len(data)) <= longestRecorded {
-		l.keep(recorded{data, bytes.Clone(text), w.plain, w.keepNumbers})
+		l.put(cachedListing{data, bytes.Clone(text), w.plain, w.keepNumbers})
 	}
 	return dst
 }
@@ -55,7 +55,7 @@ func (l *listings) find(data []byte, w *walker) []byte {
 	return nil
 }
 
-func (l *listings) keep(r recorded) {
+func (l *listings) put(r cachedListing) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept[l.next] = r

@@ -82,7 +82,7 @@ var errRotated = invalidf("cursor belongs to another file: the log was rotated, 
 
 // scan reads this node's file. An error gives the details of Scan.Failure.
 func (d *Devices) scan(ctx context.Context, q Query) (Scan, error) {
-	dev, err := d.searchable(q.Device)
+	dev, err := d.searchableDevice(q.Device)
 	if err != nil {
 		return Scan{Failure: noDevice}, err
 	}
@@ -104,8 +104,8 @@ func (d *Devices) scan(ctx context.Context, q Query) (Scan, error) {
 	return Scan{Failure: unreadable}, fmt.Errorf("audit: search: %w", err)
 }
 
-// searchable is the file device at path.
-func (d *Devices) searchable(path string) (*device, error) {
+// searchableDevice is the file device at path.
+func (d *Devices) searchableDevice(path string) (*device, error) {
 	if path != "" {
 		clean, err := CleanPath(path)
 		if err != nil {
@@ -178,10 +178,10 @@ func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) err
 		}
 		s.Start = from.offset
 	}
-	b := &backwards{from: f, offset: s.Start}
+	b := &reverseReader{from: f, offset: s.Start}
 	s.End = progress{Offset: s.Start, Time: math.MaxInt64}
 	for b.offset > 0 && len(s.Matches) < min(q.Limit, maxFound) && s.Start-b.offset < maxScan && ctx.Err() == nil {
-		line, err := b.line()
+		line, err := b.previousLine()
 		if err != nil {
 			return err
 		}
@@ -242,7 +242,7 @@ func (q *Query) matches(line []byte) (at time.Time, wanted, ok bool) {
 	}
 	wanted = (q.To.IsZero() || !h.Time.After(q.To)) && (q.Type == "" || h.Type == q.Type) && (q.Operation == "" || h.Request.Operation == q.Operation) &&
 		q.matchesPath(&h) && (q.Request == "" || h.Request.ID == q.Request) && (!q.ErrorsOnly || h.Error != "") &&
-		(q.Name == "" || h.Auth.is(q.Name) || h.Response.Auth.is(q.Name))
+		(q.Name == "" || h.Auth.hasName(q.Name) || h.Response.Auth.hasName(q.Name))
 	return h.Time, wanted, true
 }
 
@@ -266,7 +266,7 @@ func (q *Query) matchesPath(h *head) bool {
 	return strings.Contains(q.PathPrefix, "/") && (strings.HasPrefix(relative, q.PathPrefix) || len(q.PathPrefix) > len(full)-len(relative) && strings.HasPrefix(full, q.PathPrefix))
 }
 
-func (p person) is(name string) bool {
+func (p person) hasName(name string) bool {
 	name = strings.ToLower(name)
 	if p.EntityID == name || strings.Contains(strings.ToLower(p.DisplayName), name) {
 		return true
@@ -279,17 +279,17 @@ func (p person) is(name string) bool {
 	return false
 }
 
-// backwards reads the lines of a file from its end to its begin.
-type backwards struct {
+// reverseReader reads the lines of a file from its end to its begin.
+type reverseReader struct {
 	from   io.ReaderAt
 	offset int64  // of the begin of the line returned last
 	buf    []byte // what of the file stands before offset, as far as it was read
 }
 
-// line returns the line before the last one; io.EOF where the file begins. One
+// previousLine returns the line before the last one; io.EOF where the file begins. One
 // that is longer than maxRecord, or is still being written, comes as empty. The
 // bytes are overwritten by the next call.
-func (b *backwards) line() ([]byte, error) {
+func (b *reverseReader) previousLine() ([]byte, error) {
 	if b.offset == 0 {
 		return nil, io.EOF
 	}

@@ -211,10 +211,10 @@ func FuzzBackwards(f *testing.F) {
 				want = append(want, "") // is being written
 			}
 		}
-		b := &backwards{from: bytes.NewReader(data), offset: int64(len(data))}
+		b := &reverseReader{from: bytes.NewReader(data), offset: int64(len(data))}
 		var got []string
 		for {
-			line, err := b.line()
+			line, err := b.previousLine()
 			if err == io.EOF {
 				break
 			}

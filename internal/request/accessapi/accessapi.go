@@ -31,7 +31,7 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 	return []engine.Route{
 		{
 			Path: "access/who", Help: "List the policies, roles, groups, entities and tokens that have access to a path.", Sudo: true, AnyNode: true,
-			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(who),
+			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(handleWho),
 		},
 		{
 			Path: "access/explain-self", Help: "Explain why a request is allowed or denied for the calling token.", Self: true, AnyNode: true,

@@ -28,8 +28,8 @@ func newChecker(s *scope, q *query) *checker {
 // path is the request's path as the holders' policies name it.
 func (k *checker) path() string { return k.prefix + k.target.Path }
 
-// matters reports whether a rule with this prefix can affect the request.
-func (k *checker) matters(prefix string) bool {
+// prefixApplies reports whether a rule with this prefix can affect the request.
+func (k *checker) prefixApplies(prefix string) bool {
 	return strings.HasPrefix(k.path(), prefix) || strings.HasPrefix(k.prefix+k.target.Canonical, prefix)
 }
 
@@ -68,7 +68,7 @@ func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
 		return g, false
 	}
 	g.Rules = []accessreport.Rule{{Path: "*", Capabilities: []string{"root"}, Policy: "root"}}
-	if rule := set.acl.Deciding(k.target.Operation, k.path()); rule != nil {
+	if rule := set.acl.DecidingRule(k.target.Operation, k.path()); rule != nil {
 		g.Rules = set.sources(rule.Path)
 	}
 	g.Restrictions = restrictions(set.acl, k.prefix, k.target)

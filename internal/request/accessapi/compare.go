@@ -46,7 +46,7 @@ func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Ch
 	}
 	rules := slices.DeleteFunc(slices.Clone(d.changed.Rules), func(r policy.Rule) bool { return r.Templated() })
 	if d.changed.Templated() {
-		for _, p := range h.fill([]*policy.Policy{d.changed}) {
+		for _, p := range h.expandTemplates([]*policy.Policy{d.changed}) {
 			rules = slices.Concat(rules, p.Rules, p.Limits)
 		}
 	}
@@ -96,7 +96,7 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 // changeKind returns a value of Change.Change, or "" if the access stays the same.
 func changeKind(before, after []*policy.ACL, t call.Target) string {
 	sameConstraints := func(a, b *policy.ACL) bool {
-		x, y := a.Deciding(t.Operation, t.Path), b.Deciding(t.Operation, t.Path)
+		x, y := a.DecidingRule(t.Operation, t.Path), b.DecidingRule(t.Operation, t.Path)
 		if x != nil && y != nil && t.Operation == engine.Subscribe {
 			return slices.Equal(x.EventTypes, y.EventTypes)
 		}

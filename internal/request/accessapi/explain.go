@@ -104,8 +104,8 @@ func (e *explainer) load(ctx context.Context, mayRead func(string) bool) error {
 	return nil
 }
 
-// show returns a merged rule for the response, with its sources if the caller may know them.
-func (e *explainer) show(r *policy.Rule) []accessreport.Rule {
+// describeRule returns a merged rule for the response, with its sources if the caller may know them.
+func (e *explainer) describeRule(r *policy.Rule) []accessreport.Rule {
 	if e.seesAll {
 		return e.set.sources(r.Path)
 	}
@@ -134,7 +134,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 	op := e.target.Operation
 	e.out.Allowed, e.out.Rules, e.out.Conditions = true, g.Rules, g.Conditions
 	if !e.seesAll { // report only what trying the request would show
-		e.out.Rules = e.show(e.set.acl.Deciding(op, e.path()))
+		e.out.Rules = e.describeRule(e.set.acl.DecidingRule(op, e.path()))
 		passes := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
 		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool { return name == "parameters" || name == "list_filter" })
 		if !passes {
@@ -160,10 +160,10 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 
 func (e *explainer) explainDenial() {
 	op, path := e.target.Operation, e.path()
-	rule := e.set.acl.Deciding(op, path)
+	rule := e.set.acl.DecidingRule(op, path)
 	if e.suffices(rule) { // so the denial comes from the path's canonical form
 		path = e.prefix + e.target.Canonical
-		rule = e.set.acl.Lowercased().Deciding(op, path)
+		rule = e.set.acl.Lowercased().DecidingRule(op, path)
 	}
 	switch _, constrained := e.target.Recovers(e.set.acl, e.prefix); {
 	case rule == nil:
@@ -183,7 +183,7 @@ func (e *explainer) explainDenial() {
 		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
 	}
 	if rule != nil {
-		e.out.Rules = e.show(rule)
+		e.out.Rules = e.describeRule(rule)
 	}
 	e.addHints(path, rule)
 }

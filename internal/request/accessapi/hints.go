@@ -17,7 +17,7 @@ const maxHints = 20
 func (e *explainer) hint(code string, rule *policy.Rule, format string, args ...any) {
 	h := accessreport.Hint{Code: code, Message: fmt.Sprintf(format, args...)}
 	if rule != nil {
-		h.Rules = e.show(rule)
+		h.Rules = e.describeRule(rule)
 	}
 	if len(e.out.Hints) < maxHints {
 		e.out.Hints = append(e.out.Hints, h)
@@ -50,7 +50,7 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 func (e *explainer) hintAtKV(mount, path string) {
 	op, rest := e.target.Operation, strings.TrimPrefix(path, mount)
 	misplacedAt := func(other string) *policy.Rule {
-		if r := e.set.acl.Deciding(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
+		if r := e.set.acl.DecidingRule(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
 			return r
 		}
 		return nil
@@ -83,7 +83,7 @@ func (e *explainer) hintAtOtherWrite() {
 	if op := e.target.Operation; op != engine.Create && op != engine.Update || e.target.Route == nil {
 		return
 	}
-	switch r := e.set.acl.Deciding(engine.Update, e.path()); {
+	switch r := e.set.acl.DecidingRule(engine.Update, e.path()); {
 	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
 	case e.target.Route.Exists != nil:
 		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of these capabilities.")
@@ -149,7 +149,7 @@ func (e *explainer) hintAtPolicies(path string) {
 	for _, name := range e.missing {
 		e.hint("missing_policy", nil, "The policy %q is assigned, but it does not exist.", name)
 	}
-	if slices.ContainsFunc(e.holder.fill(e.visible.policies), func(p *policy.Policy) bool { return p != nil && p.DeniesAll }) {
+	if slices.ContainsFunc(e.holder.expandTemplates(e.visible.policies), func(p *policy.Policy) bool { return p != nil && p.DeniesAll }) {
 		e.out.Suggestion = ""
 		e.hint("unreadable_policy", nil, "The templated paths of the policies expand to more than %d MiB, so everything is denied. Use fewer templated rules.", policy.MaxFilledPaths>>20)
 	}

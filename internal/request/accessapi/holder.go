@@ -56,7 +56,7 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
 		name := h.aliasTemplate() + "metadata." + key
-		if fixed, ok := h.login().Metadata[key]; ok && fixed == value || h.varies(key) && !h.shared.hasSeveralSources(name) {
+		if fixed, ok := h.login().Metadata[key]; ok && fixed == value || h.metadataVaries(key) && !h.shared.hasSeveralSources(name) {
 			own.Metadata[key] = value
 		} else if !h.shared.canSet(name, value) {
 			return nil, false

@@ -20,8 +20,8 @@ func (h *holder) login() engine.Login {
 	return *h.role.Login
 }
 
-// varies reports whether the role h can set the metadata key to a value that is known only at login.
-func (h *holder) varies(key string) bool {
+// metadataVaries reports whether the role h can set the metadata key to a value that is known only at login.
+func (h *holder) metadataVaries(key string) bool {
 	l := h.login()
 	_, fixed := l.Metadata[key]
 	return !fixed && (l.AnyKey || slices.Contains(l.VariableKeys, key))
@@ -32,7 +32,7 @@ func (h *holder) metadataAfter(last map[string]string) map[string]string {
 	metadata := map[string]string{}
 	maps.Copy(metadata, h.login().Metadata)
 	for key, value := range last {
-		if h.varies(key) {
+		if h.metadataVaries(key) {
 			metadata[key] = value
 		}
 	}
@@ -80,7 +80,7 @@ func (h *holder) metadataSignature(templates []string) (text string) {
 	for _, name := range templates {
 		if key, ok := h.metadataKeyOf(name); ok {
 			value, fixed := h.login().Metadata[key]
-			text += fmt.Sprintf("%t %t %q", h.varies(key), fixed, value)
+			text += fmt.Sprintf("%t %t %q", h.metadataVaries(key), fixed, value)
 		}
 	}
 	return text
@@ -108,8 +108,8 @@ func (h *holder) valuesWith(bindings policy.Bindings) policy.Values {
 	}
 }
 
-// fill returns the templated rules of ps with the values of h.
-func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
+// expandTemplates returns the templated rules of ps with the values of h.
+func (h *holder) expandTemplates(ps []*policy.Policy) []*policy.Policy {
 	switch {
 	case h.caller != nil:
 		return acl.Fill(ps, h.caller)
@@ -119,7 +119,7 @@ func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
 	return nil
 }
 
-func (h *holder) compile(ps []*policy.Policy) ruleSet { return compile(ps, h.fill(ps)) }
+func (h *holder) compile(ps []*policy.Policy) ruleSet { return compile(ps, h.expandTemplates(ps)) }
 
 // compileWith is like compile, but bindings override the values of h.
 func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) ruleSet {

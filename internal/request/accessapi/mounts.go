@@ -10,31 +10,31 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// mounted is a mount that policies in the request's namespace can refer to.
-type mounted struct {
+// visibleMount is a mount that policies in the request's namespace can refer to.
+type visibleMount struct {
 	*mount.Mounted // nil for a whole namespace that is locked, or that the caller may not inspect
 	place          *call.Place
 	path           string // relative to the request's namespace
 }
 
 // mountsBelow returns the mounts of the request's namespace and of those below it, sorted by path.
-func mountsBelow(ctx context.Context, c *call.Call, req *engine.Request) ([]mounted, error) {
-	var all []mounted
+func mountsBelow(ctx context.Context, c *call.Call, req *engine.Request) ([]visibleMount, error) {
+	var all []visibleMount
 	for _, n := range append(c.Tree.Below(c.Here, false), c.Here) {
 		prefix := n.Path[len(c.Here.Path):]
-		place, err := inspect(ctx, c, req, n)
+		place, err := authorizeNamespace(ctx, c, req, n)
 		if err != nil {
 			return nil, err
 		}
 		if place == nil {
-			all = append(all, mounted{path: prefix})
+			all = append(all, visibleMount{path: prefix})
 			continue
 		}
 		for path, m := range place.Routing.All() {
-			all = append(all, mounted{m, place, prefix + path})
+			all = append(all, visibleMount{m, place, prefix + path})
 		}
 	}
-	slices.SortFunc(all, func(a, b mounted) int { return strings.Compare(a.path, b.path) })
+	slices.SortFunc(all, func(a, b visibleMount) int { return strings.Compare(a.path, b.path) })
 	return all, nil
 }
 

@@ -20,14 +20,14 @@ const (
 	omitsInReview   = "Batch tokens and other namespaces are not included."
 )
 
-// omit records something that the report leaves out or cannot know.
-func (s *scope) omit(text string) {
+// recordOmission records something that the report leaves out or cannot know.
+func (s *scope) recordOmission(text string) {
 	if !slices.Contains(s.omissions, text) {
 		s.omissions = append(s.omissions, text)
 	}
 }
 
-// warn is like omit, but also adds a warning to the response. Use it for unusual cases and those specific to a change.
+// warn is like recordOmission, but also adds a warning to the response. Use it for unusual cases and those specific to a change.
 func (s *scope) warn(text string) {
 	if !slices.Contains(s.omissions, text) {
 		s.omissions, s.warnings = append(s.omissions, text), append(s.warnings, text)
@@ -69,7 +69,7 @@ func (s *scope) omitLogins(h *holder) {
 	}
 	mount := s.Here.Path + strings.TrimSuffix(h.Path, h.role.Path)
 	if h.login().Groups {
-		s.omit(fmt.Sprintf("The groups of a login at %s are known only at login. A role is checked without the policies and metadata of groups that a login would join.", mount))
+		s.recordOmission(fmt.Sprintf("The groups of a login at %s are known only at login. A role is checked without the policies and metadata of groups that a login would join.", mount))
 	}
 	for _, name := range s.templateNames() {
 		for _, text := range h.unknownsOf(name, mount) {
@@ -89,7 +89,7 @@ func (h *holder) unknownsOf(template, mount string) (texts []string) {
 		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", key, mount)}
 	}
 	key, ok := h.metadataKeyOf(template)
-	if ok && h.varies(key) {
+	if ok && h.metadataVaries(key) {
 		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
 	}
 	if ok && h.shared.differs(template) {
@@ -104,13 +104,13 @@ func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
 	for r := range rules {
 		names = append(names, r.Templates()...)
 		if r.Options().Wildcards {
-			s.omit(`A policy allows wildcards in the values of its templates. For future logins, values such as "team-*" were not tried.`)
+			s.recordOmission(`A policy allows wildcards in the values of its templates. For future logins, values such as "team-*" were not tried.`)
 		}
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		for _, text := range s.unknown[name] {
-			s.omit(text)
+			s.recordOmission(text)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func (k *checker) omitForRole(h *holder) {
 	k.omitLogins(h)
 	k.omitTemplates(k.matchingRules)
 	if h.role.Alias == "" && h.caller == nil {
-		k.omit("The role does not determine the entity, so the policies of entities and their groups are not included. For an exact result, check a token.")
+		k.recordOmission("The role does not determine the entity, so the policies of entities and their groups are not included. For an exact result, check a token.")
 	}
 }
 
@@ -134,13 +134,13 @@ func (d *dryRunner) omitRecovery() {
 	}
 	for r := range d.heldRules {
 		if r.Allows(engine.Recover) { // a changed rule can uncover it, or add read to it
-			d.omit(omitsDeleted)
+			d.recordOmission(omitsDeleted)
 		}
 	}
 }
 
 // omitOtherPaths warns about mounts where a changed rule matches anything but KV secrets.
-func (d *dryRunner) omitOtherPaths(mounts []mounted) {
+func (d *dryRunner) omitOtherPaths(mounts []visibleMount) {
 	var paths []string
 	for _, m := range mounts {
 		if m.Mounted == nil { // loadSecrets warns about it

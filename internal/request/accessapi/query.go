@@ -105,7 +105,7 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 		return nil, cmp.Or(err, c.Tree.Refusal(n, false))
 	}
 	if privileged {
-		inspected, err := inspect(ctx, c, req, n)
+		inspected, err := authorizeNamespace(ctx, c, req, n)
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ import (
 // reviewer finds what needs attention in one namespace.
 type reviewer struct {
 	*scope
-	mounts   []mounted
+	mounts   []visibleMount
 	limit    int // findings per code
 	findings map[string][]accessreport.Finding
 	counts   map[string]int

@@ -167,7 +167,7 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 		if err := s.setEntity(ctx, h, id); err != nil {
 			return err
 		}
-		for _, each := range append([]*holder{h}, logins.of(h)...) {
+		for _, each := range append([]*holder{h}, logins.holdersFor(h)...) {
 			if err := visit(each); err != nil {
 				return err
 			}
@@ -186,9 +186,9 @@ func (l templatedLogins) add(role *holder, key string) {
 	l[role.mountAccessor][key] = append(l[role.mountAccessor][key], role)
 }
 
-// of returns a holder for each policy set that an entity can get by logging in. If a login replaces the
+// holdersFor returns a holder for each policy set that an entity can get by logging in. If a login replaces the
 // stored metadata and a later login can restore it, there is also a holder with the stored metadata.
-func (l templatedLogins) of(entity *holder) (out []*holder) {
+func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 	if entity.caller == nil {
 		return nil
 	}

@@ -65,13 +65,13 @@ func (a action) String() string {
 
 // secretIndex holds the sorted names of one KV mount.
 type secretIndex struct {
-	mounted
+	visibleMount
 	secrets, folders []string
 	actions          []action
 }
 
 // loadSecrets indexes the KV mounts that overlap the prefixes.
-func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefixSet) ([]secretIndex, error) {
+func loadSecrets(ctx context.Context, s *scope, mounts []visibleMount, prefixes prefixSet) ([]secretIndex, error) {
 	var indexes []secretIndex
 	size := 0
 	for _, m := range mounts {
@@ -86,7 +86,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 		if !ok {
 			continue
 		}
-		index := secretIndex{mounted: m, actions: slices.DeleteFunc(actionsOf(m.Mounted), func(a action) bool {
+		index := secretIndex{visibleMount: m, actions: slices.DeleteFunc(actionsOf(m.Mounted), func(a action) bool {
 			return !s.anyRuleAllows(a.op) || a.snapshot && !s.anyRuleAllows(engine.Recover)
 		})}
 		for name, err := range lister.SecretNames(ctx, engineRequest(s.store, m.place, m.Mounted), "") {

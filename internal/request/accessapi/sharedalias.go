@@ -44,7 +44,7 @@ func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister en
 			a.fixed[name][value]++
 		}
 		for _, name := range names {
-			if key, ok := h.metadataKeyOf(name); ok && h.varies(key) {
+			if key, ok := h.metadataKeyOf(name); ok && h.metadataVaries(key) {
 				a.variable[name]++
 				if source, chosen := h.login().Sources[key]; chosen {
 					a.sources[name][source] = true

@@ -24,7 +24,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	case "role":
 		s := newScope(c, &c.Place)
 		k := newChecker(s, q)
-		if err := s.loadPolicies(ctx, k.matters); err != nil { // a token role's globs match against them
+		if err := s.loadPolicies(ctx, k.prefixApplies); err != nil { // a token role's globs match against them
 			return nil, nil, err
 		}
 		h, err := findRole(ctx, k, strings.Trim(req.Data.String("role"), "/"))
@@ -37,7 +37,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	if err != nil {
 		return nil, nil, err
 	}
-	if place, err := inspect(ctx, c, req, home.Here); err != nil || place == nil {
+	if place, err := authorizeNamespace(ctx, c, req, home.Here); err != nil || place == nil {
 		return nil, nil, cmp.Or(err, engine.Errorf(engine.Denied, "permission denied: the token being checked belongs to the namespace %s, and you are not allowed to run this report there", home.Here.Path))
 	}
 	s := newScope(c, home)

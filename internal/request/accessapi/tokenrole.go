@@ -70,7 +70,7 @@ func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *h
 	switch {
 	case slices.Contains(r.AllowedPoliciesGlob, "*"):
 		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies_glob"}
-	case r.Decides() && !r.Listed():
+	case r.Decides() && !r.HasAllowedPolicies():
 		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies"}
 	}
 	if slices.Contains(r.AllowedEntityAliases, "*") {

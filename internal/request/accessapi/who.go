@@ -19,7 +19,7 @@ type whoReport struct {
 	tokens tokenGroups
 }
 
-func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	limit, err := readLimit(req, "limit")
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 		q.warnings = append(q.warnings, caveat)
 	}
 	for _, n := range c.Tree.Line(q.place.Here) { // a policy applies in its namespace and below
-		place, err := inspect(ctx, c, req, n)
+		place, err := authorizeNamespace(ctx, c, req, n)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func (q *query) caveat() string {
 }
 
 func (r *whoReport) collect(ctx context.Context, k *checker) error {
-	if err := k.loadPolicies(ctx, k.matters); err != nil {
+	if err := k.loadPolicies(ctx, k.prefixApplies); err != nil {
 		return err
 	}
 	listed := "" // the last holder with access, so that its variants do not repeat it
@@ -101,8 +101,8 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 	})
 }
 
-// inspect returns the namespace n if the caller may send req there too; otherwise nil.
-func inspect(ctx context.Context, c *call.Call, req *engine.Request, n *namespace.Namespace) (*call.Place, error) {
+// authorizeNamespace returns the namespace n if the caller may send req there too; otherwise nil.
+func authorizeNamespace(ctx context.Context, c *call.Call, req *engine.Request, n *namespace.Namespace) (*call.Place, error) {
 	if n == c.Here {
 		return &c.Place, nil
 	}

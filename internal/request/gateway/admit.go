@@ -34,14 +34,14 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 		return v, err
 	}
 	if v.route == nil || !v.route.Public || v.route.Self && (req.Token != "" || req.Caller != nil) {
-		if err := a.identify(ctx, v); err != nil {
+		if err := a.identifyCaller(ctx, v); err != nil {
 			return v, err
 		}
 	}
 	if err := checkPublicLimits(v); err != nil {
 		return v, err
 	}
-	v.engReq = prepare(v, rest)
+	v.engReq = buildEngineRequest(v, rest)
 	v.engReq.Listings = a.listings
 	if err := v.decode(params); err != nil {
 		// Authorize first, so that a validation error reveals nothing to an unauthorized caller.
@@ -50,7 +50,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 		}
 		return v, err
 	}
-	if err := v.settle(ctx); err != nil {
+	if err := v.resolveOperation(ctx); err != nil {
 		return v, err
 	}
 	if err := v.authorize(); err != nil {
@@ -98,9 +98,9 @@ func match(v *visit) (rest string, params map[string]string) {
 	return rest, params
 }
 
-// identify authenticates the caller and loads their ACL.
-func (a *admission) identify(ctx context.Context, v *visit) error {
-	err := a.places.enter(ctx, v)
+// identifyCaller authenticates the caller and loads their ACL.
+func (a *admission) identifyCaller(ctx context.Context, v *visit) error {
+	err := a.places.authenticateCaller(ctx, v)
 	if err != nil {
 		return v.unusable(err)
 	}
@@ -108,12 +108,12 @@ func (a *admission) identify(ctx context.Context, v *visit) error {
 	return err
 }
 
-// prepare builds the engine's request, without decoded parameters. rest is the mount-relative path.
-func prepare(v *visit, rest string) *engine.Request {
+// buildEngineRequest builds the engine's request, without decoded parameters. rest is the mount-relative path.
+func buildEngineRequest(v *visit, rest string) *engine.Request {
 	req := v.req
 	out := &engine.Request{Operation: req.Operation, Path: rest, Namespace: v.Namespace, Remote: req.Remote, Header: req.Header, Body: req.Body, Peer: req.Peer, Memo: &req.memo}
 	if v.Mount != nil {
-		out.Mount, out.Storage = v.Mount.Mount, v.slice()
+		out.Mount, out.Storage = v.Mount.Mount, v.storageView()
 		out.Due, out.Work = (*due)(v), (*work)(v)
 		out.Passwords = passwords{v.Tx, v.Namespace}
 		if v.system() {
@@ -149,8 +149,8 @@ func (v *visit) query() map[string][]string {
 	return nil
 }
 
-// settle turns an Update into a Create if the resource does not exist.
-func (v *visit) settle(ctx context.Context) error {
+// resolveOperation turns an Update into a Create if the resource does not exist.
+func (v *visit) resolveOperation(ctx context.Context) error {
 	if v.route == nil || v.route.Exists == nil || v.engReq.Operation != engine.Update || !mayCheckExistence(v) {
 		return nil
 	}
@@ -203,9 +203,9 @@ func (v *visit) checkPolicies(op engine.Operation) error {
 	return v.mayWrap(d)
 }
 
-// canonical returns the path as the handler interprets it: names in lower case, and no trailing slash where a system handler
+// canonicalPath returns the path as the handler interprets it: names in lower case, and no trailing slash where a system handler
 // drops it. Policies must allow this form too, or "role/ADMIN" would bypass a rule that denies "role/admin".
-func (v *visit) canonical() string {
+func (v *visit) canonicalPath() string {
 	if v.route == nil {
 		return v.path
 	}

@@ -34,9 +34,9 @@ const (
 	withheldText   = "no audit device could record the response, so the response was withheld. The request may have taken effect. Fix one of the enabled devices; the server's log has each device's error"
 )
 
-// recording audits one request. It writes one entry before the request takes effect, however often it is retried, and one
+// requestAudit audits one request. It writes one entry before the request takes effect, however often it is retried, and one
 // before the response is sent. For a request that changes nothing, it writes both just before the response.
-type recording struct {
+type requestAudit struct {
 	*auditor
 	last    *visit // the last attempt
 	v       *visit // the last attempt that is audited
@@ -47,7 +47,7 @@ type recording struct {
 
 // request audits v, with its refusal if that is already known. After an error, the request must not proceed.
 // The attempt's transaction now conflicts if a device is enabled concurrently.
-func (r *recording) request(ctx context.Context, v *visit, refusal error) error {
+func (r *requestAudit) request(ctx context.Context, v *visit, refusal error) error {
 	if r.recorder == nil || v == nil || v.unrecorded || r.notAnswered(refusal) {
 		return nil
 	}
@@ -57,40 +57,40 @@ func (r *recording) request(ctx context.Context, v *visit, refusal error) error 
 		r.devices = devices
 		return err
 	}
-	x := v.exchange()
-	if refusal != nil || v.harmless() {
-		x.Defer(fault(refusal)) // one write for both entries halves the cost of a read
+	x := v.auditExchange()
+	if refusal != nil || v.changesNothing() {
+		x.Defer(clientError(refusal)) // one write for both entries halves the cost of a read
 	} else {
 		err = r.meter.logs(false, func() error { return devices.Request(ctx, x, "") })
 	}
 	r.x, r.devices = x, devices
-	return r.before(err)
+	return r.translateRequestError(err)
 }
 
-// before translates an error from auditing a request.
-func (r *recording) before(err error) error {
+// translateRequestError translates an error from auditing a request.
+func (r *requestAudit) translateRequestError(err error) error {
 	switch {
 	case audit.Closed(err):
 		r.devices, r.x = nil, nil
 		return storage.ErrConflict // a device was disabled concurrently
 	case err != nil:
 		r.devices, r.x = nil, nil
-		return r.unrecorded(err, unrecordedText)
+		return r.auditFailure(err, unrecordedText)
 	}
 	return nil
 }
 
-// harmless reports whether v changes nothing, whatever its outcome.
-func (v *visit) harmless() bool {
+// changesNothing reports whether v changes nothing, whatever its outcome.
+func (v *visit) changesNothing() bool {
 	return v.handler != nil && v.engReq.Operation.Reads() && !v.route.External && (v.Token == nil || v.Token.Uses == 0)
 }
 
 // flush writes a deferred request entry before tx commits any change.
-func (r *recording) flush(ctx context.Context, tx *storage.Tx) error {
+func (r *requestAudit) flush(ctx context.Context, tx *storage.Tx) error {
 	if r.devices == nil || r.x == nil || !tx.Dirty() {
 		return nil
 	}
-	return r.before(r.devices.Flush(ctx, r.x))
+	return r.translateRequestError(r.devices.Flush(ctx, r.x))
 }
 
 // notAnswered reports whether the request will be retried or forwarded, so that the client never sees err.
@@ -101,8 +101,8 @@ func (a *auditor) notAnswered(err error) bool {
 	return errors.Is(err, storage.ErrNotLeader) || errors.Is(err, storage.ErrConflict)
 }
 
-// unrecorded returns the error for a request that cannot be audited. A standby has changed nothing, so it forwards instead.
-func (r *recording) unrecorded(err error, text string) error {
+// auditFailure returns the error for a request that cannot be audited. A standby has changed nothing, so it forwards instead.
+func (r *requestAudit) auditFailure(err error, text string) error {
 	if r.standby && !r.here {
 		r.logger.Warn("forwarding a read to the active node, because this node could not write it to the audit log", "error", err)
 		return storage.ErrNotLeader
@@ -112,7 +112,7 @@ func (r *recording) unrecorded(err error, text string) error {
 }
 
 // response audits the response, and withholds it if that fails.
-func (r *recording) response(ctx context.Context, resp *Response, failure error) (*Response, error) {
+func (r *requestAudit) response(ctx context.Context, resp *Response, failure error) (*Response, error) {
 	wrote := r.v != nil && r.v.Tx.Dirty() && failure == nil // the write may have enabled or disabled a device
 	if r.devices == nil && !wrote {
 		return resp, failure
@@ -130,11 +130,11 @@ func (r *recording) response(ctx context.Context, resp *Response, failure error)
 			return resp, failure
 		}
 		if r.x == nil {
-			r.x = r.v.exchange()
+			r.x = r.v.auditExchange()
 		}
 		if answer == nil {
 			var err error
-			if answer, err = r.answer(resp, failure); err != nil {
+			if answer, err = r.auditResponse(resp, failure); err != nil {
 				return nil, err
 			}
 		}
@@ -143,9 +143,9 @@ func (r *recording) response(ctx context.Context, resp *Response, failure error)
 			return resp, failure
 		case audit.Closed(err) && !fresh:
 		case r.x.Deferred():
-			return nil, r.unrecorded(err, unrecordedText)
+			return nil, r.auditFailure(err, unrecordedText)
 		default:
-			return nil, r.unrecorded(err, withheldText)
+			return nil, r.auditFailure(err, withheldText)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func (r *recording) response(ctx context.Context, resp *Response, failure error)
 // If req is Guarded, it also needs a token, and its path must be a sys route. act runs only after the request is audited.
 // The caller may send act's JSON result only if Record returns nil.
 func (g *Gateway) Record(ctx context.Context, req *Request, act func() (json.RawMessage, error)) error {
-	rec := &recording{auditor: g.auditor, here: true}
+	rec := &requestAudit{auditor: g.auditor, here: true}
 	err := retry(ctx, func() error {
 		if req.Guarded {
 			return g.begin(ctx, req, rec)

@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// answer converts resp for the audit log. It stores the encoded data in resp, to avoid encoding it twice.
-func (r *recording) answer(resp *Response, failure error) (*audit.Response, error) {
+// auditResponse converts resp for the audit log. It stores the encoded data in resp, to avoid encoding it twice.
+func (r *requestAudit) auditResponse(resp *Response, failure error) (*audit.Response, error) {
 	out := &audit.Response{}
 	if m := r.v.Mount; m != nil {
-		out.MountPoint, out.MountType, out.Accessor, out.MountClass, out.Plain = m.Entry.Path, m.Entry.Type, m.Entry.Accessor, class(m), m.Entry.Config.AuditNonHMACResponseKeys
+		out.MountPoint, out.MountType, out.Accessor, out.MountClass, out.Plain = m.Entry.Path, m.Entry.Type, m.Entry.Accessor, mountClass(m), m.Entry.Config.AuditNonHMACResponseKeys
 	}
 	if resp == nil || failure != nil {
 		return out, nil
@@ -25,7 +25,7 @@ func (r *recording) answer(resp *Response, failure error) (*audit.Response, erro
 	out.Warnings, out.LeaseID, out.OwnNumbers = resp.Warnings, resp.LeaseID, describesResponse(r.v)
 	if resp.Auth != nil {
 		out.Auth = authOf(resp.Auth.Token, resp.Auth.ClientToken)
-		identified(out.Auth, resp.Auth.EntityID, resp.Auth.IdentityPolicies)
+		addEntity(out.Auth, resp.Auth.EntityID, resp.Auth.IdentityPolicies)
 		out.Auth.NumUses, out.Auth.RemainingUses = resp.Auth.Token.Uses, 0
 	}
 	if w := resp.WrapInfo; w != nil {
@@ -64,8 +64,8 @@ func describesResponse(v *visit) bool {
 	return true
 }
 
-// exchange converts v for the audit log.
-func (v *visit) exchange() *audit.Exchange {
+// auditExchange converts v for the audit log.
+func (v *visit) auditExchange() *audit.Exchange {
 	q, op := v.req, v.req.Operation
 	if v.engReq != nil {
 		op = v.engReq.Operation // distinguishes create from update
@@ -88,14 +88,14 @@ func (v *visit) exchange() *audit.Exchange {
 	}
 	if m := v.Mount; m != nil {
 		x.Request.MountPoint, x.Request.MountType, x.Request.MountAccessor, x.Request.MountClass, x.Request.Plain =
-			m.Entry.Path, m.Entry.Type, m.Entry.Accessor, class(m), m.Entry.Config.AuditNonHMACRequestKeys
+			m.Entry.Path, m.Entry.Type, m.Entry.Accessor, mountClass(m), m.Entry.Config.AuditNonHMACRequestKeys
 	}
 	if v.Token != nil {
 		x.Auth = authOf(v.Token, q.Token)
 		if v.Identity != nil {
-			identified(x.Auth, v.Identity.Entity.ID, v.Identity.Policies)
+			addEntity(x.Auth, v.Identity.Entity.ID, v.Identity.Policies)
 		} else {
-			identified(x.Auth, v.Token.EntityID, nil) // the request was refused, perhaps because of the entity
+			addEntity(x.Auth, v.Token.EntityID, nil) // the request was refused, perhaps because of the entity
 		}
 		x.Request.Accessor, x.Request.ClientID = v.Token.Accessor, x.Auth.EntityID
 		x.Auth.Decided, x.Auth.Allowed = v.decided, v.allowed
@@ -103,7 +103,7 @@ func (v *visit) exchange() *audit.Exchange {
 	return x
 }
 
-func class(m *mount.Mounted) string {
+func mountClass(m *mount.Mounted) string {
 	if m.Entry.Auth() {
 		return "auth"
 	}
@@ -122,8 +122,8 @@ func authOf(t *token.Token, raw string) *audit.Auth {
 	}
 }
 
-// identified adds an entity and its policies to a.
-func identified(a *audit.Auth, entity string, policies []string) {
+// addEntity adds an entity and its policies to a.
+func addEntity(a *audit.Auth, entity string, policies []string) {
 	a.EntityID, a.IdentityPolicies = entity, policies
 	if len(policies) > 0 {
 		a.Policies = slices.Concat(a.TokenPolicies, policies)
@@ -132,8 +132,8 @@ func identified(a *audit.Auth, entity string, policies []string) {
 	}
 }
 
-// fault returns err as the client sees it. Errors that are hidden from clients stay out of the audit log too.
-func fault(err error) string {
+// clientError returns err as the client sees it. Errors that are hidden from clients stay out of the audit log too.
+func clientError(err error) string {
 	switch e, ok := errors.AsType[*engine.Error](err); {
 	case err == nil:
 		return ""
@@ -150,5 +150,5 @@ func responseError(resp *Response, failure error) string {
 	if failure == nil && resp != nil && resp.Raw != nil {
 		failure = resp.Raw.Err
 	}
-	return fault(failure)
+	return clientError(failure)
 }

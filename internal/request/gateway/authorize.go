@@ -6,14 +6,14 @@ import "context"
 // req.Path must be a sys route, and req.Body empty. Errors are meant for the client.
 // After storage.ErrNotLeader, the request has had no effect.
 func (g *Gateway) Authorize(ctx context.Context, req *Request) error {
-	rec := &recording{auditor: g.auditor}
+	rec := &requestAudit{auditor: g.auditor}
 	err := retry(ctx, func() error { return g.begin(ctx, req, rec) })
 	// Only the start of the stream is audited, before any data flows.
 	_, err = rec.response(ctx, &Response{Empty: true}, err)
 	return err
 }
 
-func (g *Gateway) begin(ctx context.Context, req *Request, rec *recording) error {
+func (g *Gateway) begin(ctx context.Context, req *Request, rec *requestAudit) error {
 	v, err := g.admission.admit(ctx, req)
 	if err := rec.request(ctx, v, err); err != nil {
 		return err
@@ -21,7 +21,7 @@ func (g *Gateway) begin(ctx context.Context, req *Request, rec *recording) error
 	if err != nil {
 		return err
 	}
-	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
+	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return err
 	}
 	return v.Tx.Commit(ctx)

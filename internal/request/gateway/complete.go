@@ -24,7 +24,7 @@ type completion struct {
 }
 
 // complete updates the stored lease and the wrapped response after Act. It writes nothing if neither needs an update.
-func (l *lender) complete(ctx context.Context, resp *Response) error {
+func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	c := resp.completion
 	shortened := c.asked.TTL > 0 && c.asked.TTL < c.granted.TTL
 	if !shortened && !c.replaced() && c.wrapped == nil {
@@ -65,7 +65,7 @@ func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) 
 		return errors.New("the secret's lease was revoked during the request")
 	}
 	if err == nil && rec != nil {
-		err = book.Complete(tx, rec, seconds(c.granted.TTL), c.asked.Revoke)
+		err = book.Complete(tx, rec, ceilSeconds(c.granted.TTL), c.asked.Revoke)
 	}
 	if err != nil {
 		return err

@@ -27,8 +27,8 @@ func unwrapCaller(c *call.Call) engine.Handler {
 	}
 }
 
-// embed marks out to be sent as a JSON string. A body that is not JSON gets the form in which Vault stores it.
-func embed(out *Response) {
+// markAsJSONString marks out to be sent as a JSON string. A body that is not JSON gets the form in which Vault stores it.
+func markAsJSONString(out *Response) {
 	if r := out.Raw; r != nil {
 		out.Data, out.Raw = keptRaw{r.Status, r.ContentType, r.Body}, nil
 	}

@@ -78,7 +78,7 @@ func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 			n = 0
 			for id, err := range tokens.IDs(ctx, d.store) {
 				if err == nil {
-					_, err = tokens.End(ctx, tx, "", id, "")
+					_, err = tokens.RevokeByID(ctx, tx, "", id, "")
 				}
 				if err != nil {
 					return err

@@ -56,7 +56,7 @@ type Gateway struct {
 	admission *admission
 	auditor   *auditor
 	logins    *logins
-	lender    *lender
+	lender    *leaseIssuer
 	recounter *recounter // nil: there are no quotas
 	bus       *events.Bus
 	locks     *pathLocks
@@ -72,7 +72,7 @@ func New(c Config) *Gateway {
 	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
-	g.lender = &lender{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
+	g.lender = &leaseIssuer{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
 	g.admission = &admission{places: g.places, listings: storage.NewListings(listingsKept), snapshot: c.Snapshot}
 	if c.Quotas != nil {
 		counter := &leaseCounter{store: c.Store, quotas: c.Quotas, meter: g.meter}
@@ -90,7 +90,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	start := time.Now()
 	effects := &storage.Effects{Context: ctx}
 	ctx = effects
-	do, rec := g.once, &recording{auditor: g.auditor}
+	do, rec := g.serveOnce, &requestAudit{auditor: g.auditor}
 	if helpAsked(req) {
 		do = g.admission.help
 	}
@@ -101,10 +101,10 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		return err
 	})
 	if err != nil && req.memo.Acted() {
-		err = final(err)
+		err = nonRetryable(err)
 	}
 	if err == nil {
-		err = g.lender.act(ctx, resp)
+		err = g.lender.createSecret(ctx, resp)
 	}
 	if err == nil && resp.afterCommit != nil {
 		var warnings []string
@@ -115,7 +115,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		}
 		resp.Warnings, resp.Empty = append(resp.Warnings, warnings...), resp.Empty && len(warnings) == 0
 	}
-	if err == nil && resp.settled != nil && g.lender.revoker.settle(ctx, resp.settled) {
+	if err == nil && resp.settled != nil && g.lender.revoker.wakeAndPoll(ctx, resp.settled) {
 		resp.Data, resp.Empty = nil, len(resp.Warnings) == 0
 	}
 	if err != nil {
@@ -128,7 +128,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		err = &PartialError{Err: err, Committed: true, Failover: partial.Failover}
 	}
 	if err != nil {
-		g.lender.withdraw(ctx, resp)
+		g.lender.queueRevocation(ctx, resp)
 	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
 		g.reads.Record(v.engReq, start)
 	}
@@ -143,14 +143,14 @@ func recoverPanic(logger hclog.Logger, req *Request, err *error) {
 	}
 }
 
-// once makes one attempt to serve req. The audit entry precedes the commit, so that no change goes unrecorded.
-func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Response, error) {
+// serveOnce makes one attempt to serve req. The audit entry precedes the commit, so that no change goes unrecorded.
+func (g *Gateway) serveOnce(ctx context.Context, req *Request, rec *requestAudit) (*Response, error) {
 	if g.standby && req.Snapshot.ID != "" { // only the active node has it
 		return nil, storage.ErrNotLeader
 	}
 	v, err := g.admission.admit(ctx, req)
 	rec.last = v
-	if g.standby && err == nil && !v.local() {
+	if g.standby && err == nil && !v.standbyCanServe() {
 		return nil, storage.ErrNotLeader
 	}
 	if err := rec.request(ctx, v, err); err != nil {
@@ -163,16 +163,16 @@ func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Resp
 		return g.callPlugin(ctx, v)
 	}
 	if v.route.External {
-		return g.external(ctx, v)
+		return g.runExternalHandler(ctx, v)
 	}
-	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
+	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
-	resp, err := g.perform(ctx, v)
+	resp, err := g.runHandler(ctx, v)
 	if err != nil {
 		return nil, g.spendAlone(ctx, v, err)
 	}
-	if err := v.beside(ctx, resp); err != nil {
+	if err := v.runBesideHook(ctx, resp); err != nil {
 		return nil, err
 	}
 	if err := rec.flush(ctx, v.Tx); err != nil {
@@ -198,7 +198,7 @@ func (g *Gateway) spendAlone(ctx context.Context, v *visit, cause error) error {
 	tx := storage.Begin(g.store)
 	t, err := v.Home.Tokens.ByID(ctx, tx, v.Token.ID, v.Home.Issuers)
 	if err == nil {
-		err = v.spend(ctx, tx, t)
+		err = v.consumeTokenUse(ctx, tx, t)
 	}
 	if err == nil {
 		err = tx.Commit(ctx)
@@ -209,10 +209,10 @@ func (g *Gateway) spendAlone(ctx context.Context, v *visit, cause error) error {
 	return cause
 }
 
-// external runs a handler whose effects are outside storage. The use of the token is
+// runExternalHandler runs a handler whose effects are outside storage. The use of the token is
 // committed first, and the handler never runs twice.
-func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
-	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
+func (g *Gateway) runExternalHandler(ctx context.Context, v *visit) (*Response, error) {
+	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
@@ -222,14 +222,14 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 	if err := v.stillThere(ctx); err != nil {
 		return nil, err
 	}
-	v.engReq.Storage, v.engReq.Passwords = v.slice(), passwords{v.Tx, v.Namespace}
+	v.engReq.Storage, v.engReq.Passwords = v.storageView(), passwords{v.Tx, v.Namespace}
 	v.engReq.Committer = committer{g, v.Namespace, v.Mount.Entry.UUID}
 	storage.MarkExternal(ctx)
-	resp, err := g.perform(ctx, v)
+	resp, err := g.runHandler(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := v.beside(ctx, resp); err != nil {
+	if err := v.runBesideHook(ctx, resp); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
@@ -238,9 +238,9 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 	return resp, nil
 }
 
-// perform runs the handler, and stores any token, lease and wrapped response in the same transaction. Wrapping needs the
+// runHandler runs the handler, and stores any token, lease and wrapped response in the same transaction. Wrapping needs the
 // finished response, so it comes last.
-func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
+func (g *Gateway) runHandler(ctx context.Context, v *visit) (*Response, error) {
 	resp, err := g.logins.attempt(ctx, v)
 	if err != nil {
 		return nil, err
@@ -256,20 +256,20 @@ func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	if v.req.recovers() {
 		out.Route = nil // it describes the response to a write
 	}
-	if err := g.lender.lend(ctx, v, out); err != nil {
+	if err := g.lender.storeLease(ctx, v, out); err != nil {
 		return nil, err
 	}
-	if err := v.keep(ctx); err != nil {
+	if err := v.markPersonalData(ctx); err != nil {
 		return nil, err
 	}
 	if out.Grant != nil {
-		if err := g.logins.grant(ctx, v, out); err != nil {
+		if err := g.logins.issueToken(ctx, v, out); err != nil {
 			return nil, err
 		}
 	}
-	if err := introduce(ctx, v, out); err != nil {
+	if err := addIdentityToResponse(ctx, v, out); err != nil {
 		return nil, err
 	}
-	v.warn(out)
+	v.warnIgnoredParams(out)
 	return wrap(ctx, v, out)
 }

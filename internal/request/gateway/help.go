@@ -21,7 +21,7 @@ func helpAsked(req *Request) bool {
 
 // help describes a path's route to any caller with a valid token, as text and as OpenAPI.
 // For a mount's own path it lists the routes. It runs no handler.
-func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Response, error) {
+func (a *admission) help(ctx context.Context, req *Request, rec *requestAudit) (*Response, error) {
 	v, err := a.places.locate(ctx, req)
 	var m *mount.Mounted
 	rest, ok := "", false
@@ -31,7 +31,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 			return nil, storage.ErrNotLeader
 		}
 		if err = a.limits.check(ctx, v, nil); err == nil {
-			err = a.identify(ctx, v)
+			err = a.identifyCaller(ctx, v)
 		}
 	} else {
 		err = a.limits.turnAway(ctx, v, err)

@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Keep converts an API response body that another server wrapped into this server's stored form.
-func Keep(body []byte) ([]byte, error) {
+// ConvertWrappedResponse converts an API response body that another server wrapped into this server's stored form.
+func ConvertWrappedResponse(body []byte) ([]byte, error) {
 	var in struct {
 		Data      json.RawMessage
 		Warnings  []string

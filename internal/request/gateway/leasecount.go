@@ -35,7 +35,7 @@ func (c *leaseCounter) Hold(ctx context.Context, tx *storage.Tx, ns, mount, path
 	}
 	mark, err := c.quotas.Hold(ctx, tx, rule)
 	if errors.Is(err, quota.ErrLeases) {
-		return "", c.refuse(rule, path)
+		return "", c.quotaError(rule, path)
 	}
 	return mark, err
 }
@@ -48,12 +48,12 @@ func (c *leaseCounter) Room(ctx context.Context, tx *storage.Tx, ns, mount, path
 	}
 	n, err := c.quotas.Count(ctx, storage.Begin(c.store), rule)
 	if err == nil && n >= rule.MaxLeases {
-		err = c.refuse(rule, path)
+		err = c.quotaError(rule, path)
 	}
 	return err
 }
 
-func (c *leaseCounter) refuse(rule *quota.Rule, path string) error {
+func (c *leaseCounter) quotaError(rule *quota.Rule, path string) error {
 	c.meter.count("quota.lease_count.violation", metrics.Label{Name: "name", Value: rule.Name})
 	return engine.Errorf(engine.TooMany, "request path %q: lease count quota exceeded", path)
 }

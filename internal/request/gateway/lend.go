@@ -15,16 +15,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// lender issues leases for the secrets that engines create.
-type lender struct {
+// leaseIssuer issues leases for the secrets that engines create.
+type leaseIssuer struct {
 	counter *leaseCounter // nil: leases are not counted
 	revoker *LeaseRevoker
 	gate    *pluginmount.Gate
 	logger  hclog.Logger
 }
 
-// lend stores the handler's lease in the request's transaction. The secret is created after the commit; see act.
-func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
+// storeLease stores the handler's lease in the request's transaction. The secret is created after the commit; see createSecret.
+func (l *leaseIssuer) storeLease(ctx context.Context, v *visit, out *Response) error {
 	asked := out.Lease
 	if asked == nil || len(asked.Revoke) == 0 && asked.Act == nil {
 		return nil // the lease only reports a TTL
@@ -32,7 +32,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	if _, ok := v.Mount.Engine.(engine.Revoker); !ok || len(asked.Revoke) == 0 || v.Token == nil || v.route.External && pluginOf(v) == nil {
 		return engine.Errorf(engine.Internal, "the engine at %s returned a lease that it cannot revoke, so no secret was issued", v.Mount.Entry.Path)
 	}
-	owner, err := v.Home.Tokens.Lend(ctx, v.Tx, v.Token, v.Namespace)
+	owner, err := v.Home.Tokens.RecordLease(ctx, v.Tx, v.Token, v.Namespace)
 	if err == token.ErrInvalid && v.Token.Uses != 1 {
 		return engine.Errorf(engine.Denied, "permission denied: the token was revoked or expired during the request, so no secret was issued")
 	}
@@ -50,11 +50,11 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	if v.Token.Type == token.Batch { // a batch token cannot be revoked, so its leases must not outlive it
 		limit = min(limit, v.Token.Left(now).Truncate(time.Second))
 	}
-	ttl, warning := capped(asked.TTL, v.Mount.Mount.DefaultTTL, limit)
+	ttl, warning := capTTL(asked.TTL, v.Mount.Mount.DefaultTTL, limit)
 	if warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
-	rec := &lease.Lease{Mount: v.Mount.Entry.UUID, Owner: owner, TTL: seconds(ttl), Max: seconds(limit), Renewable: asked.Renewable, Revoke: asked.Revoke}
+	rec := &lease.Lease{Mount: v.Mount.Entry.UUID, Owner: owner, TTL: ceilSeconds(ttl), Max: ceilSeconds(limit), Renewable: asked.Renewable, Revoke: asked.Revoke}
 	rec.Issued, rec.IssuedEarly = engine.RoundUp(now)
 	rec.Expires, rec.ExpiresEarly = rec.Issued+rec.TTL, rec.IssuedEarly
 	path := strings.TrimSuffix(v.path, "/")
@@ -75,8 +75,8 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	return nil
 }
 
-// capped returns asked, or usual if asked is 0, but at most limit. It warns if it had to lower asked.
-func capped(asked, usual, limit time.Duration) (time.Duration, string) {
+// capTTL returns asked, or usual if asked is 0, but at most limit. It warns if it had to lower asked.
+func capTTL(asked, usual, limit time.Duration) (time.Duration, string) {
 	switch {
 	case asked == 0:
 		return min(usual, limit), ""
@@ -86,8 +86,8 @@ func capped(asked, usual, limit time.Duration) (time.Duration, string) {
 	return asked, ""
 }
 
-// seconds rounds up, so that nothing expires earlier than promised.
-func seconds(d time.Duration) int64 {
+// ceilSeconds rounds up, so that nothing expires earlier than promised.
+func ceilSeconds(d time.Duration) int64 {
 	n := int64(d / time.Second)
 	if d%time.Second > 0 {
 		n++
@@ -97,7 +97,7 @@ func seconds(d time.Duration) int64 {
 
 // beginAct keeps the lease of resp from being revoked until resp.acted is called. If the act's result is needed to
 // revoke the secret, as with a database plugin, the node also waits for it before it stops being active.
-func (l *lender) beginAct(ctx context.Context, v *visit, resp *Response) (err error) {
+func (l *leaseIssuer) beginAct(ctx context.Context, v *visit, resp *Response) (err error) {
 	if resp.act == nil {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (l *lender) beginAct(ctx context.Context, v *visit, resp *Response) (err er
 			return err
 		}
 	}
-	done := l.revoker.begin(resp.LeaseID)
+	done := l.revoker.blockRevocation(resp.LeaseID)
 	resp.acted = func() {
 		done()
 		leave()
@@ -115,8 +115,8 @@ func (l *lender) beginAct(ctx context.Context, v *visit, resp *Response) (err er
 	return nil
 }
 
-// act creates the secret once its lease is durable. A failure may leave part of the secret behind, so the lease is revoked.
-func (l *lender) act(ctx context.Context, resp *Response) error {
+// createSecret creates the secret once its lease is durable. A failure may leave part of the secret behind, so the lease is revoked.
+func (l *leaseIssuer) createSecret(ctx context.Context, resp *Response) error {
 	if resp.act == nil {
 		return nil
 	}
@@ -129,24 +129,24 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 		return l.complete(ctx, resp) // before acted: a revocation needs what this stores
 	}()
 	if _, nothing := errors.AsType[engine.NothingDone](err); nothing {
-		l.forget(ctx, resp)
+		l.deleteLease(ctx, resp)
 	} else if err != nil {
-		l.withdraw(ctx, resp)
+		l.queueRevocation(ctx, resp)
 	}
 	return err
 }
 
-// forget deletes the lease of a secret that was never created.
-func (l *lender) forget(ctx context.Context, resp *Response) {
+// deleteLease deletes the lease of a secret that was never created.
+func (l *leaseIssuer) deleteLease(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	if _, err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
+	if _, err := l.revoker.deleteLease(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
 		l.logger.Warn("cannot delete the lease of a secret that was never created; when that lease expires, the server may wrongly revoke another request's secret", "lease_id", resp.LeaseID, "error", err)
 	}
 }
 
-// withdraw queues the revocation of a lease whose response the client will not receive.
-func (l *lender) withdraw(ctx context.Context, resp *Response) {
+// queueRevocation queues the revocation of a lease whose response the client will not receive.
+func (l *leaseIssuer) queueRevocation(ctx context.Context, resp *Response) {
 	if resp == nil || resp.act == nil {
 		return
 	}

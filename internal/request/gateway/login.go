@@ -52,8 +52,8 @@ func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error
 	return resp, err
 }
 
-// grant issues the token of a login, or stores the login as pending until MFA succeeds.
-func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
+// issueToken issues the token of a login, or stores the login as pending until MFA succeeds.
+func (l *logins) issueToken(ctx context.Context, v *visit, out *Response) error {
 	if slices.Contains(token.Policies(out.Grant.Policies, true), "root") {
 		return engine.Errorf(engine.Denied, "auth methods cannot create root tokens")
 	}
@@ -66,7 +66,7 @@ func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 	if spec.Type, err = token.KindFor(v.Mount.Entry.Config.TokenType, out.Grant.Type); err != nil {
 		return err
 	}
-	if spec.EntityID, err = bind(ctx, v, out.Grant); err != nil {
+	if spec.EntityID, err = bindEntity(ctx, v, out.Grant); err != nil {
 		return err
 	}
 	if held, err := l.enforceMFA(ctx, v, out, spec); err != nil || held {
@@ -76,14 +76,14 @@ func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 	if err != nil {
 		return err
 	}
-	out.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.Granted()}
+	out.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.GrantedTTL()}
 	out.Warnings = append(out.Warnings, warnings...)
 	out.Empty = false
 	return nil
 }
 
-// bind returns the ID of the login's entity, or "" if the auth method gave no alias. It shares the token's transaction.
-func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
+// bindEntity returns the ID of the login's entity, or "" if the auth method gave no alias. It shares the token's transaction.
+func bindEntity(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
 	if grant.Alias == "" {
 		return "", nil
 	}
@@ -94,8 +94,8 @@ func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
 	return e.ID, nil
 }
 
-// introduce adds the token's entity and identity policies to the response.
-func introduce(ctx context.Context, v *visit, out *Response) error {
+// addIdentityToResponse adds the token's entity and identity policies to the response.
+func addIdentityToResponse(ctx context.Context, v *visit, out *Response) error {
 	if out.Auth == nil || out.Auth.Token.EntityID == "" {
 		return nil
 	}

@@ -3,8 +3,8 @@ package gateway
 // atOnce is how many items of one external system are processed concurrently.
 const atOnce = 8
 
-// each calls do for all items, atOnce at a time, and returns one of the errors.
-func each[T any](items []T, do func(T) error) error {
+// forEachConcurrently calls do for all items, atOnce at a time, and returns one of the errors.
+func forEachConcurrently[T any](items []T, do func(T) error) error {
 	next := make(chan T)
 	errs := make(chan error, atOnce)
 	for range min(atOnce, len(items)) {

@@ -44,7 +44,7 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	if n == nil {
 		return v, engine.Errorf(engine.NotFound, "no handler for route %q: the namespace does not exist. Check X-Vault-Namespace (VAULT_NAMESPACE)", req.Namespace+"/"+req.Path)
 	}
-	if wraps(path) || itself(path) || readsCubbyholeResponse(req.Operation, path) { // a token's ID encodes its namespace
+	if acceptsWrappingToken(path) || isSelfPath(path) || readsCubbyholeResponse(req.Operation, path) { // a token's ID encodes its namespace
 		if own := tree.ByID(token.Namespace(req.Token)); own != nil && n.Holds(own) {
 			n = own
 		}
@@ -58,7 +58,7 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 			return v, err
 		}
 	}
-	if err := tree.Refusal(n, unlocks(path)); err != nil {
+	if err := tree.Refusal(n, isUnlockPath(path)); err != nil {
 		return v, err
 	}
 	v.Place, err = p.place(ctx, v.Tx, tree, n)
@@ -126,9 +126,9 @@ func (p *places) Below(ctx context.Context, c *call.Call, id string) (*call.Plac
 	return &below, err
 }
 
-// enter authenticates the caller. The token must be valid, allow the client's address, and belong to the request's
+// authenticateCaller authenticates the caller. The token must be valid, allow the client's address, and belong to the request's
 // namespace or to an ancestor.
-func (p *places) enter(ctx context.Context, v *visit) error {
+func (p *places) authenticateCaller(ctx context.Context, v *visit) error {
 	if v.req.Token == "" && v.req.Caller == nil {
 		return engine.ErrDenied
 	}
@@ -213,18 +213,18 @@ func (v *visit) stillThere(ctx context.Context) error {
 	return err
 }
 
-// unlocks reports whether path is the unlock endpoint, which a locked namespace still serves.
-func unlocks(path string) bool {
+// isUnlockPath reports whether path is the unlock endpoint, which a locked namespace still serves.
+func isUnlockPath(path string) bool {
 	const unlock = "sys/namespaces/api-lock/unlock"
 	return path == unlock || len(path) > len(unlock) && path[:len(unlock)+1] == unlock+"/"
 }
 
-// itself reports whether a token acts on itself at path.
-func itself(path string) bool {
+// isSelfPath reports whether a token acts on itself at path.
+func isSelfPath(path string) bool {
 	return path == "auth/token/lookup-self" || path == "auth/token/renew-self" || path == "auth/token/revoke-self"
 }
 
-// wraps reports whether a wrapping token can be the calling token at path.
-func wraps(path string) bool {
+// acceptsWrappingToken reports whether a wrapping token can be the calling token at path.
+func acceptsWrappingToken(path string) bool {
 	return path == "sys/wrapping/unwrap" || path == "sys/wrapping/rewrap" || path == "sys/wrapping/lookup"
 }

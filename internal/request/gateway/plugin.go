@@ -86,7 +86,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	if _, err := (committer{g, v.Namespace, v.Mount.Entry.UUID}).mount(ctx, storage.Begin(g.store)); err != nil {
 		return nil, err
 	}
-	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
+	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
@@ -95,7 +95,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	storage.MarkExternal(ctx)
 	result, err := v.handler(ctx, v.engReq)
 	if err != nil {
-		return nil, final(err)
+		return nil, nonRetryable(err)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
@@ -106,7 +106,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	})
 	if err != nil {
 		g.lender.revokeUnrecorded(ctx, v, result)
-		return nil, final(err)
+		return nil, nonRetryable(err)
 	}
 	if resp.LeaseID != "" { // with an act, the lease is withdrawn if the response cannot be audited
 		resp.act, resp.acted = func(context.Context) error { return nil }, func() {}
@@ -146,18 +146,18 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 }
 
 func (g *Gateway) commitResult(ctx context.Context, v *visit) (*Response, error) {
-	resp, err := g.perform(ctx, v)
+	resp, err := g.runHandler(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := v.beside(ctx, resp); err != nil {
+	if err := v.runBesideHook(ctx, resp); err != nil {
 		return nil, err
 	}
 	return resp, v.Tx.Commit(ctx)
 }
 
 // revokeUnrecorded asks a plugin to revoke a secret whose lease was not stored.
-func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.Response) {
+func (l *leaseIssuer) revokeUnrecorded(ctx context.Context, v *visit, result *engine.Response) {
 	if result == nil || result.Lease == nil || len(result.Lease.Revoke) == 0 {
 		return
 	}
@@ -170,8 +170,8 @@ func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.
 	}
 }
 
-// final converts the error of a request that has reached a plugin, so that nothing repeats the request.
-func final(err error) error {
+// nonRetryable converts the error of a request that has reached a plugin, so that nothing repeats the request.
+func nonRetryable(err error) error {
 	repeats := errors.Is(err, storage.ErrConflict) || errors.Is(err, storage.ErrNotLeader)
 	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {
 		return e

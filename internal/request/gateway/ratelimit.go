@@ -92,7 +92,7 @@ func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 	}
 	own := *v
 	own.Tx = storage.Begin(l.store) // these reads must not make the request conflict
-	if err := l.places.enter(ctx, &own); err != nil || own.Token.EntityID == "" {
+	if err := l.places.authenticateCaller(ctx, &own); err != nil || own.Token.EntityID == "" {
 		return ""
 	}
 	caller, err := own.Home.Identities.Caller(ctx, own.Tx, own.Token.EntityID) // follows entity merges
@@ -111,5 +111,5 @@ func (v *visit) role(ctx context.Context, params map[string]string) string {
 	if v.route.Role == nil {
 		return d.String("role")
 	}
-	return v.route.Role(ctx, &engine.Request{Operation: v.req.Operation, Mount: v.Mount.Mount, Storage: v.slice(), Data: d, Body: v.req.Body})
+	return v.route.Role(ctx, &engine.Request{Operation: v.req.Operation, Mount: v.Mount.Mount, Storage: v.storageView(), Data: d, Body: v.req.Body})
 }

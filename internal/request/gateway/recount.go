@@ -41,7 +41,7 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	if !any || !due {
 		return r.quotas.Sweep(ctx, r.store)
 	}
-	moved, err := r.all(ctx)
+	moved, err := r.recountAll(ctx)
 	if err != nil {
 		return moved, err
 	}
@@ -63,8 +63,8 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	return moved, err
 }
 
-// all recounts every token and lease, each in its own transaction.
-func (r *recounter) all(ctx context.Context) (moved int, err error) {
+// recountAll recounts every token and lease, each in its own transaction.
+func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 	one := func(do func(tx *storage.Tx) (bool, error)) error {
 		return retry(ctx, func() error {
 			tx := storage.Begin(r.store)
@@ -85,7 +85,7 @@ func (r *recounter) all(ctx context.Context) (moved int, err error) {
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		for id, err := range r.places.root.Tokens.At(n.ID).IDs(ctx, r.store) {
 			if err == nil {
-				err = one(func(tx *storage.Tx) (bool, error) { return r.token(ctx, tx, tree, n, id) })
+				err = one(func(tx *storage.Tx) (bool, error) { return r.recountToken(ctx, tx, tree, n, id) })
 			}
 			if err != nil {
 				return moved, err
@@ -103,7 +103,7 @@ func (r *recounter) all(ctx context.Context) (moved int, err error) {
 				continue
 			}
 			if err == nil {
-				err = one(func(tx *storage.Tx) (bool, error) { return r.lease(ctx, tx, n, it.ID) })
+				err = one(func(tx *storage.Tx) (bool, error) { return r.recountLease(ctx, tx, n, it.ID) })
 			}
 			if err != nil {
 				return moved, err
@@ -113,8 +113,8 @@ func (r *recounter) all(ctx context.Context) (moved int, err error) {
 	return moved, nil
 }
 
-// token assigns a token to the quota that now applies, and reports whether that changed.
-func (r *recounter) token(ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace, id string) (bool, error) {
+// recountToken assigns a token to the quota that now applies, and reports whether that changed.
+func (r *recounter) recountToken(ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace, id string) (bool, error) {
 	p, err := r.places.place(ctx, tx, tree, n)
 	if errors.Is(err, mount.ErrNoNamespace) {
 		return false, nil
@@ -133,15 +133,15 @@ func (r *recounter) token(ctx context.Context, tx *storage.Tx, tree *namespace.T
 	if m == nil { // disabled concurrently
 		return false, nil
 	}
-	mark, moved, err := r.remark(ctx, tx, t.Quota, n.Path, m.Entry.Path, t.Path, t.Role)
+	mark, moved, err := r.reassignMark(ctx, tx, t.Quota, n.Path, m.Entry.Path, t.Path, t.Role)
 	if err != nil || !moved {
 		return false, err
 	}
 	return true, p.Tokens.Mark(tx, t, mark)
 }
 
-// lease is like token, for a secret's lease. A lease of a disabled mount keeps its quota until it is revoked.
-func (r *recounter) lease(ctx context.Context, tx *storage.Tx, n *namespace.Namespace, id string) (bool, error) {
+// recountLease is like recountToken, for a secret's lease. A lease of a disabled mount keeps its quota until it is revoked.
+func (r *recounter) recountLease(ctx context.Context, tx *storage.Tx, n *namespace.Namespace, id string) (bool, error) {
 	routing, err := r.places.mounts.Routing(ctx, tx, n.ID)
 	if errors.Is(err, mount.ErrNoNamespace) {
 		return false, nil
@@ -157,7 +157,7 @@ func (r *recounter) lease(ctx context.Context, tx *storage.Tx, n *namespace.Name
 	if m == nil {
 		return false, nil
 	}
-	mark, moved, err := r.remark(ctx, tx, rec.Quota, n.Path, m.Entry.Path, pathOf(id), "")
+	mark, moved, err := r.reassignMark(ctx, tx, rec.Quota, n.Path, m.Entry.Path, pathOf(id), "")
 	if err != nil || !moved {
 		return false, err
 	}
@@ -165,8 +165,8 @@ func (r *recounter) lease(ctx context.Context, tx *storage.Tx, n *namespace.Name
 	return true, lease.Open(n.ID).Mark(tx, rec, mark)
 }
 
-// remark returns the mark of the quota that now applies. moved reports whether have belongs to a different quota.
-func (r *recounter) remark(ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string) (mark string, moved bool, err error) {
+// reassignMark returns the mark of the quota that now applies. moved reports whether have belongs to a different quota.
+func (r *recounter) reassignMark(ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string) (mark string, moved bool, err error) {
 	rule, err := r.counter.rule(ctx, tx, ns, mount, path, role)
 	if err != nil || quota.Holds(have, rule) {
 		return have, false, err

@@ -146,7 +146,7 @@ func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, fro
 	reads := &versionTracker{Store: v.Tx.Store()}
 	dry := *v.visit
 	dry.Tx = storage.Begin(reads)
-	req := prepare(&dry, v.engReq.Path)
+	req := buildEngineRequest(&dry, v.engReq.Path)
 	req.Data = v.engReq.Data
 	recovered := false
 	from.Compared = func(live, _ []byte) { recovered = live != nil && marker != 0 && reads.newest == marker }

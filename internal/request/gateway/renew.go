@@ -19,7 +19,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		return nil, engine.Invalidf("lease is not renewable")
 	}
 	left := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly).Sub(now)
-	ttl, warning := capped(increment, time.Duration(rec.TTL)*time.Second, left)
+	ttl, warning := capTTL(increment, time.Duration(rec.TTL)*time.Second, left)
 	m := in.Routing.ByUUID(rec.Mount)
 	if m == nil {
 		return nil, engine.Invalidf("lease not found")

@@ -56,7 +56,7 @@ type Response struct {
 	Route     *engine.Route // the route that served the request
 
 	act   func(ctx context.Context) error // creates the secret once its lease is durable
-	acted func()                          // must be called when act has finished or is skipped
+	acted func()                          // must be called when createSecret has finished or is skipped
 
 	completion *completion // nil unless act completes the response
 

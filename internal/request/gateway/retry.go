@@ -56,7 +56,7 @@ func newPathLocks() *pathLocks {
 	return l
 }
 
-func (l *pathLocks) of(path string) chan struct{} {
+func (l *pathLocks) lockFor(path string) chan struct{} {
 	return l.locks[maphash.String(l.seed, path)%uint64(len(l.locks))]
 }
 
@@ -89,7 +89,7 @@ func (l *pathLocks) retry(ctx context.Context, op engine.Operation, path string,
 		var next chan struct{}
 		switch made++; made {
 		case freeAttempts + 1:
-			next = l.of(path)
+			next = l.lockFor(path)
 		case pathAttempts + 1:
 			next = l.common
 		case lockedAttempts + 1:

@@ -85,8 +85,8 @@ const (
 	settlePause = 100 * time.Millisecond
 )
 
-// settle wakes the sweepers and polls done. It gives up after settleLimit, but the work continues.
-func (r *LeaseRevoker) settle(ctx context.Context, done func(context.Context) (bool, error)) bool {
+// wakeAndPoll wakes the sweepers and polls done. It gives up after settleLimit, but the work continues.
+func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Context) (bool, error)) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
 	for pause := settleStep; ; pause = min(2*pause, settlePause) {
@@ -145,15 +145,15 @@ func (h leaseHandler) system(ctx context.Context, q lease.MountQueue, it lease.I
 }
 
 func (h leaseHandler) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
-	rec, err := h.end(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
+	rec, err := h.revokeLease(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
 	if err == nil && rec == nil {
-		return h.forget(ctx, q.Namespace, it)
+		return h.deleteStaleItem(ctx, q.Namespace, it)
 	}
 	return err
 }
 
-// begin blocks the revocation of the lease id until done is called: the engine would find no secret to revoke yet.
-func (r *LeaseRevoker) begin(id string) (done func()) {
+// blockRevocation blocks the revocation of the lease id until done is called: the engine would find no secret to revoke yet.
+func (r *LeaseRevoker) blockRevocation(id string) (done func()) {
 	over := make(chan struct{})
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -166,8 +166,8 @@ func (r *LeaseRevoker) begin(id string) (done func()) {
 	}
 }
 
-// await waits until the secret of the lease id is created, for at most revokeTimeout.
-func (r *LeaseRevoker) await(ctx context.Context, id string) {
+// awaitCreation waits until the secret of the lease id is created, for at most revokeTimeout.
+func (r *LeaseRevoker) awaitCreation(ctx context.Context, id string) {
 	r.mu.Lock()
 	over := r.acting[id]
 	r.mu.Unlock()
@@ -182,8 +182,8 @@ func (r *LeaseRevoker) await(ctx context.Context, id string) {
 	}
 }
 
-// forget deletes a queue item whose lease is gone or due at another time.
-func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) error {
+// deleteStaleItem deletes a queue item whose lease is gone or due at another time.
+func (r *LeaseRevoker) deleteStaleItem(ctx context.Context, ns string, it lease.Item) error {
 	tx := storage.Begin(r.store)
 	rec, _, err := lease.Open(ns).Get(ctx, tx, it.ID)
 	if err != nil || rec != nil && rec.Due == it.At {
@@ -193,11 +193,11 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 	return tx.Commit(ctx)
 }
 
-// attempt does the work of end, which must be its only caller.
-func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
+// attemptRevocation does the work of revokeLease, which must be its only caller.
+func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
-	r.await(ctx, id)
-	if rec := r.groups.end(ctx, r, ns, id, due, how); rec != nil {
+	r.awaitCreation(ctx, id)
+	if rec := r.groups.revokeLease(ctx, r, ns, id, due, how); rec != nil {
 		return rec, nil
 	}
 	var memo engine.Memo
@@ -224,7 +224,7 @@ func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, ho
 		case cause != nil && due == 0:
 			err = book.RequestFailed(tx, rec, cause)
 		case cause != nil:
-			err = book.Failed(tx, rec, cause)
+			err = book.RecordFailure(tx, rec, cause)
 		default:
 			book.Remove(tx, rec)
 			freeQuota(r.quotas, tx, rec)
@@ -269,8 +269,8 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
 }
 
-// drop deletes the lease id without calling its engine. It reports whether the lease existed.
-func (r *LeaseRevoker) drop(ctx context.Context, ns, id string) (found bool, err error) {
+// deleteLease deletes the lease id without calling its engine. It reports whether the lease existed.
+func (r *LeaseRevoker) deleteLease(ctx context.Context, ns, id string) (found bool, err error) {
 	err = retry(ctx, func() error {
 		tx := storage.Begin(r.store)
 		rec, _, err := lease.Open(ns).Get(ctx, tx, id)
@@ -292,7 +292,7 @@ func (r *LeaseRevoker) endSoon(ctx context.Context, ns, id string) error {
 		if err != nil || rec == nil {
 			return err
 		}
-		if err := lease.Open(ns).End(tx, rec); err != nil {
+		if err := lease.Open(ns).Expire(tx, rec); err != nil {
 			return err
 		}
 		return tx.Commit(ctx)

@@ -22,10 +22,10 @@ const (
 
 var errHung = fmt.Errorf("the external system revoked no lease for %v", hungLimit)
 
-// force removes the leases that have failed. It tries each pending lease once, and removes that too if it fails.
-func (p *progress) force(ctx context.Context) ([]string, error) {
+// removeFailed removes the leases that have failed. It tries each pending lease once, and removes that too if it fails.
+func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	f := &forcedRevocation{revoker: p.revoker, ns: p.ns, dropped: map[string]string{}}
-	err := each(p.failed, func(l failure) error { return f.drop(ctx, l.id, l.cause) })
+	err := forEachConcurrently(p.failed, func(l failure) error { return f.drop(ctx, l.id, l.cause) })
 	if err == nil {
 		err = f.tryAll(ctx, p.pending)
 	}
@@ -82,7 +82,7 @@ func (f *forcedRevocation) tryAll(ctx context.Context, ids []string) error {
 	for _, ids := range bySystem {
 		go func() { errs <- f.trySystem(ctx, ids) }()
 	}
-	failed := each(tokens, func(id string) error { return f.revokeToken(ctx, id) })
+	failed := forEachConcurrently(tokens, func(id string) error { return f.revokeToken(ctx, id) })
 	for range bySystem {
 		if err := <-errs; err != nil {
 			failed = err
@@ -97,7 +97,7 @@ func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
 	defer cancel(nil)
 	hung := time.AfterFunc(hungLimit, func() { cancel(errHung) })
 	defer hung.Stop()
-	return each(ids, func(id string) error {
+	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
 		rec, err := f.revoker.endDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
 		if err == nil || time.Since(start) < promptRefusal {
@@ -130,7 +130,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 	}
 	forget := f.revoker.abandoned.add(id, cause) // first, so that no request mistakes the missing lease for a revoked one
 	// A cancelled commit could still succeed, and would then be missing from the log and the counts.
-	found, err := f.revoker.drop(context.WithoutCancel(ctx), f.ns, id)
+	found, err := f.revoker.deleteLease(context.WithoutCancel(ctx), f.ns, id)
 	if !found {
 		forget()
 		return err

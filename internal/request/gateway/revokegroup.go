@@ -24,9 +24,9 @@ type groupMember struct {
 	done chan *lease.Lease
 }
 
-// end revokes a lease like LeaseRevoker.end. It returns nil if the engine is not a GroupRevoker, or if the lease was
+// revokeLease revokes a lease like LeaseRevoker.revokeLease. It returns nil if the engine is not a GroupRevoker, or if the lease was
 // not revoked. The caller then tries the lease alone, so that one failure does not count against the whole group.
-func (g *groupCommit) end(ctx context.Context, r *LeaseRevoker, ns, id string, due int64, how lease.Revocation) *lease.Lease {
+func (g *groupCommit) revokeLease(ctx context.Context, r *LeaseRevoker, ns, id string, due int64, how lease.Revocation) *lease.Lease {
 	rec, _, err := lease.Open(ns).Get(ctx, r.store, id)
 	if err != nil || rec == nil {
 		return nil

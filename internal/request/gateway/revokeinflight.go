@@ -6,19 +6,19 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lease"
 )
 
-// attemptResult has the results of LeaseRevoker.end, once done is closed.
+// attemptResult has the results of LeaseRevoker.revokeLease, once done is closed.
 type attemptResult struct {
 	done chan struct{}
 	rec  *lease.Lease
 	err  error
 }
 
-// end revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
-// The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
+// revokeLease revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
+// The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, it records
 // the error and returns it.
 //
 // Each lease has one attempt at a time. A request shares the result of the attempt in flight; the sweeper waits and rereads.
-func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
+func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	own := &attemptResult{done: make(chan struct{})}
 	for {
 		running, found := r.inFlight.LoadOrStore(id, own)
@@ -37,7 +37,7 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 	}
 	defer close(own.done)
 	defer r.inFlight.Delete(id)
-	own.rec, own.err = r.attempt(ctx, ns, id, due, how)
+	own.rec, own.err = r.attemptRevocation(ctx, ns, id, due, how)
 	return own.rec, own.err
 }
 
@@ -57,7 +57,7 @@ func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease
 		defer close(result.done)
 		ctx, cancel := r.untilStopped(context.WithoutCancel(ctx))
 		defer cancel()
-		result.rec, result.err = r.end(ctx, ns, id, 0, how)
+		result.rec, result.err = r.revokeLease(ctx, ns, id, 0, how)
 	})
 	r.mu.Unlock()
 	select {

@@ -159,7 +159,7 @@ func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 		if rec == nil || rec.Over(time.Now()) {
 			continue
 		}
-		if err := book.End(tx, rec); err != nil {
+		if err := book.Expire(tx, rec); err != nil {
 			return err
 		}
 		if n++; n%leaseBatch == 0 {

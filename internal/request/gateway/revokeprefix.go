@@ -29,11 +29,11 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 		return err
 	}
 	if rec != nil || tok != "" {
-		return selection{ns: ns}.end(ctx, r, tx, id)
+		return selection{ns: ns}.revokeOrQueue(ctx, r, tx, id)
 	}
-	last, err := selection{ns: ns, prefix: folder(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
+	last, err := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
 	if err == nil && last != "" {
-		lease.OpenRequests(ns).EndLater(tx, folder(id))
+		lease.OpenRequests(ns).EndLater(tx, withTrailingSlash(id))
 	}
 	return err
 }
@@ -106,7 +106,7 @@ func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx
 		}
 		selected, err := s.selects(ctx, r, id)
 		if err == nil && selected {
-			err = s.end(ctx, r, tx, id)
+			err = s.revokeOrQueue(ctx, r, tx, id)
 		}
 		if err != nil {
 			return "", err
@@ -139,22 +139,22 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 	return !created.After(s.request.Time), err
 }
 
-// end revokes the token id, or queues the lease id.
-func (s selection) end(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
+// revokeOrQueue revokes the token id, or queues the lease id.
+func (s selection) revokeOrQueue(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
 	rec, tok, err := lease.Open(s.ns).Get(ctx, tx, id)
 	switch {
 	case rec != nil:
 		return lease.OpenRequests(s.ns).Requeue(tx, rec)
 	case tok != "":
-		_, err = r.tokens.At(s.ns).End(ctx, tx, pathOf(id), tok, s.mount)
+		_, err = r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tok, s.mount)
 	}
 	return err
 }
 
 func pathOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '/'))] }
 
-// folder returns prefix with a trailing slash, so that it matches only whole segments of IDs.
-func folder(prefix string) string {
+// withTrailingSlash returns prefix with a trailing slash, so that it matches only whole segments of IDs.
+func withTrailingSlash(prefix string) string {
 	if prefix == "" || strings.HasSuffix(prefix, "/") {
 		return prefix
 	}

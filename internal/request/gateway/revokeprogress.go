@@ -132,11 +132,11 @@ func (p *progress) result(cause error) error {
 	default:
 		text += " " + keepsRetrying
 	}
-	return p.partial(engine.Errorf(kind, "%s", text), cause)
+	return p.partialError(engine.Errorf(kind, "%s", text), cause)
 }
 
-// partial returns err as a *PartialError, even if this request wrote nothing: the sweeper worked on its behalf.
-func (p *progress) partial(err, cause error) error {
+// partialError returns err as a *PartialError, even if this request wrote nothing: the sweeper worked on its behalf.
+func (p *progress) partialError(err, cause error) error {
 	out := &PartialError{Err: err, Committed: true}
 	if cause != nil && (p.revoker.stopped.Err() != nil || lostLeadership(cause)) {
 		out.Failover = &Failover{Forced: p.forced, Removed: len(p.dropped)}

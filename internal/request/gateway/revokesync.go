@@ -35,7 +35,7 @@ func (r *LeaseRevoker) End(ctx context.Context, tx *storage.Tx, ns, id string, h
 		p.add(id)
 		return func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
 	}
-	p.prefix = new(folder(id))
+	p.prefix = new(withTrailingSlash(id))
 	for id, err := range book.Under(ctx, r.store, *p.prefix, "") {
 		if err != nil {
 			return nil, err
@@ -50,23 +50,23 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	ctx, cancel := p.limitWait(ctx)
 	defer cancel()
 	if p.forced {
-		return p.force(ctx)
+		return p.removeFailed(ctx)
 	}
 	id := p.pending[0]
 	rec, err := p.revoker.endDetached(ctx, p.ns, id, how)
 	if cause, ok := p.revoker.abandoned.cause(id); ok && rec == nil {
-		return nil, p.partial(engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause), nil)
+		return nil, p.partialError(engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause), nil)
 	}
 	switch {
 	case err == nil:
 		return nil, nil
 	case engineFailed(rec, err):
-		return nil, p.partial(engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying), nil)
+		return nil, p.partialError(engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying), nil)
 	}
-	return nil, p.partial(engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err)), err)
+	return nil, p.partialError(engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err)), err)
 }
 
-// engineFailed reports whether the results of LeaseRevoker.end mean that the engine was called and failed.
+// engineFailed reports whether the results of LeaseRevoker.revokeLease mean that the engine was called and failed.
 func engineFailed(rec *lease.Lease, err error) bool {
 	return rec != nil && err != nil && engine.KindOf(err) != engine.Internal
 }
@@ -81,7 +81,7 @@ func (p *progress) awaitPrefix(ctx context.Context) ([]string, error) {
 	if err := p.await(ctx, forceStallLimit); err != nil && !errors.Is(err, errStalled) {
 		return nil, p.result(err)
 	}
-	return p.force(ctx)
+	return p.removeFailed(ctx)
 }
 
 // limitWait returns the context in which a request waits for revocations. context.Cause says why it ended.

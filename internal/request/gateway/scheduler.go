@@ -175,12 +175,12 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 	p.pending = append(p.pending, it)
 	if p.workers < atOnce {
 		p.workers++
-		s.running.Go(func() { s.work(ctx, q, p) })
+		s.running.Go(func() { s.runWorker(ctx, q, p) })
 	}
 	return nil
 }
 
-func (s *scheduler) work(ctx context.Context, q *activeQueue, p *workerPool) {
+func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for ctx.Err() == nil && (len(p.pending) > 0 || p.overflowed) {

@@ -66,7 +66,7 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 		return nil, err
 	}
 	old := visit{Call: call.Call{Tx: storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
-	req := &engine.Request{Operation: engine.Read, Path: path, Data: data, Mount: v.Mount.Mount, Namespace: v.Namespace, Storage: old.slice()}
+	req := &engine.Request{Operation: engine.Read, Path: path, Data: data, Mount: v.Mount.Mount, Namespace: v.Namespace, Storage: old.storageView()}
 	if v.req.Operation.Lists() {
 		req.Operation = v.req.Operation
 	}

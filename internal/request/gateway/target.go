@@ -8,7 +8,7 @@ import (
 )
 
 func targetOf(v *visit, op engine.Operation) call.Target {
-	return call.Target{Operation: op, Path: v.path, Canonical: v.canonical(), Route: v.route, Snapshot: v.req.Snapshot.ID != ""}
+	return call.Target{Operation: op, Path: v.path, Canonical: v.canonicalPath(), Route: v.route, Snapshot: v.req.Snapshot.ID != ""}
 }
 
 // Target implements call.Places. It routes with the same steps as admit.

@@ -26,23 +26,23 @@ type visit struct {
 	decided, allowed, sudo bool // the result of the policy check
 }
 
-// spend uses up one use of the caller's token in tx, if its uses are limited.
-func (v *visit) spend(ctx context.Context, tx *storage.Tx, t *token.Token) error {
+// consumeTokenUse uses up one use of the caller's token in tx, if its uses are limited.
+func (v *visit) consumeTokenUse(ctx context.Context, tx *storage.Tx, t *token.Token) error {
 	if t == nil || v.route != nil && v.route.Path == call.Preflight && v.system() {
 		return nil
 	}
 	return v.Home.Tokens.Use(ctx, tx, t)
 }
 
-func (v *visit) beside(ctx context.Context, resp *Response) error {
+func (v *visit) runBesideHook(ctx context.Context, resp *Response) error {
 	if v.req.Beside == nil {
 		return nil
 	}
 	return v.req.Beside(ctx, v.Tx, resp)
 }
 
-// local reports whether the response depends only on storage, so that a standby can serve it.
-func (v *visit) local() bool {
+// standbyCanServe reports whether the response depends only on storage, so that a standby can serve it.
+func (v *visit) standbyCanServe() bool {
 	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system()) && !v.unwrapsByCubbyhole()
 }
 
@@ -53,16 +53,16 @@ func isLoginOrRenewal(v *visit) bool {
 
 func (v *visit) system() bool { return v.Mount.System }
 
-// slice returns the storage that the handler sees. On a personal mount, that is only the calling token's part.
-func (v *visit) slice() storage.View {
+// storageView returns the storage that the handler sees. On a personal mount, that is only the calling token's part.
+func (v *visit) storageView() storage.View {
 	if v.Mount.Personal {
 		return v.Tx.View(v.Mount.Prefix + v.Token.ID + "/")
 	}
 	return v.Tx.View(v.Mount.Prefix)
 }
 
-// keep records that the calling token has data on a personal mount, so that the data is deleted with the token.
-func (v *visit) keep(ctx context.Context) error {
+// markPersonalData records that the calling token has data on a personal mount, so that the data is deleted with the token.
+func (v *visit) markPersonalData(ctx context.Context) error {
 	switch v.engReq.Operation {
 	case engine.Create, engine.Update, engine.Patch:
 		if v.Mount.Personal {
@@ -76,8 +76,8 @@ func (v *visit) keep(ctx context.Context) error {
 	return nil
 }
 
-// warn reports the ignored parameters to the client.
-func (v *visit) warn(out *Response) {
+// warnIgnoredParams reports the ignored parameters to the client.
+func (v *visit) warnIgnoredParams(out *Response) {
 	if len(v.ignored) > 0 && !v.route.FreeForm && !v.engReq.Data.FreeForm {
 		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(v.ignored, " ")+"]")
 		out.Empty = false

@@ -64,11 +64,11 @@ func (w *Workers) system(ctx context.Context, q lease.MountQueue, it lease.Item)
 }
 
 func (w *Workers) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
-	return w.settle(ctx, it, w.do(ctx, committer{w.gateway, q.Namespace, q.Mount}, it))
+	return w.finishItem(ctx, it, w.runItem(ctx, committer{w.gateway, q.Namespace, q.Mount}, it))
 }
 
-// do runs an item in its engine. Items of disabled mounts count as done.
-func (w *Workers) do(ctx context.Context, c committer, it lease.Item) error {
+// runItem runs an item in its engine. Items of disabled mounts count as done.
+func (w *Workers) runItem(ctx context.Context, c committer, it lease.Item) error {
 	m, err := c.mount(ctx, storage.Begin(w.store))
 	if err == errNoMount {
 		return nil
@@ -88,8 +88,8 @@ func (w *Workers) do(ctx context.Context, c committer, it lease.Item) error {
 	return err
 }
 
-// settle dequeues the item, or reschedules it after a failure. If the node is stopping, the item stays for the next active node.
-func (w *Workers) settle(ctx context.Context, it lease.Item, failed error) error {
+// finishItem dequeues the item, or reschedules it after a failure. If the node is stopping, the item stays for the next active node.
+func (w *Workers) finishItem(ctx context.Context, it lease.Item, failed error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

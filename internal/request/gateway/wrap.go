@@ -116,7 +116,7 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 			return nil, err
 		}
 		if v.Wrap.TTL == 0 && v.unwrapsByCubbyhole() {
-			embed(out)
+			markAsJSONString(out)
 		}
 	}
 	switch {

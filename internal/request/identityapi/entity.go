@@ -45,12 +45,12 @@ func entityRoutes() []engine.Route {
 type entityFinder = func(context.Context, *call.Call, *engine.Request) (*identity.Entity, error)
 
 func entityByID(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
-	return present(ctx, c, req.Data.String("id"))
+	return unmergedEntity(ctx, c, req.Data.String("id"))
 }
 
-// present returns the entity with this ID, or nil if it was merged. Its tokens follow a merge, but a request
+// unmergedEntity returns the entity with this ID, or nil if it was merged. Its tokens follow a merge, but a request
 // that names the old ID must not act on the other entity.
-func present(ctx context.Context, c *call.Call, id string) (*identity.Entity, error) {
+func unmergedEntity(ctx context.Context, c *call.Call, id string) (*identity.Entity, error) {
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
 	if err != nil || e == nil || e.ID != id {
 		return nil, err
@@ -109,7 +109,7 @@ func putEntity(ctx context.Context, c *call.Call, req *engine.Request, old *iden
 	} else {
 		e = old.Clone()
 	}
-	if err := in.take(&e.Metadata, &e.Policies, &e.Written); err != nil {
+	if err := in.applyParams(&e.Metadata, &e.Policies, &e.Written); err != nil {
 		return nil, err
 	}
 	e.Name = cmp.Or(name, e.Name)
@@ -158,8 +158,8 @@ func showEntity(ctx context.Context, c *call.Call, e *identity.Entity) (*engine.
 		aliases = append(aliases, describeAlias(c.Routing, e.ID, a))
 	}
 	return &engine.Response{Data: map[string]any{
-		"aliases": aliases, "creation_time": instant(e.Created), "direct_group_ids": direct, "disabled": e.Disabled, "group_ids": ids, "id": e.ID,
-		"inherited_group_ids": inherited, "last_update_time": instant(e.Updated), "merged_entity_ids": e.Merged, "metadata": nullable(e.Metadata),
+		"aliases": aliases, "creation_time": formatTime(e.Created), "direct_group_ids": direct, "disabled": e.Disabled, "group_ids": ids, "id": e.ID,
+		"inherited_group_ids": inherited, "last_update_time": formatTime(e.Updated), "merged_entity_ids": e.Merged, "metadata": nullable(e.Metadata),
 		"name": e.Name, "namespace_id": c.Namespace, "policies": shownPolicies(e.Policies, e.Written), "external_id": e.ExternalID,
 	}}, nil
 }
@@ -194,7 +194,7 @@ func presentEntities(ctx context.Context, c *call.Call, ids []string) ([]*identi
 	var all []*identity.Entity
 	seen := map[string]bool{}
 	for _, id := range ids {
-		e, err := present(ctx, c, id)
+		e, err := unmergedEntity(ctx, c, id)
 		if err != nil {
 			return nil, err
 		}
@@ -227,7 +227,7 @@ func mergeEntities(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	case in.To == "":
 		return nil, engine.Invalidf("missing to_entity_id")
 	}
-	to, err := present(ctx, c, in.To)
+	to, err := unmergedEntity(ctx, c, in.To)
 	if err != nil {
 		return nil, err
 	}

@@ -124,7 +124,7 @@ func (in *groupInput) group(old *identity.Group, name string) (*identity.Group, 
 	if in.Groups != nil {
 		g.Children = *in.Groups
 	}
-	return g, in.take(&g.Metadata, &g.Policies, &g.Written)
+	return g, in.applyParams(&g.Metadata, &g.Policies, &g.Written)
 }
 
 func readGroup(find groupFinder) call.Handler {
@@ -150,7 +150,7 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 		alias = describeAlias(c.Routing, g.ID, *g.Alias)
 	}
 	return &engine.Response{Data: map[string]any{
-		"alias": alias, "creation_time": instant(g.Created), "id": g.ID, "last_update_time": instant(g.Updated), "member_entity_ids": nullableList(members),
+		"alias": alias, "creation_time": formatTime(g.Created), "id": g.ID, "last_update_time": formatTime(g.Updated), "member_entity_ids": nullableList(members),
 		"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
 		"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
 	}}, nil

@@ -39,8 +39,8 @@ type traits struct {
 	Policies *[]string          `param:"policies" help:"Policies that apply in addition to the token's own policies."`
 }
 
-// take applies the parameters that were given.
-func (t *traits) take(metadata *map[string]string, policies, written *[]string) error {
+// applyParams applies the parameters that were given.
+func (t *traits) applyParams(metadata *map[string]string, policies, written *[]string) error {
 	if t.Metadata != nil {
 		if *metadata = *t.Metadata; len(*metadata) == 0 {
 			*metadata = nil
@@ -76,7 +76,7 @@ var (
 // pathName returns the name at the end of the path in its original case. The route's parameter is lowercased for policy checks.
 func pathName(req *engine.Request, prefix string) string { return req.Path[len(prefix):] }
 
-func instant(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }
+func formatTime(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }
 
 func nullable(m map[string]string) any {
 	if len(m) == 0 {
@@ -138,7 +138,7 @@ func checkAccessor(r *mount.Routing, accessor string) error {
 func describeAlias(r *mount.Routing, owner string, a identity.Alias) map[string]any {
 	path, kind := aliasMount(r, a.Accessor)
 	return map[string]any{
-		"canonical_id": owner, "creation_time": instant(a.Created), "custom_metadata": nullable(a.Custom), "id": a.ID, "last_update_time": instant(a.Updated),
+		"canonical_id": owner, "creation_time": formatTime(a.Created), "custom_metadata": nullable(a.Custom), "id": a.ID, "last_update_time": formatTime(a.Updated),
 		"local": isLocal(r, a.Accessor), "merged_from_canonical_ids": a.MergedFrom, "metadata": nullable(a.Metadata), "mount_accessor": a.Accessor, "mount_path": path,
 		"mount_type": kind, "name": a.Name,
 	}

@@ -57,7 +57,7 @@ func lookupEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	var e *identity.Entity
 	switch {
 	case q.ID != "":
-		e, err = present(ctx, c, q.ID)
+		e, err = unmergedEntity(ctx, c, q.ID)
 	case q.Name != "":
 		e, err = c.Identities.EntityByName(ctx, c.Tx, q.Name)
 	case q.AliasID != "":

@@ -77,7 +77,7 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	return s.result(e, s.fill(e, r))
+	return s.result(e, s.unpackEntry(e, r))
 }
 
 // Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, the status is Loading.
@@ -90,10 +90,10 @@ func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Durati
 	go func() { // an unload stops it
 		r, err := open(e.ctx)
 		if err == nil {
-			err = s.fill(e, r)
+			err = s.unpackEntry(e, r)
 			_ = r.Close() // it was only read
 		}
-		done <- s.fail(e, err)
+		done <- s.recordFailure(e, err)
 	}()
 	select {
 	case err = <-done:
@@ -126,8 +126,8 @@ func (s *Slot) reserve(schedule, url string) (*entry, error) {
 	return e, nil
 }
 
-// fill unpacks r into e, and marks e ready.
-func (s *Slot) fill(e *entry, r io.Reader) error {
+// unpackEntry unpacks r into e, and marks e ready.
+func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	opened, meta, err := s.config.unpack(e.ctx, r, e.table)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,8 +142,8 @@ func (s *Slot) fill(e *entry, r io.Reader) error {
 	return nil
 }
 
-// fail records err, if there is one, in the status of e, and returns it in a form for clients.
-func (s *Slot) fail(e *entry, err error) error {
+// recordFailure records err, if there is one, in the status of e, and returns it in a form for clients.
+func (s *Slot) recordFailure(e *entry, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (s *Slot) fail(e *entry, err error) error {
 
 // result returns the outcome of loading e. On error it unloads e, because the client already has the error.
 func (s *Slot) result(e *entry, err error) (Status, error) {
-	if err = s.fail(e, err); err != nil {
+	if err = s.recordFailure(e, err); err != nil {
 		s.Unload(e.status.ID)
 		return Status{}, err
 	}

@@ -120,7 +120,7 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 		responses := map[string]string{}
 		for range 4 {
 			id := p.beginLogin()
-			responses[id] = escapeJSON((&passkeytest.Device{Origin: site}).Make(t, p.requestChallenge("self-enroll", id)))
+			responses[id] = escapeJSON((&passkeytest.Device{Origin: site}).CreatePasskey(t, p.requestChallenge("self-enroll", id)))
 		}
 		var wg sync.WaitGroup
 		var tokens atomic.Int32
@@ -187,7 +187,7 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		p.reset()
 		p.usePasskeys("")
 		stolen, id := &passkeytest.Device{Origin: site}, p.beginLogin()
-		resp, err := p.validate(id, p.method, escapeJSON(stolen.Make(t, p.requestChallenge("self-enroll", id))))
+		resp, err := p.validate(id, p.method, escapeJSON(stolen.CreatePasskey(t, p.requestChallenge("self-enroll", id))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -198,7 +198,9 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		ask := func(answer string) object {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, body(answer)))["publicKey"].(object)
 		}
-		newKey := func() string { return body((&passkeytest.Device{Origin: site}).Make(t, ask(stolen.Use(t, ask(""))))) }
+		newKey := func() string {
+			return body((&passkeytest.Device{Origin: site}).CreatePasskey(t, ask(stolen.Use(t, ask("")))))
+		}
 		p.s.Must(token, engine.Update, own, newKey())
 		late := newKey()
 		p.s.Must(token, engine.Delete, own+"/"+activetest.Data(t, p.s.Must(token, engine.List, own, ""))["keys"].([]any)[0].(string), "")

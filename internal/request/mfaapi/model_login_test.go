@@ -72,7 +72,7 @@ func (w *world) beginEnrolment(request string, m *method) *credential {
 		return w.app(m, data)
 	}
 	d := &passkeytest.Device{Origin: site}
-	return &credential{method: m, devices: []*passkeytest.Device{d}, created: d.Make(w.t, data["publicKey"].(object))}
+	return &credential{method: m, devices: []*passkeytest.Device{d}, created: d.CreatePasskey(w.t, data["publicKey"].(object))}
 }
 
 func (w *world) validate(request string, payload object) (*gateway.Response, error) {
@@ -154,7 +154,7 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 		return options
 	}
 	d := &passkeytest.Device{Origin: site}
-	step(d.Make(w.t, step(c.devices[0].Use(w.t, step("")))))
+	step(d.CreatePasskey(w.t, step(c.devices[0].Use(w.t, step("")))))
 	c.devices = append(c.devices, d)
 	w.reached["owner adds a passkey"]++
 }

@@ -52,7 +52,7 @@ func TestPasskey(t *testing.T) {
 		if who := options["user"].(map[string]any); who["name"] != "ada" || options["rp"].(map[string]any)["id"] != "vault.example.com" {
 			t.Errorf("the browser is asked for %v", options)
 		}
-		registration := device.Make(t, options)
+		registration := device.CreatePasskey(t, options)
 		p.finishLogin(id, registration)
 		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login has completed
 
@@ -77,13 +77,13 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 		p.usePasskeys("")
 		device := &passkeytest.Device{Origin: site, Count: 7}
 		id := p.beginLogin()
-		p.finishLogin(id, device.Make(t, p.requestChallenge("self-enroll", id)))
+		p.finishLogin(id, device.CreatePasskey(t, p.requestChallenge("self-enroll", id)))
 
 		id = p.beginLogin()
 		device.Origin = "https://vault.example.com.evil.test"
 		p.wantDenied("not accepted", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
 		stranger := &passkeytest.Device{Origin: site}
-		stranger.Make(t, map[string]any{"rp": map[string]any{"id": "vault.example.com"}, "challenge": "x"})
+		stranger.CreatePasskey(t, map[string]any{"rp": map[string]any{"id": "vault.example.com"}, "challenge": "x"})
 		p.wantDenied("not accepted", id, p.method, escapeJSON(stranger.Use(t, p.requestChallenge("challenge", id))))
 		device.Origin, device.Count = site, 3
 		p.wantDenied("may have been cloned", id, p.method, escapeJSON(device.Use(t, p.requestChallenge("challenge", id))))
@@ -160,7 +160,7 @@ func TestOwnPasskeys(t *testing.T) {
 		p.usePasskeys("")
 		first, second := &passkeytest.Device{Origin: site}, &passkeytest.Device{Origin: site}
 		id := p.beginLogin()
-		resp, err := p.validate(id, p.method, escapeJSON(first.Make(t, p.requestChallenge("self-enroll", id))))
+		resp, err := p.validate(id, p.method, escapeJSON(first.CreatePasskey(t, p.requestChallenge("self-enroll", id))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +175,7 @@ func TestOwnPasskeys(t *testing.T) {
 		ask("")
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add("{}"))
 		proof := first.Use(t, ask(""))
-		registration := second.Make(t, ask(proof))
+		registration := second.CreatePasskey(t, ask(proof))
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add(proof)) // a response is single-use
 		if resp := p.s.Must(token, engine.Update, own, add(registration)); resp != nil && resp.Data != nil {
 			t.Errorf("after the last answer: %+v", resp)

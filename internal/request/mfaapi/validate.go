@@ -39,7 +39,7 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
-	c.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.Granted()}
+	c.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.GrantedTTL()}
 	return &engine.Response{Warnings: warnings}, nil
 }
 

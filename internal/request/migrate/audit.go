@@ -50,7 +50,7 @@ func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespac
 		return err
 	}
 	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
-	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
+	err = w.runInBatch(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
 		r.report.Alert(apiPath, fmt.Sprintf("not imported: %s. This audit device will record nothing on this cluster. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
@@ -98,7 +98,7 @@ func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNames
 			}
 			continue
 		}
-		err := w.do(ctx, func(tx *storage.Tx) error {
+		err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
 			if err == nil && hashed != headers[name].HMAC {
 				r.report.Note(apiPath, "this cluster's audit records will show a hash of this header, not its value")

@@ -68,7 +68,7 @@ func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNames
 	case invalid != nil:
 		r.report.AddLoss(apiPath, "not imported: "+invalid.Error())
 	default:
-		return w.do(ctx, func(tx *storage.Tx) error {
+		return w.runInBatch(ctx, func(tx *storage.Tx) error {
 			return browser.Change(ctx, tx, func(s *browser.Settings) {
 				if !set(s) {
 					r.report.AddLoss(apiPath, reasonAlreadySet)

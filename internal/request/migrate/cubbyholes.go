@@ -52,7 +52,7 @@ func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w 
 			return false, err
 		}
 		t.Cubbyhole = true
-		if err := w.do(ctx, func(tx *storage.Tx) error {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			tx.Put(mount.DataPrefix(entry.UUID)+t.ID+"/"+strings.TrimPrefix(key, prefix), bytes.Clone(bytes.TrimSpace(value)))
 			return nil
 		}); err != nil {
@@ -72,14 +72,14 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 			return false, err
 		}
 	}
-	payload, err := gateway.Keep([]byte(wrapped.Response))
+	payload, err := gateway.ConvertWrappedResponse([]byte(wrapped.Response))
 	if err != nil {
 		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: the response that it wraps cannot be read. Wrap the response again")
 		return false, nil
 	}
 	t.Path = cmp.Or(wrapped.Path, t.Path) // a rewrap changes the token's path, but clients check the original creation path
-	return true, w.do(ctx, func(tx *storage.Tx) error {
-		ns.tokens.AdoptAnswer(tx, t, payload)
+	return true, w.runInBatch(ctx, func(tx *storage.Tx) error {
+		ns.tokens.AdoptResponse(tx, t, payload)
 		return nil
 	})
 }

@@ -52,7 +52,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 }
 
 func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
-	return w.do(ctx, func(tx *storage.Tx) error {
+	return w.runInBatch(ctx, func(tx *storage.Tx) error {
 		tx.Put(key, bytes.Clone(value))
 		return nil
 	})
@@ -139,7 +139,7 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	if name == policy.ResponseWrapping {
 		return nil
 	}
-	return w.do(ctx, func(tx *storage.Tx) error {
+	return w.runInBatch(ctx, func(tx *storage.Tx) error {
 		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, acl.Source{Text: text, Options: p.policyOptions[id+"/"+name].For(text)})
 	})
 }

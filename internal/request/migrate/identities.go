@@ -64,7 +64,7 @@ func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace
 			}
 		}
 		e.Groups = members[e.ID]
-		if err := w.do(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
 		}
 		return mfaImporter{r.importRun, w}.importSecrets(ctx, ns, e)
@@ -155,7 +155,7 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
-		if err := w.do(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, all[id]) }); err != nil {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, all[id]) }); err != nil {
 			return nil, err
 		}
 	}

@@ -37,7 +37,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 			r.report.Alert(apiPath, "nothing will revoke this lease, so revoke its secret yourself: "+err.Error())
 			continue
 		}
-		if err := r.countOrReport("leases", apiPath, w.do(ctx, func(tx *storage.Tx) error {
+		if err := r.countOrReport("leases", apiPath, w.runInBatch(ctx, func(tx *storage.Tx) error {
 			if err := r.bindToToken(ctx, tx, ns, l, old.Token, keys); err != nil {
 				return err
 			}
@@ -86,7 +86,7 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 		capExpiry(l, node.expires) // the secret stays usable until the token would have expired
 	default:
 		tokens := node.ns.tokens
-		l.Owner, err = tokens.Lend(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)
+		l.Owner, err = tokens.RecordLease(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)
 		if err == token.ErrInvalid { // the token expired during the import
 			l.Owner, err = "", nil
 			capExpiry(l, time.Now().Unix())

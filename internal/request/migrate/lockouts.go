@@ -45,5 +45,5 @@ func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, 
 		return err
 	}
 	r.report.Counts["locked users"] += len(locks)
-	return w.do(ctx, func(tx *storage.Tx) error { return lockout.PutImported(ctx, tx, locks) })
+	return w.runInBatch(ctx, func(tx *storage.Tx) error { return lockout.PutImported(ctx, tx, locks) })
 }

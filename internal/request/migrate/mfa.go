@@ -65,7 +65,7 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 		return nil
 	}
 	m.Namespace, m.TOTP.Name = ns.id, m.Name
-	return r.countOrReport("MFA methods", apiPath, r.writer.do(ctx, func(tx *storage.Tx) error {
+	return r.countOrReport("MFA methods", apiPath, r.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		if err := m.TOTP.CheckSupported(); err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 		r.report.Alert(apiPath, "one of the enforcement's MFA methods is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
-	return r.writer.do(ctx, func(tx *storage.Tx) error {
+	return r.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		guard := mfa.NewGuard()
 		existing, err := guard.Enforcements(ctx, tx, ns.id)
 		if err != nil {
@@ -168,7 +168,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 				}
 			}
 		}
-		err := r.writer.do(ctx, func(tx *storage.Tx) error { return mfa.ImportSecret(tx, m, e.ID, stored.Key, settings) })
+		err := r.writer.runInBatch(ctx, func(tx *storage.Tx) error { return mfa.ImportSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
 			err = engine.Invalidf("%v, so logins that need a code are refused. Generate a new secret with identity/mfa/method/totp/admin-generate", err)
 		}

@@ -39,7 +39,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 	case !ok || t.System || t.Personal || t.Auth != e.Auth() || t.Auth != (m.Table == "auth"):
 		description := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
 		m.lossReason = fmt.Sprintf("not imported: this server has no %q %s", e.Type, description)
-		if !mount.Reserved(r.Mounts.Types(), e.Type) {
+		if !mount.IsReservedType(r.Mounts.Types(), e.Type) {
 			m.lossReason += ". To import the mount, first register its plugin, using the mount's type as the plugin name"
 		}
 		if unused, err := r.isUnusedBuiltin(ns, m); unused || err != nil {

@@ -55,7 +55,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 	}
 	defer mounted.Release()
 	adopt := func(kind, name string, do func(req *engine.Request) error) error {
-		err := w.do(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, ns.id, mounted)) })
+		err := w.runInBatch(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, ns.id, mounted)) })
 		return r.countOrReport("OpenID "+kind+"s", ns.path+"identity/oidc/"+kind+"/"+name, err)
 	}
 	for key, err := range r.snapshot.ListKeys(identityPrefix + "oidc_tokens/named_keys/") {

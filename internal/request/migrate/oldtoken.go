@@ -130,7 +130,9 @@ func (t *storedToken) revoked(now time.Time) bool {
 	return !t.lease.Expires.IsZero() && !now.Before(t.lease.Expires)
 }
 
-func (t *storedToken) wraps() bool { return slices.Equal(t.Policies, []string{token.WrappingPolicy}) }
+func (t *storedToken) isWrappingToken() bool {
+	return slices.Equal(t.Policies, []string{token.WrappingPolicy})
+}
 
 func unixOrZero(t time.Time) int64 {
 	if t.IsZero() {

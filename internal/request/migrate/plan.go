@@ -108,11 +108,11 @@ func (r *importRun) saveTables(ctx context.Context) error {
 		if ns.adopted != nil {
 			adopted = append(adopted, *ns.adopted)
 		}
-		if err := w.do(ctx, func(tx *storage.Tx) error { return ns.table.Save(tx, ns.id) }); err != nil {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.table.Save(tx, ns.id) }); err != nil {
 			return err
 		}
 	}
-	if err := w.do(ctx, func(tx *storage.Tx) error {
+	if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 		tree, err := namespace.Load(ctx, tx)
 		if err != nil {
 			return err

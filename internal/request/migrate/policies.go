@@ -63,7 +63,7 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 		case name == policy.ResponseWrapping || name == "root": // built into every server
 		case !p.Expiration.IsZero() && p.Expiration.Before(time.Now()) && name != "default":
 		default:
-			if err := w.do(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p) }); err != nil {
+			if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p) }); err != nil {
 				return err
 			}
 		}
@@ -157,7 +157,7 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 			continue
 		}
 		r.report.Counts["password policies"]++
-		if err := w.do(ctx, func(tx *storage.Tx) error {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			if existing, err := r.Store.Get(ctx, password.Key(ns.id, name)); err != nil || string(existing.Value) == p.Policy {
 				return err
 			}

@@ -24,7 +24,7 @@ func TestRedisOfVault(t *testing.T) {
 		for _, word := range strings.Fields(line)[1:] {
 			args = append(args, word)
 		}
-		server.Do(t, "ACL", args...)
+		server.RunCommand(t, "ACL", args...)
 	}
 	if err := server.Login(old.Value(t, "username"), old.Value(t, "password")); err != nil {
 		t.Fatal(err)

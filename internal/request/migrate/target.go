@@ -46,7 +46,7 @@ type batchWriter struct {
 // commitBytes is the size at which a batch commits; its last write can exceed it. An import's memory use is a small multiple of this.
 const commitBytes = 2 << 20
 
-func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {
+func (w *batchWriter) runInBatch(ctx context.Context, do func(tx *storage.Tx) error) error {
 	if w.tx == nil {
 		w.tx = storage.Begin(w.store)
 	}
@@ -78,7 +78,7 @@ type target struct {
 
 // Do implements takeover.Target.
 func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
-	return t.writer.do(ctx, func(tx *storage.Tx) error {
+	return t.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		req := gateway.EngineRequest(tx, t.ns.id, t.mount)
 		req.Committer = committer{req}
 		return do(ctx, req)

@@ -41,7 +41,7 @@ func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
 		r.report.Counts["token roles"]++
-		if err := w.do(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) }); err != nil {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) }); err != nil {
 			return err
 		}
 	}

@@ -52,7 +52,7 @@ func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
 }
 
 func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
-	if err := w.do(ctx, func(tx *storage.Tx) error { return ns.tokens.AdoptKeys(tx, r.oldKeys(ns)) }); err != nil {
+	if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.AdoptKeys(tx, r.oldKeys(ns)) }); err != nil {
 		return err
 	}
 	return r.eachToken(ns, func(old *storedToken) error {
@@ -92,7 +92,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		ID: ns.tokens.IDOf(old.ID), Accessor: old.Accessor, Policies: old.Policies, Path: old.Path, DisplayName: old.DisplayName, Meta: old.Meta,
 		Role: old.Role, FollowsRole: old.Role != "", EntityID: old.EntityID, BoundCIDRs: old.BoundCIDRs, Uses: old.NumUses, MaxUses: old.NumUses,
 		Created: old.Created, Expires: unixOrZero(old.lease.Expires), Renewed: unixOrZero(old.lease.Renewed), Renewable: old.lease.Auth.Renewable,
-		TTL: seconds(old.TTL), ExplicitMaxTTL: seconds(old.ExplicitMaxTTL), Period: seconds(old.Period), Wraps: old.wraps(), HasChildren: node.hasChildren,
+		TTL: seconds(old.TTL), ExplicitMaxTTL: seconds(old.ExplicitMaxTTL), Period: seconds(old.Period), Wraps: old.isWrappingToken(), HasChildren: node.hasChildren,
 	}
 	if !t.FollowsRole {
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
@@ -118,7 +118,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		parent, parents = old.Parent, r.tokenTree[node.parent].ns.tokens
 	}
 	r.report.Counts["tokens"]++
-	return w.do(ctx, func(tx *storage.Tx) error {
+	return w.runInBatch(ctx, func(tx *storage.Tx) error {
 		if err := r.importProof(ctx, tx, ns, issuer, old, t); err != nil {
 			return err
 		}

@@ -45,7 +45,7 @@ func (r *source) readTokenTree() error {
 		err := r.eachToken(ns, func(t *storedToken) error {
 			n := &tokenNode{ns: ns, parent: r.tokenKey(t.Parent), expires: unixOrZero(t.lease.Expires)}
 			switch {
-			case t.revoked(now), !t.wraps() && ns.tokenWithholdReason(t.Path) != "":
+			case t.revoked(now), !t.isWrappingToken() && ns.tokenWithholdReason(t.Path) != "":
 				n.state = tokenRevoked
 			case ns.moved, len(t.unknown) > 0:
 				n.state = tokenWithheld

@@ -215,7 +215,7 @@ func scopeClaims(ctx context.Context, req *engine.Request, names []string, user 
 		if err != nil {
 			return nil, err
 		}
-		if err := template.Fill(claims, user, now); err != nil {
+		if err := template.AddClaims(claims, user, now); err != nil {
 			return nil, err
 		}
 	}

@@ -164,7 +164,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	}
 	now := time.Now()
 	claims := map[string]any{}
-	if err := template.Fill(claims, caller, now); err != nil {
+	if err := template.AddClaims(claims, caller, now); err != nil {
 		return nil, err
 	}
 	setStandardClaims(claims, issuer, caller.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)

@@ -92,10 +92,10 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	}
 	q := audit.Query{Node: in.Node, Device: in.Device, Type: in.Type, Operation: in.Operation, PathPrefix: in.PathPrefix, ExactPath: in.ExactPath, Name: in.Name,
 		Request: in.Request, ErrorsOnly: in.ErrorsOnly, Limit: int(min(max(in.Limit, -1), 1<<20)), Cursor: in.Cursor}
-	if q.From, err = moment("from", in.From); err != nil {
+	if q.From, err = parseTimeParam("from", in.From); err != nil {
 		return nil, err
 	}
-	if q.To, err = moment("to", in.To); err != nil {
+	if q.To, err = parseTimeParam("to", in.To); err != nil {
 		return nil, err
 	}
 	if !c.Here.Root() {
@@ -111,8 +111,8 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	return &engine.Response{Data: page, Warnings: page.Warnings()}, nil
 }
 
-// moment parses the parameter name as a time. An empty string is the zero time.
-func moment(name, text string) (time.Time, error) {
+// parseTimeParam parses the parameter name as a time. An empty string is the zero time.
+func parseTimeParam(name, text string) (time.Time, error) {
 	const lastSecond = 253402300799 // of the year 9999: JSON cannot carry a later time to other nodes
 	if text == "" {
 		return time.Time{}, nil

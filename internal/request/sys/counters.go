@@ -36,15 +36,15 @@ type tokenCounter struct {
 
 func countEntities(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	ids, err := c.Identities.EntityIDs(ctx, c.Tx)
-	return count("entities", len(ids)), err
+	return countResponse("entities", len(ids)), err
 }
 
 func countTokens(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	accessors, err := c.Tokens.Accessors(ctx, c.Tx, "", 0, c.Issuers)
-	return count("service_tokens", len(accessors)), err
+	return countResponse("service_tokens", len(accessors)), err
 }
 
-func count(name string, n int) *engine.Response {
+func countResponse(name string, n int) *engine.Response {
 	return &engine.Response{Data: map[string]any{"counters": map[string]any{name: map[string]any{"total": n}}}}
 }
 

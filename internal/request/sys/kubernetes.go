@@ -86,13 +86,13 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,
 		Cluster: in.Cluster, Instance: in.Instance, Reset: in.Reset, Entries: entries,
-		Allowed: func(path string) bool { return may(c, path, "read", "create", "update") },
+		Allowed: func(path string) bool { return hasAnyCapability(c, path, "read", "create", "update") },
 	})
 	return &engine.Response{Data: reported{out, int(consumer.Period / time.Second), int(consumer.Life / time.Second)}}, nil
 }
 
-// may reports whether the caller has one of the capabilities at path.
-func may(c *call.Call, path string, capabilities ...string) bool {
+// hasAnyCapability reports whether the caller has one of the capabilities at path.
+func hasAnyCapability(c *call.Call, path string, capabilities ...string) bool {
 	have := c.ACL.Capabilities(c.Prefix + path)
 	return slices.ContainsFunc(have, func(h string) bool { return h == "root" || slices.Contains(capabilities, h) })
 }
@@ -102,21 +102,21 @@ func (r consumerRoutes) consumers(ctx context.Context, c *call.Call, req *engine
 	if err != nil {
 		return nil, err
 	}
-	return r.found(req, consumer.Query{Namespace: c.Namespace, Prefix: in.Prefix, Search: in.Search, Cluster: in.Cluster, Kind: in.Kind, State: in.State})
+	return r.queryResponse(req, consumer.Query{Namespace: c.Namespace, Prefix: in.Prefix, Search: in.Search, Cluster: in.Cluster, Kind: in.Kind, State: in.State})
 }
 
 func (r consumerRoutes) consumersOf(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	path := req.Data.String("path")
-	if !administers(c, path) {
+	if !maySeeConsumers(c, path) {
 		return nil, engine.ErrDenied
 	}
-	return r.found(req, consumer.Query{Namespace: c.Namespace, Path: path})
+	return r.queryResponse(req, consumer.Query{Namespace: c.Namespace, Path: path})
 }
 
-// administers reports whether the caller may see who uses the secret at path. Read access is not enough: two tenants who
+// maySeeConsumers reports whether the caller may see who uses the secret at path. Read access is not enough: two tenants who
 // share a secret must not learn of each other. The caller needs read on the KV version 2 metadata, write on the
 // KV version 1 secret, or read on this endpoint.
-func administers(c *call.Call, path string) bool {
+func maySeeConsumers(c *call.Call, path string) bool {
 	if c.ACL.Follows(c.Prefix + "sys/kubernetes/consumers/" + path) {
 		return true
 	}
@@ -125,13 +125,13 @@ func administers(c *call.Call, path string) bool {
 		return false
 	}
 	if m.Entry.Options["version"] != "2" {
-		return may(c, path, "create", "update")
+		return hasAnyCapability(c, path, "create", "update")
 	}
 	name, data := strings.CutPrefix(rest, "data/")
 	return data && c.ACL.Follows(c.Prefix+m.Entry.Path+"metadata/"+name)
 }
 
-func (r consumerRoutes) found(req *engine.Request, q consumer.Query) (*engine.Response, error) {
+func (r consumerRoutes) queryResponse(req *engine.Request, q consumer.Query) (*engine.Response, error) {
 	if q.Limit = int(req.Data.Int("limit")); q.Limit < 1 || q.Limit > 10_000 {
 		return nil, engine.Invalidf("limit must be between 1 and 10000")
 	}

@@ -148,13 +148,13 @@ func lookupLease(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	}
 	var renewed any
 	if l.Renewed != 0 {
-		renewed = stamp(l.RenewedAt())
+		renewed = formatTimestamp(l.RenewedAt())
 	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"id": id, "issue_time": stamp(l.IssuedAt()), "expire_time": stamp(l.ExpiresAt()),
+	return &engine.Response{TopLevel: true, Data: map[string]any{"id": id, "issue_time": formatTimestamp(l.IssuedAt()), "expire_time": formatTimestamp(l.ExpiresAt()),
 		"last_renewal": renewed, "renewable": l.Renewable, "ttl": int64(l.ExpiresAt().Sub(now).Round(time.Second) / time.Second)}}, nil
 }
 
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+func formatTimestamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 func listLeases(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	prefix := req.Data.String("prefix")
@@ -219,7 +219,7 @@ func (r leaseRoutes) revoke(ctx context.Context, c *call.Call, req *engine.Reque
 	}
 	explicit := req.Data.Has("sync")
 	if explicit && !req.Data.Bool("sync") {
-		c.Settled = ended(c, ns, id)
+		c.Settled = revocationCheck(c, ns, id)
 		return r.leases.EndLater(ctx, c.Tx, ns, id)
 	}
 	wait, err := r.leases.End(ctx, c.Tx, ns, id, lease.Revocation{Essential: essential})
@@ -252,8 +252,8 @@ func returnsOwnLease(caller *token.Token, l *lease.Lease) bool {
 	return owner == self && !caller.Root()
 }
 
-// ended returns a check that the lease or token id, and everything under id, is gone.
-func ended(c *call.Call, ns, id string) func(context.Context) (bool, error) {
+// revocationCheck returns a check that the lease or token id, and everything under id, is gone.
+func revocationCheck(c *call.Call, ns, id string) func(context.Context) (bool, error) {
 	store := c.Tx.Store()
 	return func(ctx context.Context) (bool, error) {
 		book := lease.Open(ns)
@@ -278,8 +278,8 @@ func (r leaseRoutes) revokeForce(ctx context.Context, c *call.Call, req *engine.
 	return nil, err
 }
 
-// irrevocable calls do with each lease that could not be revoked, and its namespace, until do returns false.
-func irrevocable(ctx context.Context, c *call.Call, req *engine.Request, do func(n *namespace.Namespace, l *lease.Lease) bool) error {
+// forEachIrrevocable calls do with each lease that could not be revoked, and its namespace, until do returns false.
+func forEachIrrevocable(ctx context.Context, c *call.Call, req *engine.Request, do func(n *namespace.Namespace, l *lease.Lease) bool) error {
 	if kind := req.Data.String("type"); !strings.EqualFold(kind, "irrevocable") {
 		return engine.Invalidf("invalid lease type %q: only \"irrevocable\" is supported", kind)
 	}
@@ -316,7 +316,7 @@ func listIrrevocable(ctx context.Context, c *call.Call, req *engine.Request) (*e
 		}
 	}
 	leases, more := []map[string]any{}, false
-	err := irrevocable(ctx, c, req, func(_ *namespace.Namespace, l *lease.Lease) bool {
+	err := forEachIrrevocable(ctx, c, req, func(_ *namespace.Namespace, l *lease.Lease) bool {
 		if more = limit > 0 && len(leases) == limit; !more {
 			leases = append(leases, map[string]any{"lease_id": l.ID, "error": l.Error})
 		}
@@ -335,7 +335,7 @@ func listIrrevocable(ctx context.Context, c *call.Call, req *engine.Request) (*e
 func countIrrevocable(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	counts, total := map[string]int{}, 0
 	var failed error
-	err := irrevocable(ctx, c, req, func(n *namespace.Namespace, l *lease.Lease) bool {
+	err := forEachIrrevocable(ctx, c, req, func(n *namespace.Namespace, l *lease.Lease) bool {
 		path := "unknown" // disabled
 		p, err := c.Reach(ctx, n.ID)
 		if err != nil {

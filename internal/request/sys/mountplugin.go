@@ -30,7 +30,7 @@ func (r mountRoutes) choosePlugin(ctx context.Context, c *call.Call, req *engine
 		chosen.Backend = e.Plugin.Backend
 	}
 	e.Plugin = &chosen
-	_, err = engine.Once(req, "tried "+version, func() (bool, error) { return true, r.plugins.Try(ctx, *e) })
+	_, err = engine.Once(req, "tried "+version, func() (bool, error) { return true, r.plugins.CheckStarts(ctx, *e) })
 	return err
 }
 

@@ -141,7 +141,7 @@ type tuningInput struct {
 	Lockout json.RawMessage `param:"user_lockout_config,object" help:"Settings for locking users out after failed logins."`
 }
 
-func describe(m *mount.Mounted) map[string]any {
+func describeMount(m *mount.Mounted) map[string]any {
 	e := m.Entry
 	config := map[string]any{"default_lease_ttl": e.Config.DefaultLeaseTTL, "max_lease_ttl": e.Config.MaxLeaseTTL, "force_no_cache": e.Config.ForceNoCache}
 	if v := e.Config.ListingVisibility; v != "" {
@@ -171,7 +171,7 @@ func describe(m *mount.Mounted) map[string]any {
 
 // describeAsEnabled is describe with the type by which the mount was enabled.
 func describeAsEnabled(m *mount.Mounted) map[string]any {
-	out := describe(m)
+	out := describeMount(m)
 	if m.Entry.Generic {
 		out["type"] = "generic"
 	}
@@ -197,8 +197,8 @@ func listMounts(prefix string) call.Handler {
 	}
 }
 
-// target returns the mount path that a request names, and whether the request ends in /tune.
-func target(prefix string, req *engine.Request) (path string, tune bool, err error) {
+// targetMountPath returns the mount path that a request names, and whether the request ends in /tune.
+func targetMountPath(prefix string, req *engine.Request) (path string, tune bool, err error) {
 	given, tune := strings.CutSuffix(strings.TrimSuffix(req.Data.String("path"), "/"), "/tune")
 	clean, err := mount.CleanPath(given)
 	if err == nil && prefix == "" && !tune && strings.HasPrefix(clean, "auth/") {
@@ -210,7 +210,7 @@ func target(prefix string, req *engine.Request) (path string, tune bool, err err
 
 func mountExists(prefix string) func(context.Context, *call.Call, *engine.Request) (bool, error) {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (bool, error) {
-		path, _, err := target(prefix, req)
+		path, _, err := targetMountPath(prefix, req)
 		return c.Routing.All()[path] != nil, err
 	}
 }
@@ -232,11 +232,11 @@ func readMount(prefix string) call.Handler {
 		case !tune:
 			return &engine.Response{TopLevel: true, Data: describeAsEnabled(m)}, nil
 		}
-		return &engine.Response{TopLevel: true, Data: tuning(m)}, nil
+		return &engine.Response{TopLevel: true, Data: describeTuning(m)}, nil
 	}
 }
 
-func tuning(m *mount.Mounted) map[string]any {
+func describeTuning(m *mount.Mounted) map[string]any {
 	c := m.Entry.Config
 	out := map[string]any{
 		"default_lease_ttl": int64(m.Mount.DefaultTTL / time.Second), "max_lease_ttl": int64(m.Mount.MaxTTL / time.Second),
@@ -261,7 +261,7 @@ func tuning(m *mount.Mounted) map[string]any {
 
 func (r mountRoutes) writeMount(prefix string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		path, tune, err := target(prefix, req)
+		path, tune, err := targetMountPath(prefix, req)
 		if err != nil {
 			return nil, err
 		}
@@ -272,7 +272,7 @@ func (r mountRoutes) writeMount(prefix string) call.Handler {
 		if tune {
 			err = r.tune(ctx, c, &table, path, req)
 		} else {
-			if err = shadowed(ctx, c, path); err == nil {
+			if err = rejectShadowedPath(ctx, c, path); err == nil {
 				err = r.enable(ctx, c, &table, path, req)
 			}
 		}
@@ -308,10 +308,10 @@ func (r mountRoutes) enable(ctx context.Context, c *call.Call, table *mount.Tabl
 	if err := applyLimits(&e, in); err != nil {
 		return err
 	}
-	if err := configure(&e, in.Tuning); err != nil {
+	if err := applyMountSettings(&e, in.Tuning); err != nil {
 		return err
 	}
-	if !mount.Reserved(r.mounts.Types(), kind) {
+	if !mount.IsReservedType(r.mounts.Types(), kind) {
 		return r.enablePlugin(ctx, c, req, table, e, in.version())
 	}
 	if err := checkBuiltinVersion(in.version()); err != nil {
@@ -336,7 +336,7 @@ func applyLimits(e *mount.Entry, in *mountInput) error {
 	if err != nil {
 		return err
 	}
-	return configure(e, body)
+	return applyMountSettings(e, body)
 }
 
 // kvAlias splits kv-v1 and kv-v2 into type and version.
@@ -378,11 +378,11 @@ func (r mountRoutes) tune(ctx context.Context, c *call.Call, table *mount.Table,
 	if err := r.tuneVersion(ctx, c, req, e, in.PluginVersion); err != nil {
 		return err
 	}
-	return configure(e, req.Body)
+	return applyMountSettings(e, req.Body)
 }
 
-// configure applies the settings in the JSON object body to e, and keeps the others.
-func configure(e *mount.Entry, body []byte) error {
+// applyMountSettings applies the settings in the JSON object body to e, and keeps the others.
+func applyMountSettings(e *mount.Entry, body []byte) error {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil
 	}
@@ -432,7 +432,7 @@ func withoutEmptyTTLs(body []byte) ([]byte, error) {
 // disable succeeds even if leases cannot be revoked, and warns of them. The mount keeps its data until they are gone.
 func (r mountRoutes) disable(prefix string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		path, tune, err := target(prefix, req)
+		path, tune, err := targetMountPath(prefix, req)
 		if err != nil {
 			return nil, err
 		}

@@ -84,9 +84,9 @@ func listNamespaces(ctx context.Context, c *call.Call, _ *engine.Request) (*engi
 	return &engine.Response{Data: map[string]any{"keys": keys, "key_info": info}}, nil
 }
 
-// named returns the name of the request's target namespace, which must be a direct child. Requests for deeper namespaces
+// targetNamespaceName returns the name of the request's target namespace, which must be a direct child. Requests for deeper namespaces
 // must go to their parent, so that its policies apply.
-func named(req *engine.Request) (string, error) {
+func targetNamespaceName(req *engine.Request) (string, error) {
 	name := strings.Trim(req.Data.String("path"), "/")
 	if strings.Contains(name, "/") {
 		return "", engine.Invalidf("%q is not a direct child of this namespace: use X-Vault-Namespace (-namespace) to send the request to the target namespace's parent", name)
@@ -94,9 +94,9 @@ func named(req *engine.Request) (string, error) {
 	return name, nil
 }
 
-// child returns the namespace in tree that a request names, or nil.
-func child(ctx context.Context, c *call.Call, tree *namespace.Tree, req *engine.Request) (*namespace.Namespace, error) {
-	name, err := named(req)
+// childNamespace returns the namespace in tree that a request names, or nil.
+func childNamespace(ctx context.Context, c *call.Call, tree *namespace.Tree, req *engine.Request) (*namespace.Namespace, error) {
+	name, err := targetNamespaceName(req)
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +104,12 @@ func child(ctx context.Context, c *call.Call, tree *namespace.Tree, req *engine.
 }
 
 func namespaceExists(ctx context.Context, c *call.Call, req *engine.Request) (bool, error) {
-	n, err := child(ctx, c, c.Tree, req)
+	n, err := childNamespace(ctx, c, c.Tree, req)
 	return n != nil, err
 }
 
 func readNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	n, err := child(ctx, c, c.Tree, req)
+	n, err := childNamespace(ctx, c, c.Tree, req)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func givenMetadata(req *engine.Request) (map[string]*string, error) {
 	return given, nil
 }
 
-func merged(have map[string]string, given map[string]*string) map[string]string {
+func mergeMetadata(have map[string]string, given map[string]*string) map[string]string {
 	out := maps.Clone(have)
 	if out == nil {
 		out = map[string]string{}
@@ -147,7 +147,7 @@ func merged(have map[string]string, given map[string]*string) map[string]string 
 }
 
 func createNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	name, err := named(req)
+	name, err := targetNamespaceName(req)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func createNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if i := slices.IndexFunc(table.Entries, func(e mount.Entry) bool { return strings.HasPrefix(e.Path, name+"/") }); i >= 0 {
 		return nil, engine.Invalidf("path is already in use at %s: the new namespace would make the mount at that path unreachable", table.Entries[i].Path)
 	}
-	n, fresh, err := tree.Create(ctx, c.Tx, tree.ByID(c.Namespace), name, merged(nil, given))
+	n, fresh, err := tree.Create(ctx, c.Tx, tree.ByID(c.Namespace), name, mergeMetadata(nil, given))
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	n, err := child(ctx, c, tree, req)
+	n, err := childNamespace(ctx, c, tree, req)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if req.Data.IsNull("custom_metadata") {
 		rec.CustomMetadata = nil
 	}
-	if err := tree.SetMetadata(ctx, c.Tx, n, merged(rec.CustomMetadata, given)); err != nil {
+	if err := tree.SetMetadata(ctx, c.Tx, n, mergeMetadata(rec.CustomMetadata, given)); err != nil {
 		return nil, err
 	}
 	told, err := describeNamespace(ctx, c, n)
@@ -218,7 +218,7 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 	if err != nil {
 		return nil, err
 	}
-	n, err := child(ctx, c, tree, req)
+	n, err := childNamespace(ctx, c, tree, req)
 	if err != nil {
 		return nil, err
 	}
@@ -264,8 +264,8 @@ func watchNamespace(ctx context.Context, store storage.Store, n *namespace.Names
 	return leases.Watch(ctx, n.ID, mounts, "", "The server keeps retrying, and then finishes the deletion. "+n.ForceAdvice()+".")
 }
 
-// sub returns the request's namespace, or the one below it that subpath names.
-func sub(ctx context.Context, c *call.Call, tree *namespace.Tree, req *engine.Request) (*namespace.Namespace, error) {
+// namespaceAtSubpath returns the request's namespace, or the one below it that subpath names.
+func namespaceAtSubpath(ctx context.Context, c *call.Call, tree *namespace.Tree, req *engine.Request) (*namespace.Namespace, error) {
 	here := tree.ByID(c.Namespace)
 	path := strings.Trim(req.Data.String("subpath"), "/")
 	n := here
@@ -283,7 +283,7 @@ func lockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if err != nil {
 		return nil, err
 	}
-	n, err := sub(ctx, c, tree, req)
+	n, err := namespaceAtSubpath(ctx, c, tree, req)
 	if err != nil {
 		return nil, err
 	}
@@ -299,15 +299,15 @@ func unlockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err != nil {
 		return nil, err
 	}
-	n, err := sub(ctx, c, tree, req)
+	n, err := namespaceAtSubpath(ctx, c, tree, req)
 	if err != nil {
 		return nil, err
 	}
 	return nil, tree.Unlock(ctx, c.Tx, n, req.Data.String("unlock_key"), c.Token.Root() && c.Home.Here.Root())
 }
 
-// shadowed refuses a mount path inside a child namespace. It reads the tree in the transaction, to conflict with any change to it.
-func shadowed(ctx context.Context, c *call.Call, path string) error {
+// rejectShadowedPath refuses a mount path inside a child namespace. It reads the tree in the transaction, to conflict with any change to it.
+func rejectShadowedPath(ctx context.Context, c *call.Call, path string) error {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {
 		return err

@@ -85,7 +85,7 @@ func requireRoot(c *call.Call) error {
 
 // refuseBuiltin keeps a plugin from taking a built-in name, because the server treats some type names specially.
 func (r pluginRoutes) refuseBuiltin(id catalog.ID) error {
-	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.Reserved(r.mounts.Types(), id.Name) {
+	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.IsReservedType(r.mounts.Types(), id.Name) {
 		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give your plugin another name, such as %s-plugin", id.Name, id.Name)
 	}
 	return nil

@@ -260,11 +260,11 @@ func (q quotaRoutes) writeRateLimit(ctx context.Context, c *call.Call, req *engi
 	if err != nil {
 		return nil, err
 	}
-	return nil, q.putQuota(ctx, c, quota.RateLimit, req, &in.ruleInput, in.change)
+	return nil, q.putQuota(ctx, c, quota.RateLimit, req, &in.ruleInput, in.applyTo)
 }
 
-// change applies the parameters of a rate limit to r, and checks the result.
-func (in *rateLimitInput) change(r *quota.Rule) error {
+// applyTo applies the parameters of a rate limit to r, and checks the result.
+func (in *rateLimitInput) applyTo(r *quota.Rule) error {
 	if err := setRate("rate", &r.Rate, in.Rate); err != nil {
 		return err
 	}

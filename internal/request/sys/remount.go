@@ -79,7 +79,7 @@ func remount(ctx context.Context, c *call.Call, req *engine.Request, leases leas
 		return nil, err
 	}
 	for _, path := range []string{from, to} { // a mount belongs to its namespace, with its leases, tokens and identities
-		if err := shadowed(ctx, c, path); err != nil {
+		if err := rejectShadowedPath(ctx, c, path); err != nil {
 			return nil, err
 		}
 	}

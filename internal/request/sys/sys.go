@@ -72,7 +72,7 @@ func (c *Config) Types() map[string]mount.Type {
 		"cubbyhole": {Personal: true, Factory: cubbyhole.Factory},
 		"identity":  {System: true, Factory: func(engine.Env) (engine.Engine, error) { return newIdentityMount(c.APIAddr, c.Factors), nil }},
 		"system": {System: true, Factory: func(engine.Env) (engine.Engine, error) {
-			return routes{append(c.system(), search...), policyRecoveries()}, nil
+			return routes{append(c.systemRoutes(), search...), policyRecoveries()}, nil
 		}},
 		"token": {System: true, Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return routes{tokenapi.Routes(), tokenapi.Recoveries()}, nil }},
 	}
@@ -90,7 +90,7 @@ func (r routes) Routes() []engine.Route { return r.all }
 // Recoveries implements engine.Recoverer.
 func (r routes) Recoveries() map[string]engine.Recovery { return r.recoveries }
 
-func (c *Config) system() []engine.Route {
+func (c *Config) systemRoutes() []engine.Route {
 	return slices.Concat(
 		mountRoutes{c.Mounts, c.Plugins, c.Leases}.routes(),
 		namespaceRoutes(c.Leases),

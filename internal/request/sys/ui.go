@@ -85,7 +85,7 @@ type grantedHere struct {
 func listUIMounts(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	auth, secret := map[string]any{}, map[string]any{}
 	for path, m := range c.Routing.All() {
-		about := describe(m)
+		about := describeMount(m)
 		switch {
 		case c.ACL != nil && c.ACL.AllowsUnder(c.Prefix+path):
 		case m.Entry.Config.ListingVisibility == "unauth":
@@ -117,7 +117,7 @@ func readUIMount(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if !ok || !c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path) { // one error for both, to hide which mounts exist
 		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403: the token cannot see a mount at %q; check the spelling and the token's policies", strings.TrimSuffix(path, "/")+"/")
 	}
-	out := describe(m)
+	out := describeMount(m)
 	out["path"] = below + m.Entry.Path
 	return &engine.Response{Data: out}, nil
 }

@@ -43,9 +43,9 @@ func wrapData(ctx context.Context, c *call.Call, req *engine.Request) (*engine.R
 	return &engine.Response{Data: data}, nil
 }
 
-// wrapping returns the wrapping token: the token parameter, or else the calling token.
-func wrapping(ctx context.Context, c *call.Call, req *engine.Request) string {
-	if raw := tokenapi.Named(req); raw != "" {
+// findWrappingToken returns the wrapping token: the token parameter, or else the calling token.
+func findWrappingToken(ctx context.Context, c *call.Call, req *engine.Request) string {
+	if raw := tokenapi.TokenParam(req); raw != "" {
 		return raw
 	}
 	return c.RawToken
@@ -58,7 +58,7 @@ func unwrap(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Res
 
 // takeWrapped consumes the wrapping token, and sets its payload as the response.
 func takeWrapped(ctx context.Context, c *call.Call, req *engine.Request) (*token.Token, error) {
-	raw := wrapping(ctx, c, req)
+	raw := findWrappingToken(ctx, c, req)
 	p, err := tokenapi.PlaceOf(ctx, c, raw)
 	if err != nil || p == nil {
 		return nil, cmp.Or(err, token.ErrNotWrapping)
@@ -78,7 +78,7 @@ func rewrap(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Res
 }
 
 func lookupWrapping(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	raw := wrapping(ctx, c, req)
+	raw := findWrappingToken(ctx, c, req)
 	p, err := tokenapi.PlaceOf(ctx, c, raw)
 	if err != nil || p == nil {
 		return nil, cmp.Or(err, token.ErrNotWrapping)
@@ -88,6 +88,6 @@ func lookupWrapping(ctx context.Context, c *call.Call, req *engine.Request) (*en
 		return nil, err
 	}
 	return &engine.Response{Data: map[string]any{
-		"creation_path": t.Path, "creation_time": stamp(t.CreatedAt()), "creation_ttl": t.TTL,
+		"creation_path": t.Path, "creation_time": formatTimestamp(t.CreatedAt()), "creation_ttl": t.TTL,
 	}}, nil
 }

@@ -71,17 +71,17 @@ func createByRole(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	}
 	spec.NotRenewable = spec.NotRenewable || !role.Renewable
 	spec.NoDefaultPolicy = spec.NoDefaultPolicy || !role.AddsDefault()
-	spec.Period = lesser(spec.Period, time.Duration(role.Period)*time.Second)
-	spec.ExplicitMaxTTL = lesser(spec.ExplicitMaxTTL, time.Duration(role.ExplicitMaxTTL)*time.Second)
-	spec.NumUses = lesser(spec.NumUses, int(role.NumUses))
+	spec.Period = tighterLimit(spec.Period, time.Duration(role.Period)*time.Second)
+	spec.ExplicitMaxTTL = tighterLimit(spec.ExplicitMaxTTL, time.Duration(role.ExplicitMaxTTL)*time.Second)
+	spec.NumUses = tighterLimit(spec.NumUses, int(role.NumUses))
 	if len(role.BoundCIDRs) > 0 {
 		spec.BoundCIDRs = role.BoundCIDRs
 	}
 	return makeToken(ctx, c, req, in, spec, role)
 }
 
-// lesser returns the tighter of two limits; 0 means no limit.
-func lesser[T time.Duration | int](a, b T) T {
+// tighterLimit returns the tighter of two limits; 0 means no limit.
+func tighterLimit[T time.Duration | int](a, b T) T {
 	if a == 0 || b != 0 && b < a {
 		return b
 	}
@@ -144,7 +144,7 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 			warnings = append(warnings, "Policy \""+p+"\" does not exist")
 		}
 	}
-	c.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.Granted()}
+	c.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.GrantedTTL()}
 	return &engine.Response{Warnings: warnings}, nil
 }
 
@@ -185,7 +185,7 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 			return err
 		}
 	}
-	inherits := len(spec.Policies) == 0 && (role == nil || !role.Listed())
+	inherits := len(spec.Policies) == 0 && (role == nil || !role.HasAllowedPolicies())
 	if err := mayHave(c.Token, c.Home.Here == c.Here, spec, role, sudo); err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	switch {
 	case len(spec.Policies) > 0:
-	case role != nil && role.Listed():
+	case role != nil && role.HasAllowedPolicies():
 		spec.Policies = role.AllowedPolicies
 	default:
 		spec.Policies = own

@@ -43,7 +43,7 @@ func Routes() []engine.Route {
 		{Path: "revoke", Help: "Revoke a token, with its child tokens and leases.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
 		{Path: "revoke-accessor", Help: "Revoke a token by its accessor. The token's child tokens and leases are revoked too.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
 		{Path: "revoke-orphan", Help: "Revoke a token but not its child tokens, which become orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
-		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
+		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listAccessors)},
 		{Path: "tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
 	}
 	return append(routes, tokenRoleRoutes()...)
@@ -63,9 +63,9 @@ func callingToken(ctx context.Context, c *call.Call, _ *engine.Request) (*call.P
 	return c.Home, c.Token, nil
 }
 
-// Named returns the "token" parameter, trimmed. A token from a file often ends in a newline, and a revocation
+// TokenParam returns the "token" parameter, trimmed. A token from a file often ends in a newline, and a revocation
 // that missed the token because of it would still report success.
-func Named(req *engine.Request) string { return strings.TrimSpace(req.Data.String("token")) }
+func TokenParam(req *engine.Request) string { return strings.TrimSpace(req.Data.String("token")) }
 
 // inBodyOrCaller falls back to the caller only if the parameter is absent. A service that validates its
 // clients' tokens must not get its own token back when a client sends "" or null.
@@ -88,7 +88,7 @@ func MustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Pl
 }
 
 func inBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
-	raw := Named(req)
+	raw := TokenParam(req)
 	if raw == "" {
 		return nil, nil, engine.Invalidf("missing token ID")
 	}
@@ -135,17 +135,17 @@ func lookup(find Finder) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		raw := Named(req)
+		raw := TokenParam(req)
 		if t == c.Token {
 			raw = c.RawToken
 		}
-		out := show(t, raw)
+		out := describeToken(t, raw)
 		out["namespace_path"] = p.Here.Path
 		return &engine.Response{Data: out}, addEntity(ctx, c, out, p, t)
 	}
 }
 
-func show(t *token.Token, raw string) map[string]any {
+func describeToken(t *token.Token, raw string) map[string]any {
 	var expire any
 	if t.Expires != 0 {
 		expire = t.ExpiresAt().UTC().Format(time.RFC3339Nano)
@@ -195,11 +195,11 @@ func renew(find Finder) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		raw := Named(req)
+		raw := TokenParam(req)
 		if t.ID == c.Token.ID {
 			raw = c.RawToken
 		}
-		c.Auth = &call.Auth{ClientToken: raw, Token: next, LeaseDuration: next.Granted(), Home: p}
+		c.Auth = &call.Auth{ClientToken: raw, Token: next, LeaseDuration: next.GrantedTTL(), Home: p}
 		return &engine.Response{Warnings: warnings}, nil
 	}
 }
@@ -209,7 +209,7 @@ func revoke(find Finder) call.Handler {
 		p, t, err := find(ctx, c, req)
 		if err == errBadToken || err == errBadAccessor {
 			_, ofAccessor := lease.Split(strings.TrimSpace(req.Data.String("accessor")))
-			err = cmp.Or(RefuseLocked(c, token.Namespace(Named(req))), RefuseLocked(c, ofAccessor), err)
+			err = cmp.Or(RefuseLocked(c, token.Namespace(TokenParam(req))), RefuseLocked(c, ofAccessor), err)
 		}
 		if err == errBadToken {
 			return nil, nil // there is nothing to revoke
@@ -263,7 +263,7 @@ func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	return nil, p.Tokens.RevokeOrphan(ctx, c.Tx, t)
 }
 
-func accessors(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func listAccessors(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	names, err := c.Tokens.Accessors(ctx, c.Tx, req.Data.String("after"), int(req.Data.Int("limit")), c.Issuers)
 	if err != nil {
 		return nil, err

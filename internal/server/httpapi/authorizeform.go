@@ -10,9 +10,9 @@ var authorizePage = regexp.MustCompile(`^/ui/vault/identity/oidc/provider/[^/]+/
 
 const maxAuthorizeForm = 64 << 10 // bytes
 
-// formed redirects a form POST to authorizePage (OpenID Connect Core 1.0, 3.1.2.1) to a GET with the fields
+// redirectFormPost redirects a form POST to authorizePage (OpenID Connect Core 1.0, 3.1.2.1) to a GET with the fields
 // in the query. It reports whether it responded.
-func formed(w http.ResponseWriter, r *http.Request) bool {
+func redirectFormPost(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost || !authorizePage.MatchString(r.URL.Path) {
 		return false
 	}

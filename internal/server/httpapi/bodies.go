@@ -56,14 +56,14 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	if r.ContentLength > 0 && r.ContentLength < min(limit, smallBody) {
 		body = make([]byte, r.ContentLength)
 		_, err = io.ReadFull(r.Body, body)
-		return body, release, unread(err, nil)
+		return body, release, bodyReadError(err, nil)
 	}
 	begin := bytes.NewBuffer(make([]byte, 0, max(0, min(r.ContentLength, limit, smallBody))+bytes.MinRead))
 	if _, err := io.CopyN(begin, http.MaxBytesReader(w, r.Body, limit), smallBody); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
-		return begin.Bytes(), release, unread(err, tooLarge(limit))
+		return begin.Bytes(), release, bodyReadError(err, tooLarge(limit))
 	}
 	places, over := b.known, tooLarge(limit)
 	if !known() {
@@ -92,11 +92,11 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		begin.Grow(int(size) - begin.Len() + bytes.MinRead)
 	}
 	_, err = begin.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(begin.Len())))
-	return begin.Bytes(), release, unread(err, over)
+	return begin.Bytes(), release, bodyReadError(err, over)
 }
 
-// unread converts a read error for the client. over is the error for an oversized body.
-func unread(err, over error) error {
+// bodyReadError converts a read error for the client. over is the error for an oversized body.
+func bodyReadError(err, over error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return over
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 )
 
-// bootstrap serves a joining node, whose challenge response replaces a token.
-func bootstrap(a *membership.Admission) func(x *exchange) error {
+// serveBootstrap serves a joining node, whose challenge response replaces a token.
+func serveBootstrap(a *membership.Admission) func(x *exchange) error {
 	return func(x *exchange) error {
 		if !isWrite(x.r.Method) {
 			return engine.ErrUnsupported

@@ -28,7 +28,7 @@ func (b *browsers) pages(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	if b.ui != nil && formed(w, r) {
+	if b.ui != nil && redirectFormPost(w, r) {
 		return
 	}
 	if strings.Contains(r.URL.Path, "//") {

@@ -37,8 +37,8 @@ func (d *deadline) start() context.Context {
 	return d.inner
 }
 
-// end cancels the context and stops its timer.
-func (d *deadline) end() {
+// release cancels the context and stops its timer.
+func (d *deadline) release() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ended.Store(true)

@@ -25,7 +25,7 @@ func TestDeadlineIsLikeTheStandardOne(t *testing.T) {
 				return ctx
 			}
 			second := func() { <-time.After(time.Second) }
-			steps := []func(){second, second, leave, func() { lazy.end(); end() }, func() { <-got.Done() }, func() { got, want = child(got), child(want) }}
+			steps := []func(){second, second, leave, func() { lazy.release(); end() }, func() { <-got.Done() }, func() { got, want = child(got), child(want) }}
 			for range 4 {
 				step := random.IntN(len(steps))
 				steps[step]()

@@ -48,21 +48,21 @@ func writeBody(w http.ResponseWriter, code int, b []byte) {
 	w.Write(b) // an error means that the client disconnected
 }
 
-// envelope appends the response to b. It copies raw data, so a secret is not decoded and re-encoded.
-func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
-	data, err := raw(resp.Data)
+// appendEnvelope appends the response to b. It copies raw data, so a secret is not decoded and re-encoded.
+func appendEnvelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
+	data, err := rawJSON(resp.Data)
 	if err != nil {
 		return nil, err
 	}
-	warnings, err := raw(nilIfEmpty(resp.Warnings))
+	warnings, err := rawJSON(nilIfEmpty(resp.Warnings))
 	if err != nil {
 		return nil, err
 	}
-	wrapInfo, err := raw(wrapObject(resp.WrapInfo))
+	wrapInfo, err := rawJSON(wrapObject(resp.WrapInfo))
 	if err != nil {
 		return nil, err
 	}
-	auth, err := raw(authObject(resp.Auth, resp.MFA))
+	auth, err := rawJSON(authObject(resp.Auth, resp.MFA))
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
 	}
 	leaseID := json.RawMessage(`""`)
 	if lent != "" {
-		if leaseID, err = raw(lent); err != nil {
+		if leaseID, err = rawJSON(lent); err != nil {
 			return nil, err
 		}
 	}
@@ -135,8 +135,8 @@ func appendRaw(b []byte, v json.RawMessage) []byte {
 	return append(b, v...)
 }
 
-// raw encodes v as JSON; nil stays nil.
-func raw(v any) (json.RawMessage, error) {
+// rawJSON encodes v as JSON; nil stays nil.
+func rawJSON(v any) (json.RawMessage, error) {
 	switch v := v.(type) {
 	case nil:
 		return nil, nil

@@ -81,7 +81,7 @@ func (s *subscriptions) relay(x *exchange, leader member.Leader) bool {
 	}
 	asking, stop := context.WithCancel(x.ctx)
 	defer stop()
-	out, err := x.outgoing(asking, leader, nil)
+	out, err := x.forwardedRequest(asking, leader, nil)
 	if err != nil {
 		s.respondError(x.w, x.id, err)
 		return true

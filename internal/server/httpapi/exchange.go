@@ -52,13 +52,13 @@ func header(r *http.Request, name string) string {
 	return ""
 }
 
-// elsewhere reports whether x sends a root-only path to another namespace. Seal status and the leader are
+// isRootPathInNamespace reports whether x sends a root-only path to another namespace. Seal status and the leader are
 // available in every namespace, because clients check them first.
-func (x *exchange) elsewhere() bool {
+func (x *exchange) isRootPathInNamespace() bool {
 	return x.namespace != "" && x.path != "sys/seal-status" && x.path != "sys/seal-backend-status" && x.path != "sys/leader"
 }
 
-// operations maps HTTP methods to operations. reading refines GET.
+// operations maps HTTP methods to operations. getOperation refines GET.
 var operations = map[string]engine.Operation{
 	http.MethodGet: engine.Read, http.MethodHead: engine.Read, "LIST": engine.List, "SCAN": engine.Scan, http.MethodPost: engine.Update,
 	http.MethodPut: engine.Update, http.MethodDelete: engine.Delete, http.MethodPatch: engine.Patch,
@@ -77,7 +77,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	}
 	if op == engine.Read {
 		var err error
-		if op, err = reading(query); err != nil {
+		if op, err = getOperation(query); err != nil {
 			return nil, err
 		}
 	}
@@ -90,11 +90,11 @@ func (x *exchange) request() (*gateway.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot, Head: x.r.Method == http.MethodHead}, nil
+	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.clientAddress(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot, Head: x.r.Method == http.MethodHead}, nil
 }
 
-// reading returns the operation of a GET: a read, unless the query has list=true or scan=true.
-func reading(query url.Values) (engine.Operation, error) {
+// getOperation returns the operation of a GET: a read, unless the query has list=true or scan=true.
+func getOperation(query url.Values) (engine.Operation, error) {
 	for _, op := range []engine.Operation{engine.List, engine.Scan} {
 		text := query.Get(string(op))
 		if text == "" {
@@ -122,8 +122,8 @@ func clientToken(r *http.Request) string {
 	return ""
 }
 
-// remote returns the client's address. For a forwarded request, it comes from remoteHeader.
-func (x *exchange) remote() netip.AddrPort {
+// clientAddress returns the client's address. For a forwarded request, it comes from remoteHeader.
+func (x *exchange) clientAddress() netip.AddrPort {
 	addr := x.r.RemoteAddr
 	if x.forwarded {
 		addr = x.r.Header.Get(remoteHeader)

@@ -23,8 +23,8 @@ func (e servedError) Unwrap() error { return e.error }
 // timedOut reports whether max_request_duration stopped the request.
 func (e servedError) timedOut() bool { return errors.Is(e.error, context.DeadlineExceeded) }
 
-// served wraps an error of gateway.Serve with what is known about the effects of x.
-func (x *exchange) served(err error) error {
+// wrapServeError wraps an error of gateway.Serve with what is known about the effects of x.
+func (x *exchange) wrapServeError(err error) error {
 	_, partial := errors.AsType[*gateway.PartialError](err)
 	return servedError{err, !partial && !x.repeated}
 }

@@ -66,7 +66,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			resumed := false
 			switch {
 			case err == nil && resp.Header.Get(failoverHeader) != "":
-				x.resume(readFailover(resp))
+				x.recordInterruption(readFailover(resp))
 				resumed = true
 			case err == nil && resp.Header.Get(cluster.NotActive) == "":
 				copyResponse(x.w, resp)
@@ -78,7 +78,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				deadline, grace = deadline.Add(held), grace-held
 			case !sent:
 			case revocation != nil:
-				x.resume(*revocation, lostRevocationText)
+				x.recordInterruption(*revocation, lostRevocationText)
 				resumed = true
 			case !once && f.repeatable(x):
 				x.repeated = true
@@ -170,14 +170,14 @@ func (x *exchange) wait(deadline time.Time) bool {
 	return false
 }
 
-// outgoing builds the request that forwards x to the leader.
-func (x *exchange) outgoing(ctx context.Context, leader member.Leader, body io.Reader) (*http.Request, error) {
+// forwardedRequest builds the request that forwards x to the leader.
+func (x *exchange) forwardedRequest(ctx context.Context, leader member.Leader, body io.Reader) (*http.Request, error) {
 	out, err := http.NewRequestWithContext(ctx, x.r.Method, "https://"+leader.ClusterAddr+x.r.URL.RequestURI(), body)
 	if err != nil {
 		return nil, err
 	}
 	for name, v := range x.r.Header { // the leader may audit any of them
-		if !stays(name) {
+		if !isLocalHeader(name) {
 			out.Header[name] = v
 		}
 	}
@@ -205,9 +205,9 @@ func (f *forwarder) mayReachPlugin(x *exchange) bool {
 	return s == nil || s.MayReachPlugin(x.ctx, x.namespace, x.path)
 }
 
-// stays reports whether a client's header must not be forwarded: it is hop-by-hop (RFC 9110, 7.6.1), or trusted only from
+// isLocalHeader reports whether a client's header must not be forwarded: it is hop-by-hop (RFC 9110, 7.6.1), or trusted only from
 // another node. Other headers listed in Connection are still forwarded, so that a client cannot hide them from the audit log.
-func stays(name string) bool {
+func isLocalHeader(name string) bool {
 	switch name {
 	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade",
 		"Content-Length", "Host", "Expect", "Accept-Encoding", "X-Vault-No-Request-Forwarding":
@@ -226,7 +226,7 @@ func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response
 	deadline, _ := x.ctx.Deadline()
 	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // must outlive send, for reading the body
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})
-	out, err := x.outgoing(ctx, leader, bytes.NewReader(x.body))
+	out, err := x.forwardedRequest(ctx, leader, bytes.NewReader(x.body))
 	if err != nil {
 		abandon()
 		return nil, false, err

@@ -63,13 +63,13 @@ type openPath struct {
 	public bool
 }
 
-// guarded reports whether x needs a token. A DELETE always does, so an anonymous caller cannot cancel someone else's operation.
-func (o *openPath) guarded(x *exchange) bool {
+// needsToken reports whether x needs a token. A DELETE always does, so an anonymous caller cannot cancel someone else's operation.
+func (o *openPath) needsToken(x *exchange) bool {
 	return !o.public || x.r.Method == http.MethodDelete
 }
 
-// opened returns the openPath that matches x, or nil.
-func (h *Handler) opened(x *exchange) *openPath {
+// matchOpenPath returns the openPath that matches x, or nil.
+func (h *Handler) matchOpenPath(x *exchange) *openPath {
 	for i := range h.open {
 		if strings.HasPrefix(x.path, h.open[i].prefix) {
 			return &h.open[i]
@@ -87,7 +87,7 @@ func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 	leaders := &forwarder{answers}
 	return &Handler{responder: answers, config: config, browsers: &browsers{node: n, ui: config.UI}, leaders: leaders, snapshots: &snapshots{leaders},
 		subscriptions: &subscriptions{forwarder: leaders, admission: config.MaxDuration, wait: cmp.Or(config.EventWait, eventWait)},
-		guards:        guards(), local: localPaths(config, answers), open: openPaths(config.Public, n)}
+		guards:        securityHeaders(), local: localPaths(config, answers), open: openPaths(config.Public, n)}
 }
 
 func localPaths(config Config, answers *responder) map[string]http.HandlerFunc {
@@ -109,7 +109,7 @@ func localPaths(config Config, answers *responder) map[string]http.HandlerFunc {
 func openPaths(public Public, n *node.Node) []openPath {
 	c := ceremonies{n.Ceremonies}
 	paths := []openPath{
-		{"sys/storage/raft/bootstrap/", bootstrap(n.Membership.Admission), true},
+		{"sys/storage/raft/bootstrap/", serveBootstrap(n.Membership.Admission), true},
 		{"sys/generate-root", c.generateRoot, public.GenerateRoot}, {"sys/generate-root/", c.generateRoot, public.GenerateRoot},
 		{"sys/decode-token", decodeToken, true},
 		exactPath("sys/rekey-recovery-key/first", c.firstRecoveryKeys, false), // takes no key share, so it always needs a token
@@ -139,8 +139,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	for _, g := range h.guards {
 		hd[g.name] = g.values
 	}
-	unslash(r)
-	if tidied(w, r) {
+	reencodeOCSPPath(r)
+	if redirectToCleanPath(w, r) {
 		return
 	}
 	path, ok := strings.CutPrefix(r.URL.Path, "/v1/")
@@ -158,9 +158,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 			ctx.at = start.Add(min(left, h.config.MaxDuration))
 		}
 	}
-	defer ctx.end()
+	defer ctx.release()
 	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded, repeated: forwarded && header(r, repeatedHeader) != ""}
-	if h.observes(x) {
+	if h.belongsInHistory(x) {
 		x.recorder.ResponseWriter, x.w = w, &x.recorder
 		defer h.observe(x, start)
 	}
@@ -181,7 +181,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	}
 	h.config.Flights.Begin(x.id, inspect.Flight{Start: start, RemoteAddress: r.RemoteAddr, Path: r.URL.Path, Method: r.Method})
 	defer h.config.Flights.End(x.id)
-	if serve := h.stream(x); serve != nil {
+	if serve := h.streamHandler(x); serve != nil {
 		x.w, x.streamed = raw, true
 		x.ctx = r.Context() // streams have no deadline
 		serve(x)
@@ -194,7 +194,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	if forwarded {
 		patience = 0 // the forwarding node has already read the whole body
 	}
-	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() bool { return h.knows(x) })
+	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() bool { return h.hasValidToken(x) })
 	defer release()
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)
@@ -210,7 +210,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 		return
 	}
 	if local := h.local[path]; local != nil && !forwarded {
-		if x.elsewhere() {
+		if x.isRootPathInNamespace() {
 			h.respondError(w, x.id, errRootOnly)
 			return
 		}
@@ -223,9 +223,9 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	}
 }
 
-// tidied redirects a read of a path with empty segments, such as /v1//secret/data/app, to the clean path. A
+// redirectToCleanPath redirects a read of a path with empty segments, such as /v1//secret/data/app, to the clean path. A
 // write is rejected later instead, because guessing its target is unsafe.
-func tidied(w http.ResponseWriter, r *http.Request) bool {
+func redirectToCleanPath(w http.ResponseWriter, r *http.Request) bool {
 	if !strings.Contains(r.URL.Path, "//") {
 		return false
 	}
@@ -245,8 +245,8 @@ func tidied(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// knows reports whether x has a valid token, as far as this node can tell. Local paths take no token.
-func (h *Handler) knows(x *exchange) bool {
+// hasValidToken reports whether x has a valid token, as far as this node can tell. Local paths take no token.
+func (h *Handler) hasValidToken(x *exchange) bool {
 	token := clientToken(x.r)
 	if token == "" || h.local[x.path] != nil {
 		return false
@@ -270,8 +270,8 @@ type guard struct {
 	values []string
 }
 
-// guards disables caching, content sniffing, scripts and framing in browsers.
-func guards() []guard {
+// securityHeaders disables caching, content sniffing, scripts and framing in browsers.
+func securityHeaders() []guard {
 	return []guard{{"Cache-Control", []string{"no-store"}}, {"X-Content-Type-Options", []string{"nosniff"}}, {"Content-Security-Policy", []string{"default-src 'none'; frame-ancestors 'none'"}}}
 }
 
@@ -283,7 +283,7 @@ func (h *Handler) dispatch(x *exchange) {
 			err = present(h.node, x)
 		}
 		if err == nil {
-			if err = h.perform(x, s); err == nil {
+			if err = h.serveWithSession(x, s); err == nil {
 				return
 			}
 			served, _ := errors.AsType[servedError](err)
@@ -293,7 +293,7 @@ func (h *Handler) dispatch(x *exchange) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
-	} else if s := h.node.Reader(); s != nil && x.servedHere() && h.opened(x) == nil && h.read(x, s) {
+	} else if s := h.node.Reader(); s != nil && x.servedHere() && h.matchOpenPath(x) == nil && h.read(x, s) {
 		return
 	}
 	switch {
@@ -316,7 +316,7 @@ func (h *Handler) read(x *exchange, s node.Session) bool {
 		}
 	}
 	if err == nil {
-		err = h.perform(x, s)
+		err = h.serveWithSession(x, s)
 	}
 	if err == nil {
 		return true
@@ -329,13 +329,13 @@ func (h *Handler) read(x *exchange, s node.Session) bool {
 	return false
 }
 
-// perform serves x with s. It writes a response unless it returns an error.
-func (h *Handler) perform(x *exchange, s node.Session) error {
-	if o := h.opened(x); o != nil {
+// serveWithSession serves x with s. It writes a response unless it returns an error.
+func (h *Handler) serveWithSession(x *exchange, s node.Session) error {
+	if o := h.matchOpenPath(x); o != nil {
 		if x.namespace != "" {
 			return errRootOnly
 		}
-		return recorded(x, s, o.guarded(x), o.serve)
+		return recorded(x, s, o.needsToken(x), o.serve)
 	}
 	req, err := x.request()
 	if err != nil {
@@ -344,15 +344,15 @@ func (h *Handler) perform(x *exchange, s node.Session) error {
 	resp, err := s.Serve(x.ctx, req)
 	setRate(x.w, req)
 	if err != nil {
-		return x.served(err)
+		return x.wrapServeError(err)
 	}
 	mark(h.node, x)
 	h.respond(x.w, x.id, resp)
 	return nil
 }
 
-// stream returns the streaming handler for x, or nil. It runs before the body is read.
-func (h *Handler) stream(x *exchange) func(*exchange) {
+// streamHandler returns the streaming handler for x, or nil. It runs before the body is read.
+func (h *Handler) streamHandler(x *exchange) func(*exchange) {
 	switch {
 	case x.path == monitorPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "" && !x.forwarded:
 		return h.monitor

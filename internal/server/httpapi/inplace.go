@@ -30,7 +30,7 @@ func (h *Handler) importInPlace(x *exchange) {
 	case !isWrite(x.r.Method):
 		h.respondError(x.w, x.id, engine.ErrUnsupported)
 		return
-	case x.elsewhere():
+	case x.isRootPathInNamespace():
 		h.respondError(x.w, x.id, errRootOnly)
 		return
 	case h.config.NoSetup:

@@ -23,7 +23,7 @@ type inspection struct {
 
 func (i inspection) add(local map[string]http.HandlerFunc) {
 	if i.config.Public.Metrics {
-		local["sys/metrics"] = i.publicly(func(r *http.Request) (*engine.Response, error) {
+		local["sys/metrics"] = i.publicHandler(func(r *http.Request) (*engine.Response, error) {
 			return sys.Metrics(i.config.Metrics, r.URL.Query().Get("format"))
 		})
 	}
@@ -32,7 +32,7 @@ func (i inspection) add(local map[string]http.HandlerFunc) {
 	}
 	if i.config.Public.Pprof {
 		for _, name := range append(inspect.Profiles(), "profile", "trace") {
-			local["sys/pprof/"+name] = i.publicly(func(r *http.Request) (*engine.Response, error) {
+			local["sys/pprof/"+name] = i.publicHandler(func(r *http.Request) (*engine.Response, error) {
 				debug, _ := strconv.Atoi(r.URL.Query().Get("debug"))
 				length, err := engine.ParseDuration(r.URL.Query().Get("seconds"))
 				if err != nil {
@@ -44,8 +44,8 @@ func (i inspection) add(local map[string]http.HandlerFunc) {
 	}
 }
 
-// publicly adapts read to a handler for GET and HEAD.
-func (i inspection) publicly(read func(*http.Request) (*engine.Response, error)) http.HandlerFunc {
+// publicHandler adapts read to a handler for GET and HEAD.
+func (i inspection) publicHandler(read func(*http.Request) (*engine.Response, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")

@@ -29,7 +29,7 @@ func (l JSONLimits) check(body []byte) error {
 	for i := 0; i < len(body); i++ {
 		switch c := body[i]; c {
 		case '"':
-			end := closing(body, i+1)
+			end := closingQuote(body, i+1)
 			if end-i-1 > text && countedLength(body[i+1:min(end, len(body))]) > text {
 				return engine.Invalidf("a string in the JSON body has more than %d bytes (max_json_string_value_length)", text)
 			}
@@ -64,8 +64,8 @@ type level struct {
 	commas int
 }
 
-// closing returns the index of the closing quote of the string that starts at i, or the end of body.
-func closing(body []byte, i int) int {
+// closingQuote returns the index of the closing quote of the string that starts at i, or the end of body.
+func closingQuote(body []byte, i int) int {
 	for ; i < len(body) && body[i] != '"'; i++ {
 		if body[i] == '\\' {
 			i++

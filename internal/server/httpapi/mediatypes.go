@@ -72,9 +72,9 @@ func parseForm(body string, firstOnly bool) (map[string]string, error) {
 	return fields, nil
 }
 
-// unslash re-encodes the OCSP request in a GET path (RFC 6960, A.1) as base64url. Clients send standard
+// reencodeOCSPPath re-encodes the OCSP request in a GET path (RFC 6960, A.1) as base64url. Clients send standard
 // base64, whose slashes could look like empty path segments.
-func unslash(r *http.Request) {
+func reencodeOCSPPath(r *http.Request) {
 	before, question, ok := strings.Cut(r.URL.Path, "ocsp/")
 	if !ok || r.Method != http.MethodGet || !strings.Contains(question, "//") && !strings.HasSuffix(question, "/") {
 		return

@@ -54,7 +54,7 @@ func (h *Handler) monitor(x *exchange) {
 	ctx, end := context.WithCancel(x.ctx)
 	defer end()
 	go h.watchReader(ctx, x, end)
-	h.config.Logs.Read(ctx.Done(), flushed{x.w, control}, level, format == "json") // an error means that the client disconnected
+	h.config.Logs.Read(ctx.Done(), flushWriter{x.w, control}, level, format == "json") // an error means that the client disconnected
 }
 
 // watchReader calls end when the caller loses access or this node is sealed. It returns when ctx is done.
@@ -99,14 +99,14 @@ func authorizeMonitor(n *node.Node, x *exchange, s node.Session) error {
 	return authorize(x, s)
 }
 
-// flushed flushes every write, and gives each one the stall timeout.
-type flushed struct {
+// flushWriter flushes every write, and gives each one the stall timeout.
+type flushWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController
 }
 
 // Write implements io.Writer.
-func (f flushed) Write(b []byte) (int, error) {
+func (f flushWriter) Write(b []byte) (int, error) {
 	f.control.SetWriteDeadline(time.Now().Add(stall))
 	n, err := f.ResponseWriter.Write(b)
 	if err == nil {

@@ -13,10 +13,10 @@ import (
 // statusClientClosed is nginx's status for a request that the client cancelled. It is counted, but never sent.
 const statusClientClosed = 499
 
-// observes reports whether x belongs in the history. A forwarded request is counted by the node that the
+// belongsInHistory reports whether x belongs in the history. A forwarded request is counted by the node that the
 // client reached. Probes are excluded, because sys/health reports a healthy standby as 429. So are reads of
 // the history itself, and requests from joining nodes, which get 503 until the cluster is initialized.
-func (h *Handler) observes(x *exchange) bool {
+func (h *Handler) belongsInHistory(x *exchange) bool {
 	return h.config.History != nil && !x.forwarded && h.local[x.path] == nil && x.path != "sys/doctor" &&
 		x.path != "sys/"+sys.MetricsHistoryPath && !strings.HasPrefix(x.path, "sys/storage/raft/bootstrap/")
 }

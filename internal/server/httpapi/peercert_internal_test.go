@@ -47,7 +47,7 @@ func TestPeerCrossesForwarding(t *testing.T) {
 	r.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert, forged}}
 	leader := member.Leader{}
 	leader.ClusterAddr = "127.0.0.1:1"
-	out, err := x.outgoing(t.Context(), leader, nil)
+	out, err := x.forwardedRequest(t.Context(), leader, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	maps.Copy(w.Header(), resp.Header)
 	switch {
 	case resp.Embedded:
-		inner, err := envelope(nil, id, resp)
+		inner, err := appendEnvelope(nil, id, resp)
 		if err != nil {
 			r.respondError(w, id, err)
 			return
@@ -61,7 +61,7 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	buf := r.buffers.get()
 	defer r.buffers.put(buf)
 	var err error
-	if *buf, err = envelope(*buf, id, resp); err != nil {
+	if *buf, err = appendEnvelope(*buf, id, resp); err != nil {
 		r.respondError(w, id, err)
 		return
 	}

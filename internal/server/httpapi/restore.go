@@ -13,7 +13,7 @@ func (h *Handler) restoreSnapshot(x *exchange) {
 	switch {
 	case x.forwarded || h.node.Member() != nil:
 		h.snapshots.streamed(x, h.snapshots.restore)
-	case x.elsewhere():
+	case x.isRootPathInNamespace():
 		h.respondError(x.w, x.id, errRootOnly)
 	case h.config.NoSetup:
 		h.respondError(x.w, x.id, errNoSetup)

@@ -33,7 +33,7 @@ func (f *forwarder) handOver(x *exchange, err error) bool {
 		return false
 	}
 	_, report := f.describeError(x.id, err)
-	x.resume(*partial.Failover, report)
+	x.recordInterruption(*partial.Failover, report)
 	return true
 }
 
@@ -66,8 +66,8 @@ func (f *forwarder) repeatableRevocation(x *exchange) *gateway.Failover {
 	return &gateway.Failover{Forced: action == "revoke-force"}
 }
 
-// resume records an interrupted attempt at x, before the caller retries.
-func (x *exchange) resume(failover gateway.Failover, report string) {
+// recordInterruption records an interrupted attempt at x, before the caller retries.
+func (x *exchange) recordInterruption(failover gateway.Failover, report string) {
 	if x.resumed == nil {
 		x.resumed = &resumedRevocation{ResponseWriter: x.w, report: report, status: http.StatusOK}
 		x.w = x.resumed
@@ -110,7 +110,7 @@ func (r *resumedRevocation) respond(id string) {
 	case r.earlier.Forced && len(last.WrapInfo) == 0:
 		resp := &gateway.Response{MountType: "system"}
 		resp.Warnings = append(last.Warnings, r.warnings()...)
-		body, _ := envelope(nil, id, resp) // it has only strings
+		body, _ := appendEnvelope(nil, id, resp) // it has only strings
 		writeBody(w, http.StatusOK, body)
 	default:
 		w.WriteHeader(r.status)

@@ -100,14 +100,14 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 		writeErrors(w, http.StatusBadRequest, "Vault is not initialized. "+restored.Text)
 		return
 	case req.Reset:
-		s.node.Unsealer.Reset(giver(r))
+		s.node.Unsealer.Reset(shareSource(r))
 	case req.Key == "":
 		writeErrors(w, http.StatusBadRequest, "'key' must be specified in request body as JSON, or 'reset' set to true")
 		return
 	default:
 		share, err := DecodeShare(req.Key)
 		if err == nil {
-			err = s.node.Unsealer.Unseal(r.Context(), share, giver(r), req.Migrate)
+			err = s.node.Unsealer.Unseal(r.Context(), share, shareSource(r), req.Migrate)
 		}
 		if err != nil {
 			s.respondError(w, "unseal", err)
@@ -121,8 +121,8 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 	s.status.writeSeal(w)
 }
 
-// giver is who gives a key share, as far as an address tells.
-func giver(r *http.Request) string {
+// shareSource is who gives a key share, as far as an address tells.
+func shareSource(r *http.Request) string {
 	at, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero Addr is one giver
 	return cluster.Source(at.Addr()).String()
 }

@@ -121,7 +121,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 		return true
 	}
 	body := &untouched{from: x.r.Body}
-	out, err := x.outgoing(x.ctx, leader, nil)
+	out, err := x.forwardedRequest(x.ctx, leader, nil)
 	if err != nil {
 		s.respondError(x.w, x.id, err)
 		return true

@@ -31,7 +31,7 @@ func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
 	if x.snapshot, err = snapshotRef(x.r); err != nil || x.snapshot.ID == "" {
 		return err
 	}
-	if h.local[x.path] != nil || h.opened(x) != nil || h.stream(x) != nil || x.path == "sys/seal" {
+	if h.local[x.path] != nil || h.matchOpenPath(x) != nil || h.streamHandler(x) != nil || x.path == "sys/seal" {
 		return gateway.UnsupportedInSnapshot
 	}
 	return nil

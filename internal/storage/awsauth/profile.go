@@ -76,7 +76,7 @@ func (r *Reader) readProfile(ctx context.Context) error {
 		o.CredentialsFiles, o.ConfigFiles = credentialFiles, configFiles
 	})
 	_, missing := errors.AsType[config.SharedConfigProfileNotExistError](err)
-	_, hasVariables := r.variables()
+	_, hasVariables := r.envCredentials()
 	switch {
 	case err == nil:
 		r.profile = &profile

@@ -23,8 +23,8 @@ func static(key aws.Credentials) aws.CredentialsProvider {
 	return aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil })
 }
 
-// variables returns the access key in the environment, and whether there is one.
-func (r *Reader) variables() (aws.Credentials, bool) {
+// envCredentials returns the access key in the environment, and whether there is one.
+func (r *Reader) envCredentials() (aws.Credentials, bool) {
 	key := aws.Credentials{AccessKeyID: r.env("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"), SecretAccessKey: r.env("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
 		SessionToken: r.env("AWS_SESSION_TOKEN")}
 	return key, key.HasKeys() || r.config.Bucket && key.AccessKeyID+key.SecretAccessKey != ""
@@ -33,7 +33,7 @@ func (r *Reader) variables() (aws.Credentials, bool) {
 // findProvider defines the order of the sources.
 func (r *Reader) findProvider(ctx context.Context) (provider aws.CredentialsProvider, err error) {
 	c := r.config
-	variables, hasVariables := r.variables()
+	variables, hasVariables := r.envCredentials()
 	switch {
 	case c.WebIdentityTokenFile != "":
 		return r.webIdentity(c.WebIdentityTokenFile)

@@ -78,7 +78,7 @@ func (d directory) Put(_ context.Context, key string, content io.ReaderAt, size 
 		return err
 	})
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return refuse(bucket.ErrFull, "%v; free up space, or keep fewer snapshots", err)
+		return refusalError(bucket.ErrFull, "%v; free up space, or keep fewer snapshots", err)
 	}
 	return err
 }

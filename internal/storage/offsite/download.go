@@ -47,7 +47,7 @@ func (c *Catalog) optionalReceipt(ctx context.Context, s Snapshot) (*Receipt, er
 func (c *Catalog) Find(ctx context.Context, url string) (Snapshot, error) {
 	name, below := strings.CutPrefix(url, c.URL())
 	if !below || !strings.HasSuffix(name, snapshotSuffix) || !fs.ValidPath(name) {
-		return Snapshot{}, refuse(ErrNoMatch, "the URL must name a .snap object below %s", c.URL())
+		return Snapshot{}, refusalError(ErrNoMatch, "the URL must name a .snap object below %s", c.URL())
 	}
 	return c.find(ctx, c.prefix+name)
 }
@@ -97,7 +97,7 @@ type verifyingReader struct {
 func openVerified(ctx context.Context, from objectReader, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
 	r, size, err := from.Open(ctx, s.Key, s.version)
 	if errors.Is(err, bucket.ErrNotFound) && s.Receipt != nil {
-		return nil, damaged(s, "its file is missing")
+		return nil, damagedError(s, "its file is missing")
 	}
 	if err != nil {
 		return nil, err
@@ -115,9 +115,9 @@ func (r *verifyingReader) Read(p []byte) (int, error) {
 	switch want := r.snapshot.Receipt; {
 	case want == nil:
 	case r.done > want.Size, err == io.EOF && r.done < want.Size:
-		return 0, damaged(r.snapshot, fmt.Sprintf("its size differs from the size recorded at upload (%d bytes)", want.Size))
+		return 0, damagedError(r.snapshot, fmt.Sprintf("its size differs from the size recorded at upload (%d bytes)", want.Size))
 	case err == io.EOF && hex.EncodeToString(r.hash.Sum(nil)) != want.SHA256:
-		return 0, damaged(r.snapshot, "its SHA-256 differs from the one recorded at upload")
+		return 0, damagedError(r.snapshot, "its SHA-256 differs from the one recorded at upload")
 	}
 	return n, err
 }

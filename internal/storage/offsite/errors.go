@@ -29,13 +29,13 @@ type reasonError struct {
 func (e *reasonError) Error() string { return e.message }
 func (e *reasonError) Unwrap() error { return e.reason }
 
-func refuse(reason error, format string, args ...any) error {
+func refusalError(reason error, format string, args ...any) error {
 	return &reasonError{reason, fmt.Sprintf(format, args...)}
 }
 
-func damaged(s Snapshot, problem string) error {
+func damagedError(s Snapshot, problem string) error {
 	if s.Previous != "" {
 		problem += "; to use the previous snapshot, specify " + s.Previous
 	}
-	return refuse(ErrDamaged, "the snapshot %s is damaged: %s", s.URL, problem)
+	return refusalError(ErrDamaged, "the snapshot %s is damaged: %s", s.URL, problem)
 }

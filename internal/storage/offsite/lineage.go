@@ -91,8 +91,8 @@ func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snaps
 	return newestFirst(current), nil
 }
 
-// others returns the other installations of w's cluster, by ID.
-func (l Listing) others(w Writer) map[string]installation {
+// otherInstallations returns the other installations of w's cluster, by ID.
+func (l Listing) otherInstallations(w Writer) map[string]installation {
 	others := map[string]installation{}
 	for id, snapshots := range groupByInstallation(l.ofCluster(w.ClusterID)) {
 		if id != InstallationOf(w.ID) {
@@ -103,13 +103,13 @@ func (l Listing) others(w Writer) map[string]installation {
 }
 
 func (l Listing) ofCluster(id string) []Snapshot {
-	return filter(l.receipted(), func(s Snapshot) bool { return s.ClusterID == id })
+	return filter(l.withReceipts(), func(s Snapshot) bool { return s.ClusterID == id })
 }
 
 // LastIndexes returns the index of the newest snapshot of each other installation of w's cluster.
 func (l Listing) LastIndexes(w Writer) map[string]uint64 {
 	indexes := map[string]uint64{}
-	for id, snapshots := range l.others(w) {
+	for id, snapshots := range l.otherInstallations(w) {
 		indexes[id] = snapshots[0].Index
 	}
 	return indexes
@@ -133,7 +133,7 @@ func (c *Catalog) RunningOriginal(ctx context.Context, w Writer, l Listing, term
 	if w.Origin == nil || !w.Copy || term == 0 {
 		return nil, nil
 	}
-	original := l.others(w)[InstallationOf(w.Origin.Writer)]
+	original := l.otherInstallations(w)[InstallationOf(w.Origin.Writer)]
 	if original == nil || original[0].Index <= seen {
 		return nil, nil
 	}

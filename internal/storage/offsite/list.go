@@ -46,8 +46,8 @@ func (l Listing) SplitExpired() (current, expired []Snapshot) {
 	return current, expired
 }
 
-// receipted returns the snapshots that have a receipt, including the lost ones, newest first.
-func (l Listing) receipted() []Snapshot { return newestFirst(slices.Concat(l.Snapshots, l.Lost)) }
+// withReceipts returns the snapshots that have a receipt, including the lost ones, newest first.
+func (l Listing) withReceipts() []Snapshot { return newestFirst(slices.Concat(l.Snapshots, l.Lost)) }
 
 func filter(snapshots []Snapshot, keep func(Snapshot) bool) []Snapshot {
 	return slices.DeleteFunc(slices.Clone(snapshots), func(s Snapshot) bool { return !keep(s) })
@@ -129,7 +129,7 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 		for _, listing := range listings {
 			for object, err := range listing {
 				if entries++; entries > limit {
-					err = refuse(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
+					err = refusalError(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
 				}
 				if !yield(object, err) || err != nil {
 					return
@@ -162,8 +162,8 @@ func groupByInstallation(snapshots []Snapshot) map[string][]Snapshot {
 	return groups
 }
 
-// below returns the URLs of up to five deeper prefixes that contain snapshots, for a user whose prefix is too short.
-func (c *Catalog) below(ctx context.Context) ([]string, error) {
+// deeperPrefixes returns the URLs of up to five deeper prefixes that contain snapshots, for a user whose prefix is too short.
+func (c *Catalog) deeperPrefixes(ctx context.Context) ([]string, error) {
 	var found []string
 	for object, err := range concat(c.URL(), c.limit, c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
 		if len(found) == 5 || err != nil && len(found) > 0 {

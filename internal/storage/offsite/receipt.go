@@ -55,14 +55,14 @@ func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
 	var r Receipt
 	err := json.Unmarshal(content, &r)
 	if r.Version > receiptVersion {
-		return nil, damaged(s, fmt.Sprintf("its upload receipt (a .json file) has version %d, which needs a newer Strongroom", r.Version))
+		return nil, damagedError(s, fmt.Sprintf("its upload receipt (a .json file) has version %d, which needs a newer Strongroom", r.Version))
 	}
 	sum, sumErr := hex.DecodeString(r.SHA256)
 	if err != nil || sumErr != nil || len(sum) != 32 || r.Version != receiptVersion || r.Size < 0 {
-		return nil, damaged(s, "its upload receipt (a .json file) is invalid")
+		return nil, damagedError(s, "its upload receipt (a .json file) is invalid")
 	}
 	if s.WriterID != "" && (r.Writer != s.WriterID || r.ClusterID != s.ClusterID || r.Index != s.Index) {
-		return nil, damaged(s, "its upload receipt (a .json file) belongs to another snapshot")
+		return nil, damagedError(s, "its upload receipt (a .json file) belongs to another snapshot")
 	}
 	return &r, nil
 }

@@ -42,7 +42,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	// The credentials may list versions, but not read them.
 	if l.Snapshots = filter(l.Snapshots, isLive); !slices.ContainsFunc(l.Snapshots, q.matches) {
-		return Snapshot{}, refuse(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
+		return Snapshot{}, refusalError(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
 	}
 	live, err := l.choose(ctx, c, q)
 	live.Skipped = s.URL
@@ -51,7 +51,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 
 // choose selects from l, a listing of c. If the receipt is unreadable, it returns the snapshot with the error.
 func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, error) {
-	all := l.receipted()
+	all := l.withReceipts()
 	if len(all) == 0 {
 		return Snapshot{}, c.explainNone(ctx, l)
 	}
@@ -63,12 +63,12 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 	if err != nil {
 		return Snapshot{}, err
 	}
-	s.Previous, s.Skipped = previous(s, filter(l.Snapshots, q.matches)), skipped(s, filter(all, q.matches))
+	s.Previous, s.Skipped = fallbackURL(s, filter(l.Snapshots, q.matches)), skippedURL(s, filter(all, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
-		return Snapshot{}, damaged(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
+		return Snapshot{}, damagedError(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
-		err = damaged(s, "its upload receipt (a .json file) has just been deleted")
+		err = damagedError(s, "its upload receipt (a .json file) has just been deleted")
 	}
 	return s, err
 }
@@ -84,18 +84,18 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 	matching := prefer(filter(known, q.matches), func(s Snapshot) bool { return hasLive[s.ClusterID] })
 	switch {
 	case len(matching) == 0:
-		return nil, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", url, describeClusters(known))
+		return nil, refusalError(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", url, describeClusters(known))
 	case slices.ContainsFunc(matching, func(s Snapshot) bool { return s.ClusterID != matching[0].ClusterID }):
-		return nil, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
+		return nil, refusalError(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
 			url, describeClusters(matching))
 	case matching[0].WriterID == "":
-		return nil, refuse(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; specify one by name, such as %q", matching[0].URL)
+		return nil, refusalError(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; specify one by name, such as %q", matching[0].URL)
 	}
 	return filter(matching, func(s Snapshot) bool { return s.WriterID != "" }), nil
 }
 
-// skipped returns the URL of the newest deleted snapshot that is from another cluster, or is later and from another installation.
-func skipped(chosen Snapshot, matching []Snapshot) string {
+// skippedURL returns the URL of the newest deleted snapshot that is from another cluster, or is later and from another installation.
+func skippedURL(chosen Snapshot, matching []Snapshot) string {
 	for _, s := range matching {
 		if s.Deleted() && (s.ClusterID != chosen.ClusterID || s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)) {
 			return s.URL
@@ -126,20 +126,20 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 		}
 		choices = append(choices, choice)
 	}
-	return Snapshot{}, refuse(ErrAmbiguous, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
+	return Snapshot{}, refusalError(ErrAmbiguous, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
 		c.URL(), strings.Join(choices, " or "))
 }
 
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
 	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
-		return Snapshot{}, refuse(ErrNoMatch, "the name of the snapshot %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
+		return Snapshot{}, refusalError(ErrNoMatch, "the name of the snapshot %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
 	}
 	return s, err
 }
 
-// previous returns the URL of a fallback for s, preferably from the same installation.
-func previous(s Snapshot, valid []Snapshot) string {
+// fallbackURL returns the URL of a fallback for s, preferably from the same installation.
+func fallbackURL(s Snapshot, valid []Snapshot) string {
 	others := filter(valid, func(other Snapshot) bool { return other.Key != s.Key })
 	if len(others) == 0 {
 		return ""
@@ -151,18 +151,18 @@ func previous(s Snapshot, valid []Snapshot) string {
 func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 	slices.SortFunc(l.Foreign, func(a, b Snapshot) int { return strings.Compare(b.Key, a.Key) })
 	if unverified := slices.Concat(l.Unverified, l.Foreign); len(unverified) > 0 {
-		return refuse(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
+		return refusalError(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
 	if l.directories {
-		below, err := c.below(ctx)
+		below, err := c.deeperPrefixes(ctx)
 		if err != nil {
 			return err
 		}
 		if len(below) > 0 {
-			return refuse(ErrNoMatch, "%s does not directly contain snapshots; use a prefix that does: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
+			return refusalError(ErrNoMatch, "%s does not directly contain snapshots; use a prefix that does: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
 		}
 	}
-	return refuse(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())
+	return refusalError(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())
 }
 
 // describeClusters summarizes the first five clusters of snapshots, which are sorted newest first.

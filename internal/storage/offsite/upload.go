@@ -108,7 +108,7 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 		var stored []byte
 		stored, err = readReceipt(ctx, c.store, s)
 		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
-			err = damaged(s, "its upload receipt (a .json file) was missing or different when it was read back")
+			err = damagedError(s, "its upload receipt (a .json file) was missing or different when it was read back")
 		}
 	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {

@@ -17,7 +17,7 @@ func (s *Store) Confirm(ctx context.Context) error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	if s.alone() {
+	if s.isOnlyVoter() {
 		return nil
 	}
 	err := s.barrier(ctx)

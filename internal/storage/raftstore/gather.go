@@ -2,12 +2,12 @@ package raftstore
 
 import "time"
 
-// gathering decides whether the next group of entries waits for the writers of the last one.
+// batchDelay decides whether the next group of entries waits for the writers of the last one.
 //
 // Clients that write in a loop split into alternating groups, so each write takes two commits.
 // A short wait merges the groups, which saves syncs and time. It only delays other clients,
-// so gathering checks the result of each wait, and backs off after each miss.
-type gathering struct {
+// so batchDelay checks the result of each wait, and backs off after each miss.
+type batchDelay struct {
 	wanted  int // entries that the current group waits for; 0: none
 	retries int // consecutive waits after which more writers arrived
 	pause   int // groups left that must not wait
@@ -23,12 +23,12 @@ const (
 	longestGather = 10 * time.Millisecond
 )
 
-// patience returns how long a group may wait, given the duration of the last commit.
-func patience(commit time.Duration) time.Duration { return min(2*commit, longestGather) }
+// maxGroupWait returns how long a group may wait, given the duration of the last commit.
+func maxGroupWait(commit time.Duration) time.Duration { return min(2*commit, longestGather) }
 
-// next reports whether the next group waits, and sets wanted. committed is the size of the last group,
+// shouldWait reports whether the next group waits, and sets wanted. committed is the size of the last group,
 // and queued is the number of entries that arrived during its commit.
-func (g *gathering) next(committed, queued int) bool {
+func (g *batchDelay) shouldWait(committed, queued int) bool {
 	switch {
 	case g.wanted == 0:
 	case strays*queued <= committed:
@@ -36,7 +36,7 @@ func (g *gathering) next(committed, queued int) bool {
 	case g.retries < gatherRetries:
 		g.retries++
 	default:
-		g.miss()
+		g.backOff()
 	}
 	g.wanted = 0
 	if g.pause > 0 {
@@ -47,8 +47,8 @@ func (g *gathering) next(committed, queued int) bool {
 	return g.wanted > 0
 }
 
-// miss backs off after a useless wait.
-func (g *gathering) miss() {
+// backOff backs off after a useless wait.
+func (g *batchDelay) backOff() {
 	penalty := min(4*g.penalty+1, longestPause)
-	*g = gathering{pause: penalty, penalty: penalty}
+	*g = batchDelay{pause: penalty, penalty: penalty}
 }

@@ -22,7 +22,7 @@ type groups struct {
 	brief  <-chan struct{}    // closed when every proposal in queue has its outcome, or after briefWait
 	finish context.CancelFunc // closes brief
 	flying bool               // whether fly is running
-	gather gathering
+	gather batchDelay
 	full   chan struct{} // closed when queue has gather.wanted entries; nil unless fly waits for that
 }
 
@@ -41,31 +41,31 @@ func (g *groups) enqueue(one *proposal) <-chan struct{} {
 	}
 	if !g.flying {
 		g.flying = true
-		go g.fly() // exits when the queue is empty; Raft resolves every entry, at the latest on shutdown
+		go g.commitQueued() // exits when the queue is empty; Raft resolves every entry, at the latest on shutdown
 	}
 	return g.brief
 }
 
-// fly commits groups until the queue is empty.
-func (g *groups) fly() {
+// commitQueued commits groups until the queue is empty.
+func (g *groups) commitQueued() {
 	for {
 		runtime.Gosched() // writers that are ready to run join this group
-		group, finish := g.take()
+		group, finish := g.dequeue()
 		if len(group) == 0 {
 			return
 		}
 		began := time.Now()
 		g.commit(group)
-		full := g.expect(len(group))
+		full := g.expectWriters(len(group))
 		finish()
 		if full != nil {
-			g.await(full, patience(time.Since(began)))
+			g.await(full, maxGroupWait(time.Since(began)))
 		}
 	}
 }
 
-// take returns the next group, and the function that closes its brief channel. After an empty group, fly must exit.
-func (g *groups) take() ([]*proposal, context.CancelFunc) {
+// dequeue returns the next group, and the function that closes its brief channel. After an empty group, fly must exit.
+func (g *groups) dequeue() ([]*proposal, context.CancelFunc) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	group := g.queue
@@ -73,11 +73,11 @@ func (g *groups) take() ([]*proposal, context.CancelFunc) {
 	return group, g.finish
 }
 
-// expect returns a channel that closes when the committed group's writers write again, or nil if the next group does not wait.
-func (g *groups) expect(committed int) <-chan struct{} {
+// expectWriters returns a channel that closes when the committed group's writers write again, or nil if the next group does not wait.
+func (g *groups) expectWriters(committed int) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.gather.next(committed, len(g.queue)) {
+	if g.gather.shouldWait(committed, len(g.queue)) {
 		g.full = make(chan struct{})
 	}
 	return g.full
@@ -93,6 +93,6 @@ func (g *groups) await(full <-chan struct{}, limit time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(began) >= limit { // full may have won, because short timers fire late
-		g.gather.miss()
+		g.gather.backOff()
 	}
 }

@@ -15,15 +15,15 @@ const hangLimit = 5 * time.Second
 
 var errHangs = errors.New("raftstore: the disk that holds the log is stalled: another node must become the leader")
 
-// hang detects a stalled log write.
-type hang struct {
+// stallDetector detects a stalled log write.
+type stallDetector struct {
 	busy  func() time.Duration          // duration of the write in flight
 	begun atomic.Pointer[chan struct{}] // closed while the write is stalled
 }
 
-// newHang returns a detector, and a function that polls log until ctx is done. An in-memory log never stalls.
-func newHang(ctx context.Context, log logStore) (h *hang, watch func()) {
-	h = &hang{busy: func() time.Duration { return 0 }}
+// newStallDetector returns a detector, and a function that polls log until ctx is done. An in-memory log never stalls.
+func newStallDetector(ctx context.Context, log logStore) (h *stallDetector, watch func()) {
+	h = &stallDetector{busy: func() time.Duration { return 0 }}
 	none := make(chan struct{})
 	h.begun.Store(&none)
 	if disk, ok := log.(interface{ Busy() time.Duration }); ok {
@@ -32,20 +32,20 @@ func newHang(ctx context.Context, log logStore) (h *hang, watch func()) {
 	return h, func() { h.watch(ctx) }
 }
 
-// now reports whether the log is stalled. It reads the channel of since, so a write that it admits is not abandoned at once.
-func (h *hang) now() bool {
+// isStalled reports whether the log is stalled. It reads the channel of stallSignal, so a write that it admits is not abandoned at once.
+func (h *stallDetector) isStalled() bool {
 	select {
-	case <-h.since():
+	case <-h.stallSignal():
 		return true
 	default:
 		return false
 	}
 }
 
-// since returns a channel that closes when the log stalls. Raft's main loop is then blocked, and resolves no futures.
-func (h *hang) since() <-chan struct{} { return *h.begun.Load() }
+// stallSignal returns a channel that closes when the log stalls. Raft's main loop is then blocked, and resolves no futures.
+func (h *stallDetector) stallSignal() <-chan struct{} { return *h.begun.Load() }
 
-func (h *hang) watch(ctx context.Context) {
+func (h *stallDetector) watch(ctx context.Context) {
 	for {
 		select {
 		case <-clocktick.Next(hangLimit / 5):
@@ -53,9 +53,9 @@ func (h *hang) watch(ctx context.Context) {
 			return
 		}
 		switch hangs := h.busy() > hangLimit; {
-		case hangs && !h.now():
+		case hangs && !h.isStalled():
 			close(*h.begun.Load())
-		case !hangs && h.now():
+		case !hangs && h.isStalled():
 			next := make(chan struct{})
 			h.begun.Store(&next)
 		}

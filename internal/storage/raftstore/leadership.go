@@ -27,7 +27,7 @@ func (l *leadership) watch() {
 		case leads := <-l.notify:
 			if !leads {
 				l.announce(0)
-			} else if term, ok := l.settle(); ok {
+			} else if term, ok := l.awaitEarlierTerms(); ok {
 				l.elected()
 				l.announce(term)
 			}
@@ -44,8 +44,8 @@ func (l *leadership) watch() {
 	}
 }
 
-// settle waits until this leader has applied every entry of earlier terms.
-func (l *leadership) settle() (term uint64, ok bool) {
+// awaitEarlierTerms waits until this leader has applied every entry of earlier terms.
+func (l *leadership) awaitEarlierTerms() (term uint64, ok bool) {
 	for l.peer.raft.State() == raft.Leader {
 		term := l.peer.raft.CurrentTerm()
 		err := l.peer.barrier(context.Background())

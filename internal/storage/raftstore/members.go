@@ -85,7 +85,7 @@ func (m *Members) change(ctx context.Context, what string, do func(time.Duration
 		timeout = max(time.Until(d), time.Millisecond)
 	}
 	if err := m.peer.await(ctx, func() error { return do(timeout).Error() }); err != nil {
-		return fmt.Errorf("raftstore: %s: %w", what, outcome(err))
+		return fmt.Errorf("raftstore: %s: %w", what, toStorageError(err))
 	}
 	return nil
 }

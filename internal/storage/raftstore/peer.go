@@ -14,7 +14,7 @@ import (
 type peer struct {
 	raft    *raft.Raft
 	fsm     *fsm
-	disk    *hang // detects a stalled log disk
+	disk    *stallDetector // detects a stalled log disk
 	id      raft.ServerID
 	closing atomic.Bool   // Close has begun, so new writes are rejected
 	closed  chan struct{} // closed when Raft has shut down
@@ -27,7 +27,7 @@ func (p *peer) writable() error {
 		return storage.ErrClosed
 	case p.raft.State() != raft.Leader:
 		return storage.ErrNotLeader
-	case p.disk.now():
+	case p.disk.isStalled():
 		return fmt.Errorf("%w: %w", storage.ErrNotLeader, errHangs)
 	}
 	select {
@@ -63,8 +63,8 @@ func (p *peer) members() []raft.Server {
 	return p.raft.GetConfiguration().Configuration().Servers
 }
 
-// alone reports whether no other node is a voter, so that none can be elected.
-func (p *peer) alone() bool {
+// isOnlyVoter reports whether no other node is a voter, so that none can be elected.
+func (p *peer) isOnlyVoter() bool {
 	for _, m := range p.members() {
 		if m.Suffrage == raft.Voter && m.ID != p.id {
 			return false

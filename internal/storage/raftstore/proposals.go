@@ -98,7 +98,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 		return one.result(err)
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, context.Cause(ctx))
-	case <-p.peer.disk.since():
+	case <-p.peer.disk.stallSignal():
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, errHangs)
 	case <-p.peer.closed:
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, storage.ErrClosed)
@@ -108,7 +108,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 // result converts the error from done to the results of propose.
 func (one *proposal) result(err error) (uint64, error) {
 	if err != nil {
-		return 0, outcome(err)
+		return 0, toStorageError(err)
 	}
 	return one.index, nil
 }
@@ -133,8 +133,8 @@ func (p *proposals) commit(group []*proposal) {
 	}
 }
 
-// outcome converts a Raft error to a storage error. It returns ErrNotLeader only if the entry certainly is not in the log.
-func outcome(err error) error {
+// toStorageError converts a Raft error to a storage error. It returns ErrNotLeader only if the entry certainly is not in the log.
+func toStorageError(err error) error {
 	switch {
 	case err == nil:
 		return nil

@@ -173,8 +173,8 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Store, error) {
 	notify := make(chan bool, 8) // a true and a false can wait here while leadership.watch waits for a barrier
 	rc := raftConfig(cfg, notify)
-	disk, watch := newHang(ctx, log)
-	r, err := startRaft(rc, f, log, snapshots{h}, yielding{cfg.Transport, disk.now})
+	disk, watch := newStallDetector(ctx, log)
+	r, err := startRaft(rc, f, log, snapshots{h}, yieldingTransport{cfg.Transport, disk.isStalled})
 	if err != nil {
 		return nil, err
 	}
@@ -259,7 +259,7 @@ func (s *Store) Apply(ctx context.Context, batch storage.Batch) error {
 	}
 	index, err := s.proposals.propose(ctx, encodeEntry(batch), s.onApplied(batch))
 	if st := s.home.current.Load(); st != nil && err == nil {
-		st.values.replaced(batch, index)
+		st.values.cacheOverwritten(batch, index)
 	}
 	return err
 }

@@ -58,7 +58,7 @@ func (s *Store) Barrier(ctx context.Context) error {
 		return err
 	}
 	if err := s.barrier(ctx); err != nil {
-		return fmt.Errorf("raftstore: barrier: %w", outcome(err))
+		return fmt.Errorf("raftstore: barrier: %w", toStorageError(err))
 	}
 	if err := s.fsm.err(); err != nil {
 		return fmt.Errorf("raftstore: barrier: %w: %w", storage.ErrUnknownOutcome, err)

@@ -14,18 +14,18 @@ const (
 
 func newValues() values { return values{storage.NewCache[[]byte](valueLimit)} }
 
-// keep caches a copy of value, which is valid only during the call.
-func (v values) keep(key string, version uint64, value []byte) {
+// cacheValue caches a copy of value, which is valid only during the call.
+func (v values) cacheValue(key string, version uint64, value []byte) {
 	if len(value) <= valueSize {
 		v.kept.Keep(key, version, append(make([]byte, 0, len(value)), value...))
 	}
 }
 
-// replaced caches the values that batch read and then overwrote, because the next update will read them again.
-func (v values) replaced(batch storage.Batch, version uint64) {
+// cacheOverwritten caches the values that batch read and then overwrote, because the next update will read them again.
+func (v values) cacheOverwritten(batch storage.Batch, version uint64) {
 	for _, w := range batch.Writes {
 		if !w.Delete && !moves(batch.Checks, w) {
-			v.keep(w.Key, version, w.Value)
+			v.cacheValue(w.Key, version, w.Value)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (s *state) read(key string) (e storage.Entry, err error) {
 		if version != 0 {
 			e = storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}
 			if again { // do not cache a value that is read only once
-				s.values.keep(key, version, value)
+				s.values.cacheValue(key, version, value)
 			}
 		}
 	})

@@ -7,14 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// yielding is a transport that sends no entries or heartbeats while this node's disk is stalled, so that peers elect another leader.
-type yielding struct {
+// yieldingTransport is a transport that sends no entries or heartbeats while this node's disk is stalled, so that peers elect another leader.
+type yieldingTransport struct {
 	raft.Transport
 	hangs func() bool
 }
 
 // AppendEntries may retry once after a rejection: see pastOverlap.
-func (y yielding) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (y yieldingTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if y.hangs() {
 		return errHangs
 	}
@@ -27,7 +27,7 @@ func (y yielding) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *r
 	return nil
 }
 
-func (y yielding) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
+func (y yieldingTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
 	if y.hangs() {
 		return nil, errHangs
 	}
@@ -39,7 +39,7 @@ func (y yielding) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress)
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (y yielding) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (y yieldingTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	asks, ok := y.Transport.(raft.WithPreVote)
 	if !ok {
 		return errors.New("raftstore: the transport does not support pre-vote")
@@ -48,7 +48,7 @@ func (y yielding) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *
 }
 
 // Close implements raft.WithClose.
-func (y yielding) Close() error {
+func (y yieldingTransport) Close() error {
 	if c, ok := y.Transport.(io.Closer); ok {
 		return c.Close()
 	}

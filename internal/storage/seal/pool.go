@@ -41,7 +41,7 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 	}
 	p.kept = append(p.kept, given{slices.Clone(share), source})
 	for len(p.kept) > poolSize(threshold) {
-		p.drop()
+		p.evictOldest()
 	}
 	set := make([][]byte, 1, threshold)
 	set[0] = p.kept[len(p.kept)-1].share
@@ -70,8 +70,8 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 	return nil
 }
 
-// drop evicts the oldest share of the source that has the most. It never evicts the newest share, whose source is spared in a tie.
-func (p *Pool) drop() {
+// evictOldest evicts the oldest share of the source that has the most. It never evicts the newest share, whose source is spared in a tie.
+func (p *Pool) evictOldest() {
 	newest := p.kept[len(p.kept)-1].source
 	count := map[string]int{}
 	for _, g := range p.kept {
@@ -91,13 +91,13 @@ func (p *Pool) drop() {
 
 // Forget drops the shares of source.
 func (p *Pool) Forget(source string) {
-	p.forget(func(g given) bool { return g.source == source })
+	p.discardShares(func(g given) bool { return g.source == source })
 }
 
 // Reset drops all shares.
-func (p *Pool) Reset() { p.forget(func(given) bool { return true }) }
+func (p *Pool) Reset() { p.discardShares(func(given) bool { return true }) }
 
-func (p *Pool) forget(which func(given) bool) {
+func (p *Pool) discardShares(which func(given) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, g := range p.kept {

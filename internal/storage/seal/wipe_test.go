@@ -11,7 +11,7 @@ func TestPoolWipesShares(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, drop := range map[string]func(*Pool){"Reset": (*Pool).Reset, "Forget": func(p *Pool) { p.Forget("holder") }, "overflow": (*Pool).drop} {
+	for name, drop := range map[string]func(*Pool){"Reset": (*Pool).Reset, "Forget": func(p *Pool) { p.Forget("holder") }, "overflow": (*Pool).evictOldest} {
 		var p Pool
 		p.Find(shares[0], "holder", 3, func(Key) bool { return false })
 		memory := p.kept[0].share

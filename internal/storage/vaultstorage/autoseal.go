@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Wrapped is a value that an auto seal has encrypted.
-type Wrapped struct {
+// WrappedValue is a value that an auto seal has encrypted.
+type WrappedValue struct {
 	SealType   string // the type as written in the seal stanza
 	KeyID      string // identifies the seal's key, in a format that depends on the seal
 	Ciphertext []byte
@@ -23,7 +23,7 @@ type Wrapped struct {
 }
 
 // Sealed returns what the key service must decrypt: DataKey if there is one, and otherwise Ciphertext.
-func (w Wrapped) Sealed() []byte {
+func (w WrappedValue) Sealed() []byte {
 	if len(w.DataKey) > 0 {
 		return w.DataKey
 	}
@@ -31,7 +31,7 @@ func (w Wrapped) Sealed() []byte {
 }
 
 // Accepts reports whether unwrapped, the plaintext of w.Sealed(), yields a root key.
-func (w Wrapped) Accepts(unwrapped []byte) bool {
+func (w WrappedValue) Accepts(unwrapped []byte) bool {
 	plain, err := WithKey(unwrapped)(context.Background(), w)
 	defer plain.Zero()
 	if err != nil {
@@ -43,7 +43,7 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 }
 
 // isAutoSealed reports whether an auto seal encrypted the value. With an unseal key, KeyID, IV and DataKey are empty.
-func (w Wrapped) isAutoSealed() bool {
+func (w WrappedValue) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
 
@@ -57,7 +57,7 @@ var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a fea
 // Credentials unseal a snapshot. Set either Shares or Unwrapped.
 type Credentials struct {
 	Shares    [][]byte
-	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
+	Unwrapped secret.Bytes // the plaintext of WrappedValue.Sealed
 }
 
 // UnsealWith unseals the snapshot with whichever credentials c contains.
@@ -69,24 +69,24 @@ func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 }
 
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
-type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
+type Unwrapper func(context.Context, WrappedValue) (secret.Bytes, error)
 
 // parseWrapped parses the protobuf message that all seal types use for an encrypted value.
-func parseWrapped(sealType string, b []byte) (Wrapped, error) {
+func parseWrapped(sealType string, b []byte) (WrappedValue, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
 	key, ok2 := parseMessage(blob.field(5).bytes)
-	w := Wrapped{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes,
+	w := WrappedValue{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes,
 		Mechanism: key.field(1).varint, Encoded: b}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
-		return Wrapped{}, damagedRecord("a key encrypted by the seal is missing or malformed")
+		return WrappedValue{}, damagedRecord("a key encrypted by the seal is missing or malformed")
 	}
 	return w, nil
 }
 
 // WithSeal returns an Unwrapper that decrypts with auto, which must have the old cluster's key.
 func WithSeal(auto seal.Auto) Unwrapper {
-	return func(ctx context.Context, w Wrapped) (secret.Bytes, error) {
+	return func(ctx context.Context, w WrappedValue) (secret.Bytes, error) {
 		unwrapped, err := w.DecryptSealed(ctx, auto)
 		if err != nil {
 			return nil, err
@@ -101,7 +101,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 }
 
 // DecryptSealed decrypts w.Sealed(). The plaintext can be passed to WithKey, and the caller must zero it.
-func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
+func (w WrappedValue) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
 		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
 	}
@@ -129,9 +129,9 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	return plain, nil
 }
 
-// WithKey returns an Unwrapper for the plaintext of Wrapped.Sealed, which may have been decrypted outside this server.
+// WithKey returns an Unwrapper for the plaintext of WrappedValue.Sealed, which may have been decrypted outside this server.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
-	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
+	return func(_ context.Context, w WrappedValue) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
 			return append(secret.Bytes{}, unwrapped...), nil
 		}
@@ -146,20 +146,20 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Run 'vault operator import' on this data, and follow the command's instructions to unwrap the key", ErrSeal)
 
 // readWrapped reads the seal-encrypted record at path.
-func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
+func (s *Snapshot) readWrapped(path string) (WrappedValue, error) {
 	c, err := s.Seal()
 	if err != nil {
-		return Wrapped{}, err
+		return WrappedValue{}, err
 	}
 	if c.Shamir() {
-		return Wrapped{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
+		return WrappedValue{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
 	}
 	r, found, err := s.getRaw(path)
 	if err != nil {
-		return Wrapped{}, err
+		return WrappedValue{}, err
 	}
 	if !found {
-		return Wrapped{}, damagedRecord("%s is missing", path)
+		return WrappedValue{}, damagedRecord("%s is missing", path)
 	}
 	sealing, err := newSealing(c, r.value)
 	return sealing.Root, err

@@ -25,7 +25,7 @@ func transitKey(t testing.TB, name string) Unwrapper {
 		}
 	}
 	check(t, json.Unmarshal(loadRecording(t, "transit-key-"+name).Backup, &backup))
-	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
+	return func(_ context.Context, w WrappedValue) (secret.Bytes, error) {
 		box, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(w.Sealed()), "vault:v1:"))
 		check(t, err)
 		return decryptGCM(backup.Policy.Keys["1"].Key, box, nil)
@@ -156,11 +156,11 @@ func TestAutoSealShowsWithoutKeys(t *testing.T) {
 	d, err := ReadDir(dir)
 	check(t, err)
 	defer d.Close()
-	if sealing, err := d.Sealing(); err != nil || sealing.Type != "transit" || !bytes.HasPrefix(sealing.Root.Sealed(), []byte("vault:v1:")) || d.Recovery.Threshold != 2 {
+	if sealing, err := d.SealInfo(); err != nil || sealing.Type != "transit" || !bytes.HasPrefix(sealing.Root.Sealed(), []byte("vault:v1:")) || d.Recovery.Threshold != 2 {
 		t.Errorf("%+v, %+v (%v)", sealing, d.Recovery, err)
 	}
 	check(t, os.Remove(filepath.Join(dir, "core/hsm/_barrier-unseal-keys")))
-	if _, err := d.Sealing(); !errors.Is(err, ErrDamaged) {
+	if _, err := d.SealInfo(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("without its root key: %v", err)
 	}
 }

@@ -95,7 +95,7 @@ type Info struct {
 // backend reads the stored records of one type of data directory.
 type backend interface {
 	get(key string) ([]byte, error) // returns nil if the key does not exist
-	each(visit func(key string, value []byte) error) error
+	forEachRecord(visit func(key string, value []byte) error) error
 	close() error
 }
 
@@ -164,10 +164,10 @@ func (d *Dir) Close() error {
 	return err
 }
 
-func (d *Dir) Sealing() (Sealing, error) {
+func (d *Dir) SealInfo() (SealInfo, error) {
 	stored, err := d.backend.get(storedKeysPath)
 	if err != nil {
-		return Sealing{}, err
+		return SealInfo{}, err
 	}
 	return newSealing(d.Seal, stored)
 }

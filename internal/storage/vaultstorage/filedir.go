@@ -73,7 +73,9 @@ func readFile(name string, limit int64) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, limit))
 }
 
-func (f fileDir) each(visit func(key string, value []byte) error) error { return f.walk("", visit) }
+func (f fileDir) forEachRecord(visit func(key string, value []byte) error) error {
+	return f.walk("", visit)
+}
 
 // walk visits the records below prefix, which is "" or ends in a slash.
 func (f fileDir) walk(prefix string, visit func(key string, value []byte) error) error {

@@ -131,7 +131,7 @@ func (r *raftDir) get(key string) ([]byte, error) {
 	return r.state.get(dataBucket, key)
 }
 
-func (r *raftDir) each(visit func(key string, value []byte) error) error {
+func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) error {
 	pending := slices.Sorted(maps.Keys(r.pending))
 	visitPending := func(due func(key string) bool) error {
 		for ; len(pending) > 0 && due(pending[0]); pending = pending[1:] {

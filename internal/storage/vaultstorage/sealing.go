@@ -11,38 +11,38 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Sealing describes the seal, so that a client can prompt for the right keys.
-type Sealing struct {
+// SealInfo describes the seal, so that a client can prompt for the right keys.
+type SealInfo struct {
 	Seal
-	Root Wrapped // the encrypted root key; set only if the seal is an auto seal
+	Root WrappedValue // the encrypted root key; set only if the seal is an auto seal
 }
 
 // newSealing expects stored to be the value at storedKeysPath.
-func newSealing(c Seal, stored []byte) (Sealing, error) {
+func newSealing(c Seal, stored []byte) (SealInfo, error) {
 	if c.Shamir() {
-		return Sealing{Seal: c}, nil
+		return SealInfo{Seal: c}, nil
 	}
 	if c.Type == seal.Multi {
-		return Sealing{Seal: c}, ErrMultiSeal
+		return SealInfo{Seal: c}, ErrMultiSeal
 	}
 	root, err := parseWrapped(c.Type, stored)
 	if err == nil && !root.isAutoSealed() {
 		err = errInterruptedMigration
 	}
-	return Sealing{c, root}, err
+	return SealInfo{c, root}, err
 }
 
 // ReadSeal reads the snapshot in r only as far as its seal configuration. It does not verify the snapshot.
-func ReadSeal(r io.Reader) (Sealing, error) {
+func ReadSeal(r io.Reader) (SealInfo, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
-		return Sealing{}, damagedSnapshot("%v", err)
+		return SealInfo{}, damagedSnapshot("%v", err)
 	}
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
 		if err != nil {
-			return Sealing{}, damagedSnapshot("state.bin is missing")
+			return SealInfo{}, damagedSnapshot("state.bin is missing")
 		}
 		if h.Name == "state.bin" {
 			return readSeal(bufio.NewReader(files))
@@ -50,7 +50,7 @@ func ReadSeal(r io.Reader) (Sealing, error) {
 	}
 }
 
-func readSeal(state *bufio.Reader) (c Sealing, err error) {
+func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
 		return c, errNativeSnapshot
 	}

@@ -53,7 +53,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	hash := sha256.New()
 	w = io.MultiWriter(w, hash)
 	var entry, framed []byte
-	err = d.backend.each(func(key string, value []byte) error {
+	err = d.backend.forEachRecord(func(key string, value []byte) error {
 		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
 		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
 		if len(entry) > maxRecord {

@@ -105,12 +105,12 @@ func send(ctx context.Context, addr, token, name string, key []byte) error {
 	}
 	req.Header.Set("X-Vault-Token", token)
 	req.Header.Set("Content-Type", form.FormDataContentType())
-	_, err = answer(req)
+	_, err = responseData(req)
 	return err
 }
 
-// answer is the "data" of the answer to req.
-func answer(req *http.Request) (map[string]any, error) {
+// responseData is the "data" of the answer to req.
+func responseData(req *http.Request) (map[string]any, error) {
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func check(ctx context.Context, addr, token string, secrets int) error {
 			return err
 		}
 		req.Header.Set("X-Vault-Token", token)
-		data, err := answer(req)
+		data, err := responseData(req)
 		if err != nil {
 			return err
 		}

@@ -173,8 +173,8 @@ func (s *Server) Login(user, password string) error {
 	return err
 }
 
-// Do runs a command with all permissions, and returns the strings and numbers of its reply, with nested lists flattened.
-func (s *Server) Do(t testing.TB, command string, args ...any) []string {
+// RunCommand runs a command with all permissions, and returns the strings and numbers of its reply, with nested lists flattened.
+func (s *Server) RunCommand(t testing.TB, command string, args ...any) []string {
 	t.Helper()
 	conn, err := s.Dial(tester, Password)
 	if err != nil {
@@ -206,7 +206,7 @@ func flatten(reply any) (values []string) {
 // Users returns the sorted names of the users, without those that the server started with.
 func (s *Server) Users(t testing.TB) []string {
 	t.Helper()
-	users := slices.DeleteFunc(s.Do(t, "ACL", "USERS"), func(name string) bool { return name == "default" || name == Admin || name == tester })
+	users := slices.DeleteFunc(s.RunCommand(t, "ACL", "USERS"), func(name string) bool { return name == "default" || name == Admin || name == tester })
 	slices.Sort(users)
 	return users
 }

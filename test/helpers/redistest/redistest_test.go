@@ -10,9 +10,9 @@ import (
 func TestRestartKeepsOnlySavedUsers(t *testing.T) {
 	for _, valkey := range []bool{false, true} {
 		s := New(t, Options{Valkey: valkey})
-		s.Do(t, "ACL", "SETUSER", "saved", "on", ">p")
-		s.Do(t, "ACL", "SAVE")
-		s.Do(t, "ACL", "SETUSER", "unsaved", "on", ">p")
+		s.RunCommand(t, "ACL", "SETUSER", "saved", "on", ">p")
+		s.RunCommand(t, "ACL", "SAVE")
+		s.RunCommand(t, "ACL", "SETUSER", "unsaved", "on", ">p")
 		s.Restart(t)
 		if got := s.Users(t); !slices.Equal(got, []string{"saved"}) || s.Login("saved", "p") != nil || s.Login("saved", "q") == nil {
 			t.Errorf("valkey=%v: users %q", valkey, got)

@@ -123,14 +123,14 @@ func startPlugin(t *testing.T, s *suite) service {
 func redisService(t *testing.T, connection func(addr string) object) service {
 	db := redistest.New(t, redistest.Options{})
 	return service{addr: db.Addr(), operations: databaseOperations(), mount: func(tr *trial) accounts {
-		db.Do(tr, "ACL", "SETUSER", tr.admin(), "on", ">"+firstPassword, "+@all", "~*")
-		db.Do(tr, "ACL", "SETUSER", tr.app(), "on", ">"+firstPassword, "+@all", "~app:*")
+		db.RunCommand(tr, "ACL", "SETUSER", tr.admin(), "on", ">"+firstPassword, "+@all", "~*")
+		db.RunCommand(tr, "ACL", "SETUSER", tr.app(), "on", ">"+firstPassword, "+@all", "~app:*")
 		a := mountDatabase(tr, connection(tr.proxy.addr()), `["~*", "+@read"]`, db.Login)
 		a.users = func() []string {
 			return slices.DeleteFunc(db.Users(tr), func(name string) bool { return !strings.HasPrefix(name, tr.userPrefix()) })
 		}
 		a.allow = func(yes bool) {
-			db.Do(tr, "ACL", "SETUSER", tr.admin(), map[bool]string{true: "+acl", false: "-acl"}[yes])
+			db.RunCommand(tr, "ACL", "SETUSER", tr.admin(), map[bool]string{true: "+acl", false: "-acl"}[yes])
 		}
 		return a
 	}}

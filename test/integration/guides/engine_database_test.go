@@ -97,15 +97,15 @@ vault read database/static-creds/shop-billing`)
 
 func redisGuideSetup(t *testing.T, s *session) (checkSection func()) {
 	db := redistest.New(t, redistest.Options{})
-	db.Do(t, "CONFIG", "SET", "port", 6379)
+	db.RunCommand(t, "CONFIG", "SET", "port", 6379)
 	db.Port = 6379
-	db.Do(t, "ACL", "SETUSER", "default", "on", "nopass", "+@all") // as in a new installation
-	db.Do(t, "ACL", "SETUSER", "app", "on", ">old-password")
+	db.RunCommand(t, "ACL", "SETUSER", "default", "on", "nopass", "+@all") // as in a new installation
+	db.RunCommand(t, "ACL", "SETUSER", "app", "on", ">old-password")
 	return func() {
 		s.transcript += s.run(t, `vault write -force database/rotate-root/cache
 vault write database/static-roles/cache-app db_name=cache username=app rotation_period=24h
 vault read database/static-creds/cache-app`)
-		db.Do(t, "ACL", "LOAD") // Only the saved users remain.
+		db.RunCommand(t, "ACL", "LOAD") // Only the saved users remain.
 		check(t, db.Login(engineCredentials(t, s, `V_\S+_CACHE-READER_`)))
 		check(t, db.Login(engineCredentials(t, s, "app")))
 		if db.Login("app", "old-password") == nil || db.Login("strongroom", "first-password") == nil {

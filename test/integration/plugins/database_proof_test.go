@@ -24,7 +24,7 @@ func configureRedis(t *testing.T, s *server, db *redistest.Server) {
 		"username="+redistest.Admin, "password="+redistest.Password, "allowed_roles=my-*")
 	equal(t, "the write warns of "+out, strings.Contains(out, "WARNING"), false)
 	s.vault(t, "", "write", "database/roles/my-reader", "db_name=my-redis", `creation_statements=["~*", "+@read"]`, "default_ttl=5m", "max_ttl=1h")
-	db.Do(t, "ACL", "SETUSER", "app", "on", ">first", "~*", "+@all")
+	db.RunCommand(t, "ACL", "SETUSER", "app", "on", ">first", "~*", "+@all")
 	s.vault(t, "", "write", "database/static-roles/my-app", "db_name=my-redis", "username=app", "rotation_period=1h")
 }
 

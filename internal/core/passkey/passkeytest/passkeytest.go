@@ -16,7 +16,7 @@ import (
 	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 )
 
-// Device is an authenticator that holds one passkey, which Make creates.
+// Device is an authenticator that holds one passkey, which CreatePasskey creates.
 type Device struct {
 	Origin string // origin of the page that the browser shows
 	Count  uint32 // signature counter; 0 disables it
@@ -28,8 +28,8 @@ type Device struct {
 
 var encode = base64.RawURLEncoding.EncodeToString
 
-// Make creates a passkey from the registration options, and returns the authenticator's response.
-func (d *Device) Make(t testing.TB, options map[string]any) string {
+// CreatePasskey creates a passkey from the registration options, and returns the authenticator's response.
+func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 	t.Helper()
 	var err error
 	if d.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {

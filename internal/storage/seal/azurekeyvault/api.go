@@ -56,7 +56,7 @@ func (s *Seal) wrapKey(ctx context.Context, dataKey []byte) (ciphertext []byte, 
 	// The host is not compared: behind an endpoint, the vault still uses its own name.
 	key, version := path.Split(out.KeyID)
 	if len(out.Value) == 0 || !restkms.ValidVersion(version) || !strings.HasSuffix(strings.ToLower(key), "/keys/"+strings.ToLower(s.key)+"/") {
-		return nil, "", s.failed("wrapkey", restkms.BadResponse(s.vault, "no ciphertext, or an unexpected key ID"))
+		return nil, "", s.wrapError("wrapkey", restkms.BadResponse(s.vault, "no ciphertext, or an unexpected key ID"))
 	}
 	return out.Value, version, nil
 }
@@ -68,7 +68,7 @@ func (s *Seal) unwrapKey(ctx context.Context, version string, ciphertext []byte)
 	}
 	if len(out.Value) != secret.KeySize {
 		clear(out.Value)
-		return nil, s.failed("unwrapkey", restkms.BadResponse(s.vault, "a data key of the wrong size"))
+		return nil, s.wrapError("unwrapkey", restkms.BadResponse(s.vault, "a data key of the wrong size"))
 	}
 	return secret.Bytes(out.Value), nil
 }
@@ -82,7 +82,7 @@ func (s *Seal) sign(ctx context.Context, version string, message []byte) ([]byte
 
 func (s *Seal) verify(ctx context.Context, version string, message, signature []byte) error {
 	if len(signature) == 0 {
-		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
+		return s.wrapError("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
 			"If the copy was stored before you added that setting, remove the setting. If the copy was stored later, the data may be forged", secret.ErrOpen))
 	}
 	var out struct {
@@ -93,9 +93,9 @@ func (s *Seal) verify(ctx context.Context, version string, message, signature []
 	case err != nil:
 		return err
 	case out.Valid == nil:
-		return s.failed("verify", restkms.BadResponse(s.vault, "no result"))
+		return s.wrapError("verify", restkms.BadResponse(s.vault, "no result"))
 	case !*out.Valid:
-		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has an invalid signature, so the data may be forged. Restore a snapshot that you trust", secret.ErrOpen))
+		return s.wrapError("verify", fmt.Errorf("%w: the stored copy of the unseal key has an invalid signature, so the data may be forged. Restore a snapshot that you trust", secret.ErrOpen))
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (s *Seal) call(ctx context.Context, version, operation string, in request, 
 	if status := (*restkms.StatusError)(nil); errors.As(err, &status) {
 		err = explain(status, operation)
 	}
-	return s.failed(operation, err)
+	return s.wrapError(operation, err)
 }
 
 func explain(e *restkms.StatusError, operation string) error {

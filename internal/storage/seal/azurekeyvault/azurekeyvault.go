@@ -69,7 +69,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	again, err := s.open(ctx, e)
 	defer clear(again)
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, key) != 1 {
-		err = s.failed("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
+		err = s.wrapError("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -83,11 +83,11 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	defer cancel()
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
-		return nil, s.failed("unwrapkey", err)
+		return nil, s.wrapError("unwrapkey", err)
 	}
 	key, err := s.open(ctx, e)
 	if errors.Is(err, errNotFound) && !strings.EqualFold(e.Key, s.keyURL()) {
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure the seal to use that key", secret.ErrOpen, e.Key))
+		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure the seal to use that key", secret.ErrOpen, e.Key))
 	}
 	return key, err
 }
@@ -99,7 +99,7 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 		}
 	} else if len(e.Signature) > 0 {
 		// Otherwise the next rotation would drop the signature without anybody's consent.
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true in the seal stanza", secret.ErrOpen))
+		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true in the seal stanza", secret.ErrOpen))
 	}
 	dataKey, err := s.unwrapKey(ctx, e.Version, e.DataKey)
 	if err != nil {
@@ -107,7 +107,7 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 	}
 	defer dataKey.Zero()
 	key, err := e.Open(Type, s.vault, dataKey)
-	return key, s.failed("unwrapkey", err)
+	return key, s.wrapError("unwrapkey", err)
 }
 
 // Stale finds the current version by wrapping zeros, which needs no permission to read the public key.
@@ -116,7 +116,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	defer cancel()
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
-		return false, s.failed("unwrapkey", err)
+		return false, s.wrapError("unwrapkey", err)
 	}
 	_, current, err := s.wrapKey(ctx, make([]byte, secret.KeySize))
 	return err == nil && current != e.Version, err
@@ -127,7 +127,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
 	if len(b.WrappedKey) == 0 || !restkms.ValidVersion(b.KeyID) {
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the data has no wrapped key, or no valid key version", secret.ErrOpen))
+		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the data has no wrapped key, or no valid key version", secret.ErrOpen))
 	}
 	var ciphertext base64URL
 	if ciphertext.UnmarshalText(b.WrappedKey) != nil {
@@ -140,8 +140,8 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	return dataKey, err
 }
 
-// failed adds the operation and the key to a non-nil err.
-func (s *Seal) failed(operation string, err error) error {
+// wrapError adds the operation and the key to a non-nil err.
+func (s *Seal) wrapError(operation string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -53,7 +53,7 @@ func (s *Seal) encrypt(ctx context.Context, plaintext []byte) (ciphertext []byte
 	case !restkms.ValidVersion(version):
 		err = restkms.BadResponse(s.endpoint, "the name of another key")
 	}
-	return out.Ciphertext, version, s.failed("encrypt", err)
+	return out.Ciphertext, version, s.wrapError("encrypt", err)
 }
 
 func (s *Seal) decrypt(ctx context.Context, ciphertext, aad []byte) (secret.Bytes, error) {
@@ -67,7 +67,7 @@ func (s *Seal) decrypt(ctx context.Context, ciphertext, aad []byte) (secret.Byte
 	}
 	if len(out.Plaintext) == 0 || out.PlaintextCRC32C.String() != checksum(out.Plaintext) {
 		clear(out.Plaintext)
-		return nil, s.failed("decrypt", restkms.BadResponse(s.endpoint, "a plaintext that does not match its checksum"))
+		return nil, s.wrapError("decrypt", restkms.BadResponse(s.endpoint, "a plaintext that does not match its checksum"))
 	}
 	return out.Plaintext, nil
 }
@@ -77,7 +77,7 @@ func (s *Seal) call(ctx context.Context, method string, in request) (out respons
 	if status := (*restkms.StatusError)(nil); errors.As(err, &status) {
 		err = explain(status)
 	}
-	return out, s.failed(method, err)
+	return out, s.wrapError(method, err)
 }
 
 func explain(e *restkms.StatusError) error {

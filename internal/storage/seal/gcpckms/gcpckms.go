@@ -98,7 +98,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	again, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
 	defer again.Zero()
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
-		err = s.failed("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
+		err = s.wrapError("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	defer cancel()
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
-		return nil, s.failed("decrypt", err)
+		return nil, s.wrapError("decrypt", err)
 	}
 	dataKey, err := s.decrypt(ctx, e.DataKey, restkms.Purpose(Type))
 	if err != nil && e.Key != s.name {
@@ -126,7 +126,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	}
 	defer dataKey.Zero()
 	key, err := e.Open(Type, s.endpoint, dataKey)
-	return key, s.failed("decrypt", err)
+	return key, s.wrapError("decrypt", err)
 }
 
 // Stale finds the primary version by encrypting zeros, which needs no permission to read the key's metadata.
@@ -135,7 +135,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	defer cancel()
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
-		return false, s.failed("decrypt", err)
+		return false, s.wrapError("decrypt", err)
 	}
 	_, primary, err := s.encrypt(ctx, make([]byte, secret.KeySize))
 	return err == nil && primary != e.Version, err
@@ -156,8 +156,8 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	return plaintext, err
 }
 
-// failed adds the operation and the key to a non-nil err.
-func (s *Seal) failed(operation string, err error) error {
+// wrapError adds the operation and the key to a non-nil err.
+func (s *Seal) wrapError(operation string, err error) error {
 	if err == nil {
 		return nil
 	}

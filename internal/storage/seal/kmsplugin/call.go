@@ -87,7 +87,7 @@ func (s *Seal) callLocked(ctx context.Context, op operation) ([]byte, error) {
 	return result, err
 }
 
-// attempt starts the plugin if necessary. A failure usually kills it, so that the next attempt starts clean: see fail.
+// attempt starts the plugin if necessary. A failure usually kills it, so that the next attempt starts clean: see toSealError.
 func (s *Seal) attempt(ctx context.Context, op operation) (result []byte, err error) {
 	if s.closed.Load() {
 		return nil, s.interrupted(context.Canceled)
@@ -101,7 +101,7 @@ func (s *Seal) attempt(ctx context.Context, op operation) (result []byte, err er
 		}
 	}
 	if result, err = op(ctx, s.instance); err != nil {
-		return nil, s.fail(ctx, err)
+		return nil, s.toSealError(ctx, err)
 	}
 	return result, nil
 }
@@ -122,7 +122,7 @@ func (s *Seal) start(ctx context.Context) error {
 	s.instance = in
 	protocol := pluginhost.Protocol{CookieKey: "OPENBAO_KMS_PLUGIN", CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328", Versions: []int{1}}
 	if in.process, err = pluginhost.Start(ctx, command, protocol); err != nil {
-		return s.fail(ctx, err)
+		return s.toSealError(ctx, err)
 	}
 	in.client = pb.NewWrapperClient(in.process.Conn)
 	configured, err := in.client.SetConfig(ctx, &pb.SetConfigRequest{Options: &wrapping.RPCOptions{WithConfigMap: params}}, limitResponse())
@@ -131,14 +131,14 @@ func (s *Seal) start(ctx context.Context) error {
 		_, err = in.client.Init(ctx, &pb.InitRequest{WrapperId: in.id}, limitResponse())
 	}
 	if err != nil {
-		return s.fail(ctx, err)
+		return s.toSealError(ctx, err)
 	}
 	return nil
 }
 
-// fail converts a plugin error to a seal error. It kills the plugin, unless only the ciphertext was at fault.
-func (s *Seal) fail(ctx context.Context, cause error) error {
-	in, kind, message := s.instance, classify(cause), describe(cause)
+// toSealError converts a plugin error to a seal error. It kills the plugin, unless only the ciphertext was at fault.
+func (s *Seal) toSealError(ctx context.Context, cause error) error {
+	in, kind, message := s.instance, classify(cause), describeError(cause)
 	if kind != secret.ErrOpen {
 		s.instance = nil
 		if in.process != nil {

@@ -79,7 +79,7 @@ func classifyMessage(err error) error {
 // connectionLost reports whether gRPC failed to reach the plugin, as after a crash.
 func connectionLost(err error) bool { return status.Code(err) == codes.Unavailable }
 
-func describe(err error) string {
+func describeError(err error) string {
 	message := status.Convert(err).Message()
 	if connectionLost(err) {
 		return "the plugin exited or lost its connection; the next call to the seal restarts the plugin (" + message + ")"
