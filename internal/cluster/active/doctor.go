@@ -47,7 +47,7 @@ func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]d
 	var rehearsals sync.WaitGroup
 	for i, r := range reports {
 		d := &all[i]
-		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Overdue() || r.Lagging(),
+		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Late(),
 			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind}
 		if r.Plan.S3 == nil {
 			continue

@@ -43,6 +43,7 @@ type snapshotPlanStatus struct {
 	URL               string    `json:"snapshot_url"`
 	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that is not yet in a valid snapshot. 0 if there is no such change."`
 	StorageType       string    `json:"storage_type"`
+	Overdue           bool      `json:"overdue" help:"Whether the schedule has missed a whole interval, or a change has waited much longer than on_change."`
 	Paused            bool      `json:"paused" help:"Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket."`
 }
 
@@ -131,10 +132,14 @@ func (s scheduleRoutes) status(ctx context.Context, req *engine.Request) (*engin
 	if !ok {
 		return nil, engine.ErrNotFound
 	}
-	return &engine.Response{Data: snapshotPlanStatus{
+	return &engine.Response{Data: newPlanStatus(r)}, nil
+}
+
+func newPlanStatus(r schedule.Report) snapshotPlanStatus {
+	return snapshotPlanStatus{
 		ConsecutiveErrors: r.ConsecutiveErrors, LastStart: r.LastStart, LastEnd: r.LastEnd, LastURL: r.LastURL, LastError: r.LastError, NextStart: r.Next,
-		Start: r.Start, URL: r.URL, BehindSeconds: int64(r.Behind / time.Second), StorageType: r.Plan.StorageType(), Paused: r.Bucket.Paused,
-	}}, nil
+		Start: r.Start, URL: r.URL, BehindSeconds: int64(r.Behind / time.Second), StorageType: r.Plan.StorageType(), Paused: r.Bucket.Paused, Overdue: r.Late(),
+	}
 }
 
 func (s scheduleRoutes) snapshots(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -86,6 +86,9 @@ func (r Report) Lagging() bool {
 	return r.Plan.OnChange > 0 && r.Behind-r.Plan.OnChange > burst+2*cost(r.LastEnd.Sub(r.LastStart), r.LastSize)
 }
 
+// Late reports whether a snapshot should have been stored by now, for the interval or for a change.
+func (r Report) Late() bool { return r.Overdue() || r.Lagging() }
+
 // Problem explains why the plan has no current backup, or is "" if it has one.
 func (r Report) Problem() string {
 	switch {
@@ -99,6 +102,8 @@ func (r Report) Problem() string {
 		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)
 	case r.Overdue():
 		return fmt.Sprintf("The last snapshot of the schedule %q is %s old.", r.Name, r.Age.Round(time.Second))
+	case r.Lagging():
+		return fmt.Sprintf("A change has waited %s for a snapshot of the schedule %q.", r.Behind, r.Name)
 	}
 	return ""
 }

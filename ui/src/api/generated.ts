@@ -3564,6 +3564,8 @@ export interface components {
             last_snapshot_url: string;
             /** Format: date-time */
             next_snapshot_start: string;
+            /** @description Whether the schedule has missed a whole interval, or a change has waited much longer than on_change. */
+            overdue: boolean;
             /** @description Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket. */
             paused: boolean;
             /** Format: date-time */

@@ -43,6 +43,7 @@ export async function setUp() {
   await field(page, 'Interval').fill('hourly')
   await save(page)
   await page.getByRole('alert').filter({ hasText: 'Enter a duration' }).waitFor()
+  equal(await field(page, 'Interval').getAttribute('aria-invalid'), 'true', 'the field with the error')
   await field(page, 'Interval').fill('2h')
   await save(page)
   await page.getByRole('alert').filter({ hasText: /not saved.*secret/i }).waitFor()
@@ -58,7 +59,7 @@ export async function setUp() {
   equal([stored.aws_s3_region, stored.interval, stored.on_change], ['auto', 7200, 10], 'the schedule')
 
   await page.getByRole('link', { name: 'Show the schedules' }).click()
-  await page.getByRole('region', { name: 'Schedule offsite' }).getByText('working').waitFor()
+  await page.getByRole('region', { name: 'Schedule offsite' }).getByText('on schedule').waitFor()
   await page.getByRole('link', { name: 'Edit offsite' }).click()
   await field(page, 'Prefix').fill('moved')
   await both(page, 'bucket-edit')
