@@ -7,7 +7,7 @@ import { Note, PageHead, toast } from '../../kit'
 import { ActForm, Loaded, Trail } from '../../kit/parts'
 import { FieldError } from '../../kit/wrong'
 import { BucketFields } from './BucketFields'
-import { bodyOf, checkedFields, type Draft, draftOf } from './draft'
+import { bodyOf, type Draft, draftOf } from './draft'
 import { KeepOutside } from './KeepOutside'
 import { auto, inBucket, type Plan } from './plans'
 
@@ -78,7 +78,6 @@ function Form({ name = '', plan }: { name?: string; plan?: Plan }) {
     <ActForm
       action="Test and save"
       label="Bucket"
-      fields={checkedFields}
       unsaved={Object.keys(edits).length > 0}
       cancel={() => void navigate(back)}
       onSubmit={async (guard) => {

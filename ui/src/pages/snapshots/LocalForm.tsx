@@ -26,7 +26,6 @@ export function LocalForm({ name, plan, onClose, onDone }: { name: string; plan?
           action="Save"
           cancel={onClose}
           disabled={!called.trim()}
-          fields={planned}
           onSubmit={async (guard) => {
             const form = edits.of(schema, had)
             await guard.save({ kind: 'schedule', under: `${auto}/config/`, name: called.trim(), isNew: !plan }, (checked) =>
@@ -36,7 +35,7 @@ export function LocalForm({ name, plan, onClose, onDone }: { name: string; plan?
             onClose()
           }}
         >
-          {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
+          {!name && <TextField label="Name" field="name" value={called} onChange={setCalled} code required autoFocus />}
           <SchemaForm {...edits.of(schema, had).props} only={planned} />
           {!plan && <Note>The first snapshot is taken immediately.</Note>}
         </ActForm>

@@ -67,7 +67,9 @@ function Restore() {
         again. To restore a single secret, <Link to="/recover">recover it</Link> instead.
       </p>
       <div className="field">
-        <label htmlFor="snapshot-file">Snapshot file</label>
+        <label className="label" htmlFor="snapshot-file">
+          Snapshot file
+        </label>
         <input id="snapshot-file" type="file" className="input" onChange={(e) => setFile(e.target.files?.[0])} />
       </div>
       {mayForce && (

@@ -54,17 +54,29 @@ export function draftOf(name: string, plan?: Plan): Draft {
   }
 }
 
-/** The fields at which an error can be shown. */
-export const checkedFields = ['name', 'endpoint', 'bucket', 'keyID', 'secretKey', 'interval', 'delay', 'retain'] satisfies (keyof Draft)[]
+/** The API names of the text fields. */
+export const apiNames = {
+  name: 'name',
+  endpoint: 'aws_s3_endpoint',
+  region: 'aws_s3_region',
+  bucket: 'aws_s3_bucket',
+  prefix: 'path_prefix',
+  ca: 'aws_s3_ca_certificate',
+  keyID: 'aws_access_key_id',
+  secretKey: 'aws_secret_access_key',
+  interval: 'interval',
+  delay: 'on_change',
+  retain: 'retain',
+}
 
 function required(draft: Draft, field: 'bucket' | 'keyID' | 'secretKey', what: string) {
-  if (!draft[field].trim()) throw new FieldError(field, `Enter the ${what}.`)
+  if (!draft[field].trim()) throw new FieldError(apiNames[field], `Enter the ${what}.`)
   return draft[field].trim()
 }
 
 function positiveDuration(draft: Draft, field: 'interval' | 'delay') {
   const seconds = secondsOf(draft[field])
-  if (!seconds) throw new FieldError(field, 'Enter a duration such as 10s, 30m or 1h.')
+  if (!seconds) throw new FieldError(apiNames[field], 'Enter a duration such as 10s, 30m or 1h.')
   return duration(seconds)
 }
 
@@ -72,7 +84,7 @@ function location(draft: Draft) {
   try {
     return locationParameters(draft)
   } catch (e) {
-    throw new FieldError('endpoint', (e as Error).message)
+    throw new FieldError(apiNames.endpoint, (e as Error).message)
   }
 }
 
