@@ -1,6 +1,6 @@
 import '../secrets/secrets.css'
 import { useQuery } from '@tanstack/react-query'
-import { useDeferredValue, useMemo, useRef, useState } from 'react'
+import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
 import { counted, Empty, PageHead, SearchField } from '../../kit'
@@ -9,15 +9,24 @@ import { KeyList } from '../secrets/KeyList'
 import { asFolder, at, holds } from '../secrets/kv'
 import { OpenPath } from '../secrets/OpenPath'
 import { Above, Denied, InSnapshot, type Place } from './Frame'
-import { RecoverFolder } from './RecoverFolder'
-import { namesIn } from './sources'
+import { Outcome, RecoverFolder } from './RecoverFolder'
+import type { Tally } from './recovery'
+import { namesIn, useSource } from './sources'
 
 /** The names in a folder of the loaded snapshot. */
 export default function Folder() {
-  return <InSnapshot>{(place) => <Names {...place} path={asFolder(place.path)} />}</InSnapshot>
+  const { mount, path } = useSource()
+  return <FolderPage key={mount + path} mount={mount} path={asFolder(path)} />
 }
 
-function Names(place: Place) {
+/** A recovery's outcome outlives the snapshot, because a failover both interrupts the recovery and unloads the snapshot. */
+function FolderPage({ mount, path }: { mount: string; path: string }) {
+  const [tally, setTally] = useState<Tally>()
+  const outcome = tally && <Outcome tally={tally} mount={mount} path={path} />
+  return <InSnapshot unloaded={outcome}>{(place) => <Names {...place} path={path} outcome={outcome} onDone={setTally} />}</InSnapshot>
+}
+
+function Names({ outcome, onDone, ...place }: Place & { outcome: ReactNode; onDone: (tally?: Tally) => void }) {
   const { snapshot, source, path } = place
   const listed = at.metadata(source, path)
   const { data: granted } = useQuery(capabilities([listed]))
@@ -41,7 +50,8 @@ function Names(place: Place) {
                 </div>
               ) : (
                 <>
-                  {source.kind === 'secret' && <RecoverFolder {...place} />}
+                  {source.kind === 'secret' && <RecoverFolder {...place} onDone={onDone} />}
+                  {outcome}
                   <Filtered mount={source.mount} folder={path} names={names} />
                 </>
               )

@@ -80,13 +80,16 @@ export interface Place {
 }
 
 /** Renders `children` below the banner, for the source and path in the page's address. Their state ends with the snapshot or the path. */
-export function InSnapshot({ children }: { children: (place: Place) => ReactNode }) {
+export function InSnapshot({ children, unloaded }: { unloaded?: ReactNode; children: (place: Place) => ReactNode }) {
   const { mount, path, source } = useSource()
   return (
     <WithSnapshot>
       {(snapshot) =>
         snapshot?.status !== 'ready' ? (
-          <Unavailable title="No snapshot is loaded">The snapshot was unloaded or has expired.</Unavailable>
+          <div className="stack">
+            <Unavailable title="No snapshot is loaded">The snapshot was unloaded or has expired.</Unavailable>
+            {unloaded}
+          </div>
         ) : (
           <div key={`${snapshot.snapshot_id} ${mount} ${path}`}>
             <Banner snapshot={snapshot} />

@@ -1,22 +1,21 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useEffect, useRef, useState } from 'react'
-import { Button, Note, Problem } from '../../kit'
+import { Button, CopyButton, counted, Note, Problem } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
 import { Moment } from '../../kit/When'
 import type { Place } from './Frame'
 import { listBelow, recoverMissing, type Tally } from './recovery'
 
-const secrets = (n: number) => `${n.toLocaleString('en')} ${n === 1 ? 'secret' : 'secrets'}`
+const secrets = (n: number) => counted(n, 'secret')
 
 /** Recovers the secrets below a folder that have no live value, after a dry run and a confirmation. */
-export function RecoverFolder({ snapshot, source, path }: Place) {
+export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDone: (tally?: Tally) => void }) {
   const client = useQueryClient()
   const act = useAct()
   const [guard, dialog] = useGuard()
   const [status, report] = useState('')
-  const [done, setDone] = useState<Tally & { stopped: boolean }>()
   const running = useRef<AbortController>(undefined)
   useEffect(() => () => running.current?.abort(), [])
 
@@ -25,11 +24,11 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
     const { signal } = running.current
     const progress = { signal, report }
     const folder = { id: snapshot.snapshot_id, source, path }
-    setDone(undefined)
+    onDone(undefined)
     try {
       const plan = await recoverMissing(folder, await listBelow(folder, progress), progress)
       if (signal.aborted) return
-      if (plan.recovered.length === 0) return setDone({ ...plan, stopped: false })
+      if (plan.recovered.length === 0) return onDone(plan)
       report('')
       const confirmed = await guard.confirm({
         title: `Recover ${secrets(plan.recovered.length)} in ${source.mount}${path}?`,
@@ -47,7 +46,7 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
         ),
       })
       const made = await recoverMissing(folder, plan.recovered, progress, confirmed)
-      setDone({ ...made, kept: plan.kept + made.kept, empty: plan.empty, failures: [...plan.failures, ...made.failures], stopped: signal.aborted })
+      onDone({ ...made, kept: plan.kept + made.kept, empty: plan.empty, failures: [...plan.failures, ...made.failures] })
     } catch (e) {
       if (!signal.aborted) throw e
     } finally {
@@ -65,22 +64,41 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
         <span className="muted">{status || 'Restores missing secrets. Existing values are not overwritten.'}</span>
       </div>
       {act.problem !== undefined && <Problem error={act.problem} />}
-      {done && (
-        <div role="status">
-          <Note kind={done.stopped || done.failures.length > 0 ? 'warn' : done.recovered.length > 0 ? 'good' : 'info'}>
+      {dialog}
+    </div>
+  )
+}
+
+/** Lists what a recovery wrote, and what it did not. */
+export function Outcome({ tally, mount, path }: { tally: Tally; mount: string; path: string }) {
+  const { recovered, interrupted, remaining, failures } = tally
+  const incomplete = !!interrupted || remaining.length > 0
+  return (
+    <>
+      {interrupted && <Problem error={interrupted.error} />}
+      <div role="status">
+        <Note kind={incomplete || failures.length > 0 ? 'warn' : recovered.length > 0 ? 'good' : 'info'}>
+          <div className="stack-s">
             <p>
-              {done.stopped && 'Stopped. '}
-              {done.recovered.length > 0 ? `Recovered ${secrets(done.recovered.length)}.` : 'Nothing was recovered.'}{' '}
-              <Link to="/secrets/$mount/list/$" params={{ mount: source.mount, _splat: path }}>
+              {incomplete && (interrupted ? 'Stopped by an error. ' : 'Stopped. ')}
+              {recovered.length > 0 ? `Recovered ${secrets(recovered.length)}.` : !interrupted && 'Nothing was recovered.'}{' '}
+              <Link to="/secrets/$mount/list/$" params={{ mount, _splat: path }}>
                 Open the live folder
               </Link>
             </p>
-            <Rest tally={done} />
-          </Note>
-        </div>
-      )}
-      {dialog}
-    </div>
+            <Lines label="Recovered secrets" lines={recovered} />
+            {interrupted && (
+              <p>
+                The request for <code className="break">{interrupted.path}</code> failed, but that secret may have been written.
+              </p>
+            )}
+            {remaining.length > 0 && <p>Not attempted: {secrets(remaining.length)}. To continue, recover this folder again.</p>}
+            <Lines label="Secrets not attempted" lines={remaining} />
+            <Rest tally={tally} />
+          </div>
+        </Note>
+      </div>
+    </>
   )
 }
 
@@ -106,7 +124,11 @@ function Lines({ label, lines }: { label: string; lines: string[] }) {
       {lines.slice(0, shownLines).map((line) => (
         <li key={line}>{line}</li>
       ))}
-      {lines.length > shownLines && <li>and {(lines.length - shownLines).toLocaleString('en')} more</li>}
+      {lines.length > shownLines && (
+        <li>
+          and {(lines.length - shownLines).toLocaleString('en')} more <CopyButton text={lines.join('\n')} what="the whole list" />
+        </li>
+      )}
     </ul>
   )
 }

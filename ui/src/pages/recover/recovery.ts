@@ -68,6 +68,10 @@ export interface Tally {
   /** Errors and warnings, each with its path. */
   failures: string[]
   warnings: string[]
+  /** The error that ended a recovery. The secret at `path` may have been written. */
+  interrupted?: { path: string; error: unknown }
+  /** Secrets that were not attempted. */
+  remaining: string[]
 }
 
 /** The paths of all secrets below a folder of the snapshot. */
@@ -80,11 +84,11 @@ export async function listBelow(folder: Target, progress: Progress, found: strin
   return found
 }
 
-/** Recovers those of `paths` that have no live value. Without a permit it is a dry run. If it is aborted, it returns what it has done. */
+/** Recovers those of `paths` that have no live value. Without a permit it is a dry run. A stopped or failed recovery returns what it has written. */
 export async function recoverMissing(folder: Target, paths: string[], { signal, report }: Progress, confirmed?: Confirmed): Promise<Tally> {
-  const tally: Tally = { recovered: [], kept: 0, empty: 0, failures: [], warnings: [] }
+  const tally: Tally = { recovered: [], kept: 0, empty: 0, failures: [], warnings: [], remaining: [] }
   for (const [i, path] of paths.entries()) {
-    if (signal.aborted) break
+    if (signal.aborted) return { ...tally, remaining: paths.slice(i) }
     report(`${confirmed ? 'Recovering' : 'Checking'} ${i + 1} of ${paths.length}`)
     try {
       const { data, warnings } = await sendIfMissing({ ...folder, path }, confirmed ? undefined : true)
@@ -92,7 +96,10 @@ export async function recoverMissing(folder: Target, paths: string[], { signal, 
       else tally.kept++
       tally.warnings.push(...(warnings ?? []).map((text) => `${path}: ${text}`))
     } catch (e) {
-      if (!(e instanceof ApiError) || (e.status !== 400 && e.status !== 403)) throw e
+      if (!(e instanceof ApiError) || (e.status !== 400 && e.status !== 403) || e.message.includes('no snapshot with this ID')) {
+        if (!confirmed) throw e
+        return { ...tally, interrupted: { path, error: e }, remaining: paths.slice(i + 1) }
+      }
       if (e.message.includes('nothing to recover')) tally.empty++
       else tally.failures.push(`${path}: ${explain(e).what}`)
     }
