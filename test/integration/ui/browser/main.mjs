@@ -27,6 +27,7 @@ import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as recover from './recover.mjs'
+import * as scheduled from './scheduled.mjs'
 import * as reports from './reports.mjs'
 import * as signin from './signin.mjs'
 import * as seals from './seals.mjs'
@@ -160,6 +161,10 @@ const parts = {
     ['backup: a restored node', backup.restoredNode],
     ['recover a destroyed secret', recover.destroyed],
     ['recover from an uploaded file', recover.uploaded],
+    ['recover: in which snapshots a secret changed', scheduled.changes],
+    ['recover: an interrupted search for changes', scheduled.interruptedScan],
+    ['recover: an interrupted folder', scheduled.interruptedFolder],
+    ['backup: badges and field errors', scheduled.badges],
     ['Kubernetes', kubernetes.consumers],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', operate.smallOperate],

@@ -3,15 +3,15 @@ import { auto, planFor, watchStatus, wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
 import { api, both, check, enter, equal, eventually, keys, nodes, setting, tokenWith, until } from './lib.mjs'
 
-const load = 'sys/storage/raft/snapshot-load'
-const put = (path, password) => api('POST', `secret/data/${path}`, { data: { password } })
-const live = (path) => api('GET', `secret/data/${path}`).then((r) => r.data.data.password, (e) => { if (!e.message.includes(': 404')) throw e })
-const banner = (page) => page.getByRole('region', { name: 'Loaded snapshot' })
-const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
+export const load = 'sys/storage/raft/snapshot-load'
+export const put = (path, password) => api('POST', `secret/data/${path}`, { data: { password } })
+export const live = (path) => api('GET', `secret/data/${path}`).then((r) => r.data.data.password, (e) => { if (!e.message.includes(': 404')) throw e })
+export const banner = (page) => page.getByRole('region', { name: 'Loaded snapshot' })
+export const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
 const go = (page, mount, rest) => page.goto(`${nodes[0]}/ui/recover/${encodeURIComponent(mount)}/${rest}`)
 const takeSnapshot = async () => Buffer.from(await (await fetch(`${nodes[0]}/v1/sys/storage/raft/snapshot`, { headers: { 'X-Vault-Token': keys.root } })).arrayBuffer())
 
-async function unloadAll() {
+export async function unloadAll() {
   for (const id of await api('GET', `${load}?list=true`).then((r) => r.data.keys, () => [])) await api('DELETE', `${load}/${id}`)
 }
 

@@ -1,13 +1,19 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useSearch } from '@tanstack/react-router'
-import { useState } from 'react'
+import { type FormEvent, type ReactNode, useState } from 'react'
 import { list, raw, read, write } from '../../api/client'
-import { Badge, Button, Empty, Note, Problem, Select, Table } from '../../kit'
+import { mounts, useSession } from '../../api/queries'
+import { Badge, Button, Empty, Note, Problem, Select, Table, TextField } from '../../kit'
 import { ActForm, bytes, Card, Loaded } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 import { exactTime, Moment, When } from '../../kit/When'
+import { badPathHint, isBadPath } from '../secrets/kv'
 import { auto } from '../snapshots/plans'
+import { History } from './History'
+import type { StoredSnapshot } from './periods'
+import { useScanning } from './scan'
 import { inRoot, loadedSnapshot, loadPath, useMayInRoot, useWanted } from './snapshot'
+import { sourcesOf } from './sources'
 
 const pageSize = 20
 
@@ -15,20 +21,51 @@ const pageSize = 20
 export function Choose() {
   const mayList = useMayInRoot(`${auto}/config`, 'list', 'sudo')
   const mayUpload = useMayInRoot(loadPath, 'update')
-  const wanted = useWanted()
   return (
     <>
-      {wanted && (
-        <Note>
-          To recover <code>{wanted.mount + wanted.path}</code>, load a snapshot that was taken before the deletion.
-        </Note>
-      )}
       {mayList && <Scheduled />}
       {mayUpload && <Upload />}
       {mayList === false && mayUpload === false && (
         <Note>No snapshot is loaded, and your token is not allowed to load one. Ask an administrator to load a snapshot.</Note>
       )}
     </>
+  )
+}
+
+/** Asks what to recover, and puts it in the URL. */
+function SecretPath() {
+  const wanted = useWanted()
+  const navigate = useNavigate()
+  const { data: sources } = useQuery({ ...mounts, select: sourcesOf })
+  const [text, setText] = useState(wanted ? wanted.mount + wanted.path : '')
+  const [problem, setProblem] = useState<string>()
+  const submit = (e: FormEvent) => {
+    e.preventDefault()
+    const full = text.trim()
+    const mount = sources?.find((s) => full.startsWith(s.mount))?.mount
+    if (full && !mount) return setProblem('Start with the path of an enabled KV mount, such as secret/.')
+    if (full && isBadPath(full)) return setProblem(badPathHint)
+    setProblem(undefined)
+    void navigate({ to: '/recover', search: (now) => ({ ...now, mount, path: mount && full.slice(mount.length) }) })
+  }
+  return (
+    <form className="row-top secret-path" onSubmit={submit}>
+      <div className="grow">
+        <TextField
+          label="Secret to recover"
+          hideLabel
+          placeholder="secret/app/db"
+          hint="Choose a secret to find the snapshots in which it changed."
+          value={text}
+          onChange={setText}
+          problem={problem}
+          code
+        />
+      </div>
+      <Button type="submit" isDisabled={!sources}>
+        Choose
+      </Button>
+    </form>
   )
 }
 
@@ -49,14 +86,18 @@ function Scheduled() {
   const found = useQuery({ queryKey: ['snapshots', 'names'], queryFn: ({ signal }) => list(`${auto}/config`, { ...inRoot, signal }) })
   const names = found.data ?? []
   const name = names.includes(chosen) ? chosen : names[0]
+  const wanted = useWanted()
   return (
-    <Card
-      title="Load a scheduled snapshot"
-      flush
-      actions={name && <Select label="Schedule" hideLabel value={name} onChange={choose} options={names.map((value) => ({ value, label: value }))} />}
-    >
-      <Loaded of={found}>{() => (name ? <Listing key={name} name={name} /> : <Empty icon="camera" title="No scheduled snapshots" />)}</Loaded>
-    </Card>
+    <>
+      {name && <SecretPath key={wanted && wanted.mount + wanted.path} />}
+      <Card
+        title="Load a scheduled snapshot"
+        flush
+        actions={name && <Select label="Schedule" hideLabel value={name} onChange={choose} options={names.map((value) => ({ value, label: value }))} />}
+      >
+        <Loaded of={found}>{() => (name ? <Listing key={name} name={name} /> : <Empty icon="camera" title="No scheduled snapshots" />)}</Loaded>
+      </Card>
+    </>
   )
 }
 
@@ -69,7 +110,12 @@ function Listing({ name }: { name: string }) {
     retry: false,
     queryFn: async ({ signal }) => (await read(`${auto}/snapshots/${name}`, { ...inRoot, signal })).data.snapshots,
   })
-  const [limit, setLimit] = useState(pageSize)
+  const wanted = useWanted()
+  const { data: sources } = useQuery({ ...mounts, select: sourcesOf })
+  const kv = sources?.find((s) => s.kind === 'secret' && s.mount === wanted?.mount)
+  const scanning = useScanning()
+  const session = useSession()
+  const accessor = session.kind === 'out' ? '' : session.who.accessor // another token must not see the values that this one read
   const [loading, setLoading] = useState('')
   const act = useAct()
   const afterLoad = useAfterLoad()
@@ -77,6 +123,19 @@ function Listing({ name }: { name: string }) {
     setLoading(url)
     void act.run(() => write(`${auto}/snapshot-load/${name}`, { url }, inRoot).then(afterLoad))
   }
+  const loadButton = (s: StoredSnapshot) =>
+    mayLoad && (
+      <Button
+        small
+        aria-label={`Load the snapshot of ${exactTime(s.created)}`}
+        isDisabled={act.busy || scanning}
+        busy={act.busy && loading === s.url}
+        onPress={() => load(s.url)}
+      >
+        Load
+      </Button>
+    )
+  const table = (all: StoredSnapshot[]) => <SnapshotTable name={name} all={all} loadButton={loadButton} />
   if (mayRead === false) return <Empty icon="lock" title="Your token is not allowed to list this schedule’s snapshots" />
   return (
     <Loaded of={found}>
@@ -87,42 +146,12 @@ function Listing({ name }: { name: string }) {
               <Problem error={act.problem} />
             </div>
           )}
-          <Table
-            label={`Snapshots of ${name}`}
-            rows={all.slice(0, limit)}
-            id={(s) => s.url}
-            empty={<Empty icon="camera" title="This schedule has no snapshot yet" />}
-            columns={[
-              { head: 'Taken', cell: (s) => <Moment at={s.created} /> },
-              { head: 'Age', cell: (s) => <When at={s.created} /> },
-              { head: 'Size', cell: (s) => bytes(s.size) },
-              {
-                head: 'Written by',
-                cell: (s) => (s.own ? 'this cluster' : <Badge kind="warn">another cluster or schedule, or this cluster before a restore</Badge>),
-              },
-              {
-                head: 'Actions',
-                hideHead: true,
-                right: true,
-                cell: (s) =>
-                  mayLoad && (
-                    <Button
-                      small
-                      aria-label={`Load the snapshot of ${exactTime(s.created)}`}
-                      isDisabled={act.busy}
-                      busy={act.busy && loading === s.url}
-                      onPress={() => load(s.url)}
-                    >
-                      Load
-                    </Button>
-                  ),
-              },
-            ]}
-          />
-          {all.length > limit && (
-            <div className="card-body">
-              <Button onPress={() => setLimit(limit + 5 * pageSize)}>Show older snapshots ({all.length - limit})</Button>
-            </div>
+          {wanted && kv && mayLoad && all.length > 0 ? (
+            <History key={`${accessor} ${kv.mount}${wanted.path}`} target={{ schedule: name, kv, path: wanted.path }} listed={all} loadButton={loadButton}>
+              {table}
+            </History>
+          ) : (
+            table(all)
           )}
         </>
       )}
@@ -130,18 +159,64 @@ function Listing({ name }: { name: string }) {
   )
 }
 
+function SnapshotTable({ name, all, loadButton }: { name: string; all: StoredSnapshot[]; loadButton: (snapshot: StoredSnapshot) => ReactNode }) {
+  const [limit, setLimit] = useState(pageSize)
+  return (
+    <>
+      <Table
+        label={`Snapshots of ${name}`}
+        rows={all.slice(0, limit)}
+        id={(s) => s.url}
+        empty={<Empty icon="camera" title="This schedule has no snapshot yet" />}
+        columns={[
+          { head: 'Taken', cell: (s) => <Moment at={s.created} /> },
+          { head: 'Age', cell: (s) => <When at={s.created} /> },
+          { head: 'Size', cell: (s) => bytes(s.size) },
+          {
+            head: 'Written by',
+            cell: (s) => (s.own ? 'this cluster' : <Badge kind="warn">another cluster or schedule, or this cluster before a restore</Badge>),
+          },
+          { head: 'Actions', hideHead: true, right: true, cell: loadButton },
+        ]}
+      />
+      {all.length > limit && (
+        <div className="card-body">
+          <Button onPress={() => setLimit(limit + 5 * pageSize)}>Show older snapshots ({all.length - limit})</Button>
+        </div>
+      )}
+    </>
+  )
+}
+
 function Upload() {
   const [file, setFile] = useState<File>()
+  const wanted = useWanted()
+  const scanning = useScanning()
   const afterLoad = useAfterLoad()
   return (
-    <Card title="Load a snapshot file" about="The file must be a snapshot from this cluster.">
+    <Card
+      title="Load a snapshot file"
+      about={
+        <>
+          The file must be a snapshot from this cluster
+          {wanted && (
+            <>
+              , taken before <code className="break">{wanted.mount + wanted.path}</code> was lost
+            </>
+          )}
+          .
+        </>
+      }
+    >
       <ActForm
         action="Load the file"
-        disabled={!file}
+        disabled={!file || scanning}
         onSubmit={() => raw('POST', loadPath, { ...inRoot, file, headers: { 'Content-Type': 'application/octet-stream' } }).then(afterLoad)}
       >
         <div className="field">
-          <label htmlFor="load-file">Snapshot file</label>
+          <label className="label" htmlFor="load-file">
+            Snapshot file
+          </label>
           <input id="load-file" type="file" className="input" onChange={(e) => setFile(e.target.files?.[0])} />
         </div>
       </ActForm>

@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import { Activity, useRef } from 'react'
 import { allows, capabilities, mounts } from '../../api/queries'
 import { Empty, Loading, Note, PageHead, Table } from '../../kit'
 import { Card, Facts, Loaded } from '../../kit/parts'
@@ -7,32 +8,36 @@ import { When } from '../../kit/When'
 import { at } from '../secrets/kv'
 import { Choose } from './Choose'
 import { Banner, Unload, WithSnapshot } from './Frame'
+import { useScanning } from './scan'
 import { type LoadedSnapshot, useWanted } from './snapshot'
 import { type Source, sourcesOf } from './sources'
 
 /** Loads a snapshot, or lists what can be recovered from the loaded one. */
 export default function Recover() {
+  const scanning = useScanning() // a scan loads each snapshot only briefly
+  return <WithSnapshot>{(snapshot) => <Page snapshot={scanning ? null : snapshot} />}</WithSnapshot>
+}
+
+function Page({ snapshot }: { snapshot: LoadedSnapshot | null }) {
+  const choosing = !snapshot || snapshot.status === 'error'
+  // A scan's results stay mounted when someone else loads a snapshot.
+  const mounted = useRef(false)
+  mounted.current ||= choosing
   return (
-    <WithSnapshot>
-      {(snapshot) => (
-        <div>
-          {snapshot?.status === 'ready' && <Banner snapshot={snapshot} />}
-          <PageHead title="Recover" about="Recover a secret, folder, policy or role from a snapshot. Loading a snapshot does not change live data." />
-          <div className="stack">
-            {snapshot?.status === 'error' && <Note kind="bad">The snapshot could not be loaded: {snapshot.error}</Note>}
-            {snapshot?.status === 'ready' ? (
-              <Contents snapshot={snapshot} />
-            ) : snapshot?.status === 'loading' ? (
-              <Card title="Loading a snapshot" actions={<Unload id={snapshot.snapshot_id} />}>
-                <Loading what="The server is reading the snapshot" />
-              </Card>
-            ) : (
-              <Choose />
-            )}
-          </div>
-        </div>
-      )}
-    </WithSnapshot>
+    <div>
+      {snapshot?.status === 'ready' && <Banner snapshot={snapshot} />}
+      <PageHead title="Recover" about="Recover a secret, folder, policy or role from a snapshot. Loading a snapshot does not change live data." />
+      <div className="stack">
+        {snapshot?.status === 'error' && <Note kind="bad">The snapshot could not be loaded: {snapshot.error}</Note>}
+        {snapshot?.status === 'ready' && <Contents snapshot={snapshot} />}
+        {snapshot?.status === 'loading' && (
+          <Card title="Loading a snapshot" actions={<Unload id={snapshot.snapshot_id} />}>
+            <Loading what="The server is reading the snapshot" />
+          </Card>
+        )}
+        <Activity mode={choosing ? 'visible' : 'hidden'}>{mounted.current && <Choose />}</Activity>
+      </div>
+    </div>
   )
 }
 
@@ -46,7 +51,7 @@ function Contents({ snapshot }: { snapshot: LoadedSnapshot }) {
           <Link to="/recover/$mount/show/$" params={{ mount: wanted.mount, _splat: wanted.path }}>
             Open {wanted.mount + wanted.path} in this snapshot
           </Link>
-          . To use another snapshot, unload this one first.
+          . To check or use other snapshots, unload this one first. Someone else may be using it.
         </Note>
       )}
       <Card title="Browse the snapshot" flush>

@@ -1,0 +1,101 @@
+import { useIsMutating, useMutation, useQueryClient } from '@tanstack/react-query'
+import { useBlocker } from '@tanstack/react-router'
+import { useEffect, useRef, useState } from 'react'
+import { read, remove, write } from '../../api/client'
+import { ApiError, explain } from '../../api/errors'
+import type { Confirmed } from '../../api/permits'
+import { session } from '../../api/session'
+import { toast } from '../../kit'
+import { type Kv, readSecret } from '../secrets/kv'
+import { auto } from '../snapshots/plans'
+import { addFinding, type Finding, type Period, type StoredSnapshot } from './periods'
+import { inRoot, loadedSnapshot, loadPath } from './snapshot'
+
+/** The server downloads every snapshot that is checked, so a scan pauses after this many. */
+export const batchSize = 50
+
+export interface ScanTarget {
+  schedule: string
+  kv: Kv
+  path: string
+}
+
+/** Loads a snapshot, reads the secret, and unloads the snapshot by its ID, so never one that someone else loaded. */
+async function inspect({ schedule, kv, path }: ScanTarget, url: string, signal: AbortSignal, confirmed: Confirmed): Promise<Finding> {
+  // A cancelled load would lose the ID. With an explicit token, not even a namespace switch cancels a request.
+  const uncancellable = { ...inRoot, token: session.token() }
+  let { data: loaded } = await write(`${auto}/snapshot-load/${schedule}`, { url }, uncancellable)
+  const id = loaded.snapshot_id
+  try {
+    while (loaded.status === 'loading') {
+      await new Promise((resolve) => setTimeout(resolve, 500))
+      loaded = (await read(`${loadPath}/${id}`, { ...inRoot, signal })).data
+    }
+    if (loaded.status !== 'ready') return { error: loaded.error || 'The snapshot failed to load.' }
+    return await readSecret(kv, path, undefined, signal, id).then((secret) => ({ secret }), readFailure)
+  } finally {
+    await remove(`${loadPath}/${id}`, confirmed, uncancellable)
+      .catch(() => remove(`${loadPath}/${id}`, confirmed, inRoot)) // the token may have been replaced
+      .catch(() => toast('A snapshot could not be unloaded. Unload it on the Recover page.', 'bad'))
+  }
+}
+
+function readFailure(e: unknown): Finding {
+  if (!(e instanceof ApiError)) throw e
+  if ((e.status === 404 && e.texts.length === 0) || (e.status === 400 && e.message.startsWith('the snapshot has no '))) return {}
+  if (e.status === 403 && e.message.includes('a different mount')) return { error: e.message }
+  throw e
+}
+
+/** A damaged or pruned snapshot leaves a gap. Other errors stop the scan, which can continue from there. */
+function snapshotFailure(e: unknown): Finding {
+  if (e instanceof ApiError && e.status === 400 && !e.message.includes('only one snapshot')) return { error: explain(e).what }
+  throw e
+}
+
+const mutationKey = ['snapshot-scan']
+
+/** Whether this tab is loading and unloading snapshots for a scan. */
+export const useScanning = () => useIsMutating({ mutationKey }) > 0
+
+/** Reads a secret in one snapshot after another. Unmounting stops the scan, and drops the values. */
+export function useScan(target: ScanTarget, listed: StoredSnapshot[]) {
+  const client = useQueryClient()
+  const [periods, setPeriods] = useState<Period[]>([])
+  const [frozen, freeze] = useState<StoredSnapshot[]>() // the schedule adds and prunes snapshots meanwhile
+  const [stopping, setStopping] = useState(false)
+  const snapshots = frozen ?? listed
+  const done = periods.reduce((sum, period) => sum + period.count, 0)
+  const controller = useRef<AbortController>(undefined)
+  useEffect(() => () => controller.current?.abort(), [])
+  const { mutate, isPending, error } = useMutation({
+    mutationKey,
+    networkMode: 'always',
+    gcTime: 0,
+    mutationFn: async (confirmed: Confirmed) => {
+      controller.current = new AbortController()
+      const signal = AbortSignal.any([controller.current.signal, session.signal()])
+      freeze(snapshots)
+      try {
+        for (const snapshot of snapshots.slice(done, done + batchSize)) {
+          signal.throwIfAborted()
+          const finding = await inspect(target, snapshot.url, signal, confirmed).catch(snapshotFailure)
+          setPeriods((known) => addFinding(known, snapshot, finding))
+        }
+      } catch (e) {
+        if (!signal.aborted) throw e
+      } finally {
+        await client.invalidateQueries({ queryKey: loadedSnapshot.queryKey, refetchType: 'all' })
+        setStopping(false)
+      }
+    },
+  })
+  const running = useScanning() && isPending // isPending is not updated while the page is hidden
+  // A closed tab cannot unload the snapshot.
+  useBlocker({ shouldBlockFn: () => false, enableBeforeUnload: () => running })
+  const stop = () => {
+    setStopping(true)
+    controller.current?.abort()
+  }
+  return { periods, snapshots, done, error, running, stopping, start: mutate, stop }
+}
