@@ -69,7 +69,7 @@ export function ConfigForm({
   }
   return (
     <div className="card pad">
-      <ActForm action="Save configuration" unsaved={edits.dirty} fields={current(schema)} disabled={!may} onSubmit={save}>
+      <ActForm action="Save configuration" unsaved={edits.dirty} disabled={!may} onSubmit={save}>
         {stored === null && <Note>This {of} is not configured yet.</Note>}
         {storedSecrets(schema, stored ?? {}).map((k) =>
           merges ? (

@@ -188,7 +188,6 @@ function Form({
         action={name ? 'Save' : 'Create'}
         label={one}
         unsaved={edits.dirty || !!called}
-        fields={known}
         disabled={!may || !to || (!!name && !edits.dirty)}
         onSubmit={async (guard) => {
           const answer = await (name
@@ -200,7 +199,7 @@ function Form({
           if (name) edits.reset()
         }}
       >
-        {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
+        {!name && <TextField label="Name" field="name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (
           <Lacks
             to={to ? `not create a ${one} with this name` : `not create a ${one} unless a policy allows the name that you choose`}

@@ -68,7 +68,7 @@ export async function unreadableSecret() {
   await both(page, 'unreadable-secret')
   await confirm(page, 'Cancel')
   equal(sent, [], 'requests after Cancel')
-  await field(page, 'Token reviewer JWT').fill(setting.kubernetes.config.token_reviewer_jwt)
+  await field(page, 'Reviewer token').fill(setting.kubernetes.config.token_reviewer_jwt)
   await written(page, () => submit(field(page, 'Kubernetes host')))
   equal(await stored('auth/pods/config'), { ...before, kubernetes_host: host }, 'the configuration')
   await api('DELETE', 'sys/auth/pods')

@@ -24,8 +24,8 @@ export async function methods() {
   await page.getByRole('tab', { name: 'Roles' }).click()
   await page.getByRole('link', { name: 'Create role' }).click()
   await page.getByLabel('Name', { exact: true }).fill('shop')
-  await page.getByLabel('Bound service account names', { exact: true }).fill('shop\nshop-worker')
-  await page.getByLabel('Bound service account namespaces', { exact: true }).fill('prod')
+  await page.getByLabel('Service accounts', { exact: true }).fill('shop\nshop-worker')
+  await page.getByLabel('Kubernetes namespaces', { exact: true }).fill('prod')
   await page.getByLabel('Token policies').fill('app')
   await page.getByLabel('Token TTL').fill('20m')
   await both(page, 'create-role')
@@ -101,8 +101,8 @@ export async function foreign() {
     await page.getByRole('heading', { name: values.Name, level: 1 }).waitFor()
   }
 
-  await configure('jwt', { 'JWT validation pubkeys': setting.jwt.key, 'Bound issuer': 'https://issuer.example' })
-  await create('jwt', 'role', { Name: 'builds', 'Role type': 'jwt', 'User claim': 'sub', 'Bound audiences': 'strongroom', 'Bound claims': '{ "project": "shop" }', 'Token policies': 'app', 'Token TTL': '5m' })
+  await configure('jwt', { 'Public keys': setting.jwt.key, 'Required issuer': 'https://issuer.example' })
+  await create('jwt', 'role', { Name: 'builds', 'Role type': 'jwt', 'User claim': 'sub', 'Allowed audiences': 'strongroom', 'Required claims': '{ "project": "shop" }', 'Token policies': 'app', 'Token TTL': '5m' })
   equal((await api('GET', 'auth/jwt/role/builds')).data.bound_claims, { project: 'shop' }, 'claims of the role')
   await open('jwt')
   await page.getByRole('tab', { name: 'Test a sign-in' }).click()
@@ -112,7 +112,7 @@ export async function foreign() {
   await both(page, 'login-test-jwt')
 
   const { oidc } = setting
-  await configure('oidc', { 'OIDC discovery URL': oidc.oidc_discovery_url, 'OIDC discovery CA PEM': oidc.oidc_discovery_ca_pem, 'OIDC client ID': oidc.oidc_client_id, 'OIDC client secret': oidc.oidc_client_secret })
+  await configure('oidc', { 'OIDC discovery URL': oidc.oidc_discovery_url, 'Provider’s CA certificate': oidc.oidc_discovery_ca_pem, 'OIDC client ID': oidc.oidc_client_id, 'OIDC client secret': oidc.oidc_client_secret })
   await create('oidc', 'role', { Name: 'people', 'Role type': 'oidc', 'User claim': 'sub', 'Allowed redirect URIs': `${nodes[1]}/ui/vault/auth/oidc/oidc/callback`, 'Token policies': 'app' })
   const other = await openPage(nodes[1] + '/ui/', { ignoreHTTPSErrors: true })
   await other.getByLabel('Method').selectOption({ label: 'Single sign-on (OIDC)' })

@@ -14,7 +14,7 @@ const records = ({ accessor, method }) => [
   ...[
     ['userpass/users', { password: 'first', ...token }, { Password: 'second' }],
     ['kubernetes/role', { bound_service_account_names: ['a'], bound_service_account_namespaces: ['b'], alias_name_source: 'serviceaccount_name', ...token },
-      { 'Bound service account names': 'other', 'Bound service account namespaces': 'other' }],
+      { 'Service accounts': 'other', 'Kubernetes namespaces': 'other' }],
     ['jwt/role', { role_type: 'jwt', user_claim: 'sub', bound_claims_type: 'glob', bound_claims: { team: ['a*', 'b'] }, bound_audiences: [' spaced, with comma'], ...token }, { 'User claim': 'other' }],
     ['approle/role', { bind_secret_id: false, policies: ['old-name'], token_bound_cidrs: ['10.0.0.0/8'] }],
     ['cert/certs', { certificate: setting.ldap.ca, allowed_common_names: ['a'], ...token }, { Certificate: setting.ldap.ca }],
@@ -24,7 +24,7 @@ const records = ({ accessor, method }) => [
   { path: 'auth/token/roles/one', body: { allowed_policies: ['a'], renewable: false, orphan: true }, create: ['/auth/token/roles/create'],
     edit: ['/auth/token/roles/edit/one'], change: ['Disallowed policies', 'b', { disallowed_policies: ['b'] }] },
   { path: 'auth/r-jwt/config', body: { jwt_validation_pubkeys: [setting.jwt.key], jwt_supported_algs: ['ES256'], namespace_in_state: false }, single: true,
-    edit: ['/auth/r-jwt', 'tab Configuration'], change: ['Bound issuer', 'x', { bound_issuer: 'x' }] },
+    edit: ['/auth/r-jwt', 'tab Configuration'], change: ['Required issuer', 'x', { bound_issuer: 'x' }] },
   { path: 'auth/r-ldap/config', body: { url: setting.ldap.url, certificate: setting.ldap.ca, groupfilter: '', deny_null_bind: true, ...token }, single: true,
     edit: ['/auth/r-ldap', 'tab Configuration'], change: ['Token TTL', '1h', { token_ttl: 3600 }] },
   { path: 'r-pki/roles/one', body: { key_usage: [], allow_any_name: true, organization: ['Acme, Inc.'], ttl: 90, server_flag: false, not_before_duration: 0 },

@@ -51,7 +51,7 @@ async function saveWithEmptySecret(page, secret, change) {
 async function database(service, { type, connection, fields, example }) {
   const mount = `db-${service}`
   const page = await enable('database', mount)
-  const ofTypes = ['Connection URL', 'Password authentication', 'TLS server name', 'Host', 'CA cert']
+  const ofTypes = ['Connection URL', 'Password authentication', 'TLS server name', 'Host', 'CA certificate']
   await click(page, 'link', 'Create connection')
   await field(page, 'Connection URL').waitFor()
   equal(await present(page, ofTypes), ['Connection URL', 'Password authentication'], 'the fields of PostgreSQL')
@@ -90,7 +90,7 @@ export const mariadb = () => database('mysql', {
 })
 
 export const redisUsers = () => database('redis', {
-  type: 'Redis or Valkey', fields: ['Host', 'CA cert'], example: '+@read',
+  type: 'Redis or Valkey', fields: ['Host', 'CA certificate'], example: '+@read',
   connection: { Host: redis.host, Port: redis.port, Username: redis.username, Password: redis.password },
 })
 
@@ -98,7 +98,7 @@ export const redisUsers = () => database('redis', {
 export async function ldapEngine() {
   const page = await enable('ldap', 'accounts')
   await click(page, 'link', 'Configure')
-  await fill(page, { URL: setting.ldap.url, Certificate: setting.ldap.ca, 'Bind DN': ldap.admin, 'Bind password': ldap.adminPassword, 'User DN': setting.ldap.people })
+  await fill(page, { URL: setting.ldap.url, Certificate: setting.ldap.ca, 'Bind DN': ldap.admin, 'Bind password': ldap.adminPassword, 'User search base': setting.ldap.people })
   await click(page, 'button', 'Save configuration')
   await page.getByText('Leave the field empty to keep the stored value.').waitFor()
   await page.getByText('Configuration saved.').waitFor()
@@ -173,16 +173,16 @@ export async function kubernetesEngine() {
 async function generateTokens(cluster) {
   const page = await enable('kubernetes', 'tokens')
   await click(page, 'link', 'Configure')
-  await fill(page, { 'Kubernetes host': `${cluster.host}/`, 'Kubernetes CA cert': cluster.ca, 'Service account JWT': cluster.jwt })
-  await page.getByRole('checkbox', { name: /^Disable local CA JWT/ }).check({ force: true })
+  await fill(page, { 'Kubernetes host': `${cluster.host}/`, 'Kubernetes CA certificate': cluster.ca, 'Service account token': cluster.jwt })
+  await page.getByRole('checkbox', { name: /^Ignore this pod’s CA and token/ }).check({ force: true })
   await click(page, 'button', 'Save configuration')
   await page.getByText('Configuration saved.').waitFor()
-  equal(await saveWithEmptySecret(page, 'Service account JWT', { 'Kubernetes host': cluster.host }), { kubernetes_host: cluster.host }, 'the edit')
+  equal(await saveWithEmptySecret(page, 'Service account token', { 'Kubernetes host': cluster.host }), { kubernetes_host: cluster.host }, 'the edit')
   await both(page, 'kubernetes-engine-config')
 
   await click(page, 'link', 'tokens/')
   await click(page, 'link', 'Create role')
-  await fill(page, { Name: 'viewer', 'Service account name': 'not sent', 'Allowed kubernetes namespaces': 'shop' })
+  await fill(page, { Name: 'viewer', 'Service account name': 'not sent', 'Allowed Kubernetes namespaces': 'shop' })
   await page.getByLabel('Generate tokens for').selectOption('generated_role_rules')
   await both(page, 'kubernetes-engine-new-role')
   await click(page, 'button', 'Create')

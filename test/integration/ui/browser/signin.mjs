@@ -68,7 +68,7 @@ export async function ldap() {
   const fill = async (values) => { for (const [name, value] of Object.entries(values)) await admin.getByRole('main').getByLabel(name, { exact: true }).fill(value) }
   const save = () => admin.getByRole('button', { name: 'Save configuration' }).click()
   await admin.getByRole('tab', { name: 'Configuration' }).click()
-  await fill({ URL: url, Certificate: ca, 'Bind DN': reader, 'Bind password': 'wrong', 'User DN': people, 'User attribute': 'uid', 'Group DN': groups })
+  await fill({ URL: url, Certificate: ca, 'Bind DN': reader, 'Bind password': 'wrong', 'User search base': people, 'User attribute': 'uid', 'Group search base': groups })
   await save()
   await admin.getByText('logins currently fail').waitFor()
   await both(admin, 'config-ldap-warning')

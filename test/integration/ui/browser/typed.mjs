@@ -28,7 +28,7 @@ export async function tabs() {
   await across(await enter(keys.root, '/policies'), [['Policies', /^Filter \d+ policies$/, 'def'], ['Test a token', 'Paths', 'secret/a']])
   await across(await enter(keys.root, '/identity'), [['Entities', /^Filter \d+ entities$/, 'ab'], ['Groups', /^Filter \d+ groups$/, 'cd']])
   await api('POST', 'sys/auth/typed', { type: 'jwt' })
-  await across(await enter(keys.root, '/auth/typed'), [['Configuration', 'Bound issuer', 'https://issuer'], ['Test a sign-in', 'Token', 'e.y.J']])
+  await across(await enter(keys.root, '/auth/typed'), [['Configuration', 'Required issuer', 'https://issuer'], ['Test a sign-in', 'Token', 'e.y.J']])
   await api('POST', 'secret/data/typed', { data: { a: 'b' } })
   const secret = await enter(keys.root, '/secrets/secret%2F/show/typed')
   await across(secret, [['Metadata', 'Metadata key 1', 'owner', () => secret.getByRole('tabpanel').getByRole('button', { name: 'Edit' }).first().click()]])

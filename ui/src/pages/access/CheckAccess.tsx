@@ -45,30 +45,29 @@ export function CheckAccess() {
         <ActForm action="Check" onSubmit={submit} disabled={!input.path.trim() || (needsName && !input.name.trim())}>
           <TextField
             label="Path"
+            field="path"
             hint="A secret, such as secret/my-app/db, or an API path."
             value={input.path}
             onChange={(path) => edit({ path })}
             code
             data-search
           />
-          <div className="columns">
-            <Select
-              label="Capability"
-              value={input.capability ?? (input.path.trim().endsWith('/') ? 'list' : 'read')}
-              options={operations.map((value) => ({ value, label: value }))}
-              onChange={(value) => edit({ capability: value as Operation })}
+          <Select
+            label="Capability"
+            value={input.capability ?? (input.path.trim().endsWith('/') ? 'list' : 'read')}
+            options={operations.map((value) => ({ value, label: value }))}
+            onChange={(value) => edit({ capability: value as Operation })}
+          />
+          <Select label="Check for" value={target} options={targets} onChange={(value) => edit({ target: value as Target, name: '' })} />
+          {needsName && (
+            <TextField
+              label={target === 'role' ? 'Role' : 'Token accessor'}
+              hint={target === 'role' && 'The role’s name, or a path such as auth/kubernetes/role/app.'}
+              value={input.name}
+              onChange={(name) => edit({ name })}
+              code
             />
-            <Select label="Check for" value={target} options={targets} onChange={(value) => edit({ target: value as Target, name: '' })} />
-            {needsName && (
-              <TextField
-                label={target === 'role' ? 'Role' : 'Token accessor'}
-                hint={target === 'role' && 'The role’s name, or a path such as auth/kubernetes/role/app.'}
-                value={input.name}
-                onChange={(name) => edit({ name })}
-                code
-              />
-            )}
-          </div>
+          )}
           <Check checked={input.exact} onChange={(exact) => edit({ exact })}>
             Exact API path: do not add data/ or metadata/
           </Check>

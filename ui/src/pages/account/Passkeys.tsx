@@ -93,7 +93,14 @@ function Add({ keys, namespace, onClose, onDone }: { keys: Key[]; namespace: str
         {next ? (
           <>
             <p>Now create the new passkey on this device, another device or a security key.</p>
-            <TextField label="Name" hint="For example, the name of the device that stores the passkey." value={name} onChange={setName} autoFocus />
+            <TextField
+              label="Name"
+              field="name"
+              hint="For example, the name of the device that stores the passkey."
+              value={name}
+              onChange={setName}
+              autoFocus
+            />
           </>
         ) : (
           <>

@@ -4,7 +4,6 @@ import { readIn, writeIn } from '../../api/client'
 import { ApiError, isForbidden } from '../../api/errors'
 import { SecretField, toast } from '../../kit'
 import { ActForm, Card, Loaded } from '../../kit/parts'
-import { FieldError, Wrong } from '../../kit/wrong'
 
 /** The userpass user of a token from `loginPath`. null: it is from another method, or a policy denies the change. */
 async function readUser(loginPath: string, namespace: string, signal: AbortSignal) {
@@ -47,9 +46,11 @@ const fields = [
 
 function ChangePassword({ mount, username, namespace }: { mount: string; username: string; namespace: string }) {
   const [values, setValues] = useState(empty)
+  const [mismatch, setMismatch] = useState(false)
   const change = async () => {
     const { repeat, ...body } = values
-    if (repeat !== body.password) throw new FieldError('repeat', 'The new passwords do not match.')
+    setMismatch(repeat !== body.password)
+    if (repeat !== body.password) return
     await writeIn('auth/userpass', mount, 'self/password', body, { namespace }).catch((e) => {
       if (!isForbidden(e)) throw e
       throw new Error(
@@ -60,21 +61,18 @@ function ChangePassword({ mount, username, namespace }: { mount: string; usernam
     toast('Password changed. Your other sessions stay signed in.')
   }
   return (
-    <ActForm action="Change password" fields={fields.map((f) => f.name)} disabled={Object.values(values).includes('')} onSubmit={change}>
+    <ActForm action="Change password" disabled={Object.values(values).includes('')} onSubmit={change}>
       <input hidden readOnly autoComplete="username" value={username} />
-      <Wrong.Consumer>
-        {(wrong) =>
-          fields.map(({ name, ...field }) => (
-            <SecretField
-              key={name}
-              {...field}
-              value={values[name]}
-              onChange={(value) => setValues({ ...values, [name]: value })}
-              problem={wrong?.field === name ? wrong.message : undefined}
-            />
-          ))
-        }
-      </Wrong.Consumer>
+      {fields.map(({ name, ...input }) => (
+        <SecretField
+          key={name}
+          {...input}
+          field={name === 'repeat' ? undefined : name}
+          problem={name === 'repeat' && mismatch ? 'The new passwords do not match.' : undefined}
+          value={values[name]}
+          onChange={(value) => setValues({ ...values, [name]: value })}
+        />
+      ))}
     </ActForm>
   )
 }

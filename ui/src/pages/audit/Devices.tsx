@@ -123,6 +123,7 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
         ) : (
           <Select
             label="Type"
+            field="type"
             value={type}
             onChange={(t) => {
               setType(t)
@@ -137,9 +138,9 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
             server’s user write to it, or set <code>audit_directories</code> in the configuration.
           </Note>
         )}
-        <TextField label={named.label} hint={named.hint} value={option} onChange={setOption} code />
-        <TextField label="Name" hint={`Default: ${type}`} value={path} onChange={setPath} code />
-        <TextField label="Description" value={description} onChange={setDescription} />
+        <TextField label={named.label} field={named.option} hint={named.hint} value={option} onChange={setOption} code />
+        <TextField label="Name" field="path" hint={`Default: ${type}`} value={path} onChange={setPath} code />
+        <TextField label="Description" field="description" value={description} onChange={setDescription} />
       </ActForm>
     </Dialog>
   )

@@ -23,24 +23,23 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
       <p className="muted">The log contains a keyed hash of each secret, token and accessor. Enter the plaintext value to find the requests that used it.</p>
       {data?.length === 0 && <Note kind="warn">No audit device is enabled, so there is nothing to search.</Note>}
       <ActForm action="Compute the hash" disabled={!at || !input} onSubmit={async () => setHash((await write(`sys/audit-hash/${at}`, { input })).data.hash)}>
-        <div className="columns">
-          {data ? (
-            <Select
-              label="Device"
-              value={device || data[0]?.path}
-              onChange={(d) => change(() => setDevice(d))}
-              options={data.map((d) => ({ value: d.path, label: d.path }))}
-            />
-          ) : (
-            <TextField label="Device" hint="The path at which the audit device is enabled." value={device} onChange={(d) => change(() => setDevice(d))} code />
-          )}
-          <SecretField
-            label="Value"
-            value={input}
-            onChange={(v) => change(() => setInput(v))}
-            hint="A secret value, a token or an accessor. The server does not store what you enter."
+        {data ? (
+          <Select
+            label="Device"
+            value={device || data[0]?.path}
+            onChange={(d) => change(() => setDevice(d))}
+            options={data.map((d) => ({ value: d.path, label: d.path }))}
           />
-        </div>
+        ) : (
+          <TextField label="Device" hint="The path at which the audit device is enabled." value={device} onChange={(d) => change(() => setDevice(d))} code />
+        )}
+        <SecretField
+          label="Value"
+          field="input"
+          value={input}
+          onChange={(v) => change(() => setInput(v))}
+          hint="A secret value, a token or an accessor. The server does not store what you enter."
+        />
         {at && !may && <Note>Your token is not allowed to compute hashes for {at}.</Note>}
       </ActForm>
       {hash && (

@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { read, remove, write } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Check, Confirm, Dialog, Empty, Table, TextField } from '../../kit'
+import { Badge, Button, CheckField, Confirm, Dialog, Empty, Table, TextField } from '../../kit'
 import { ActForm, Loaded } from '../../kit/parts'
 
 const path = 'sys/config/auditing/request-headers'
@@ -83,13 +83,14 @@ function Add({ onClose, onDone }: { onClose: () => void; onDone: () => Promise<v
           onClose()
         }}
       >
-        <TextField label="Header" hint="Such as X-Forwarded-For." value={name} onChange={setName} code autoFocus />
-        <Check checked={hmac} onChange={setHmac}>
-          Record a keyed hash of the value
-          <span className="muted small">
-            <br /> Select this for headers that may contain secrets. Without this option, the value is logged in plain text and can be searched.
-          </span>
-        </Check>
+        <TextField label="Header" field="name" hint="Such as X-Forwarded-For." value={name} onChange={setName} code autoFocus />
+        <CheckField
+          label="Record a keyed hash of the value"
+          hint="Select this for headers that may contain secrets. Without this option, the value is logged in plain text and can be searched."
+          field="hmac"
+          checked={hmac}
+          onChange={setHmac}
+        />
       </ActForm>
     </Dialog>
   )

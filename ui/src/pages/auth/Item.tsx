@@ -79,7 +79,6 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
 
   const fields = current(schema).filter((f) => !(name && f === 'role_id'))
   const first = [...items.first, ...tokenFields].filter((f) => fields.includes(f))
-  const rest = fields.filter((f) => !first.includes(f))
   const form = edits.of(schema, now ?? {})
   const may = allows(caps, name ? 'update' : 'create')
   const changed = () => client.invalidateQueries({ queryKey: ['auth'] })
@@ -108,12 +107,11 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
             action={name ? 'Save' : 'Create'}
             label={items.one}
             unsaved={edits.dirty || !!called}
-            fields={fields}
             disabled={!may || (!name && !called.trim()) || (!!name && !edits.dirty)}
             onSubmit={save}
           >
-            {!name && <TextField label="Name" hint={items.nameHint} value={called} onChange={setCalled} code required autoFocus />}
-            <Fields {...form.props} first={first} rest={rest} />
+            {!name && <TextField label="Name" field="name" hint={items.nameHint} value={called} onChange={setCalled} code required autoFocus />}
+            <Fields {...form.props} first={first} rest={fields} />
             {name && caps && !may && <Note>Your token may read this {items.one} but not change it.</Note>}
           </ActForm>
         </div>

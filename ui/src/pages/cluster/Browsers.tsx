@@ -77,6 +77,7 @@ function Cors() {
             >
               <TextArea
                 label="Allowed origins"
+                field="allowed_origins"
                 hint="One per line, such as https://console.example.com. Enter * to allow every website."
                 value={text}
                 onChange={setTyped}
@@ -181,8 +182,8 @@ function Headers() {
                 <Note kind="warn">
                   A Content-Security-Policy header replaces the UI’s strict default policy. An incorrect value can prevent the UI from loading.
                 </Note>
-                <TextField label="Header" value={name} onChange={setName} code autoFocus />
-                <TextArea label="Values" hint="One per line." value={values} onChange={setValues} rows={2} code />
+                <TextField label="Header" field="name" value={name} onChange={setName} code autoFocus />
+                <TextArea label="Values" field="values" hint="One per line." value={values} onChange={setValues} rows={2} code />
               </ActForm>
             </Dialog>
           )}

@@ -249,10 +249,8 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
               await started()
             }}
           >
-            <div className="columns">
-              <TextField label="Shares" value={shares} onChange={setShares} inputMode="numeric" />
-              <TextField label="Threshold" value={threshold} onChange={setThreshold} inputMode="numeric" />
-            </div>
+            <TextField label="Shares" field="secret_shares" value={shares} onChange={setShares} inputMode="numeric" />
+            <TextField label="Threshold" field="secret_threshold" value={threshold} onChange={setThreshold} inputMode="numeric" />
             <Check checked={verify} onChange={setVerify}>
               Verify the new shares before the old ones stop working
               <span className="muted small">

@@ -5,7 +5,7 @@ import { haStatus, useMay } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
 import { Badge, Button, Confirm, Dialog, Loading, Note, Table, toast } from '../../kit'
 import { ActForm, Loaded, Snippet } from '../../kit/parts'
-import { current, SchemaForm } from '../../kit/SchemaForm'
+import { SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
 import { settings } from '../auth/methods'
 import { autopilot, members, type Node, nodes } from './cluster'
@@ -180,7 +180,6 @@ function AutopilotForm({ onClose }: { onClose: () => void }) {
               action="Save"
               cancel={onClose}
               disabled={!edits.dirty}
-              fields={current(schema)}
               onSubmit={async () => {
                 await write(path, edits.of(schema, now).changes())
                 await client.invalidateQueries({ queryKey: ['auth', path] })

@@ -26,7 +26,6 @@ export function LeasedCredentials<T>({
   generate,
   facts,
   revocation,
-  fields,
   children,
 }: {
   about: string
@@ -34,8 +33,6 @@ export function LeasedCredentials<T>({
   facts: (credentials: T) => [string, ReactNode][]
   /** What revoking does: for the confirmation, and for the message afterwards. */
   revocation: (credentials: T) => { text: string; done: string }
-  /** The names of the inputs in `children`. */
-  fields?: string[]
   children?: ReactNode
 }) {
   const client = useQueryClient()
@@ -59,7 +56,7 @@ export function LeasedCredentials<T>({
   return (
     <Card title="Credentials" about={about}>
       <div className="stack">
-        <ActForm action={lease ? 'Get new credentials' : 'Get credentials'} fields={fields} onSubmit={issue}>
+        <ActForm action={lease ? 'Get new credentials' : 'Get credentials'} onSubmit={issue}>
           {children}
         </ActForm>
         {lease && (

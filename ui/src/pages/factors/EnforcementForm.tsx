@@ -42,7 +42,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
           onClose()
         }}
       >
-        {!rule && <TextField label="Name" value={name} onChange={setName} code autoFocus required />}
+        {!rule && <TextField label="Name" field="name" value={name} onChange={setName} code autoFocus required />}
         <Checks
           label="Any of these methods"
           value={lists.mfa_method_ids}

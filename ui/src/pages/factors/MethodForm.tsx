@@ -45,7 +45,6 @@ export function MethodForm({ method, onClose }: { method?: MfaapiMethodInfo; onC
             <ActForm
               action="Save"
               cancel={onClose}
-              fields={known}
               onSubmit={async () => {
                 if (method) await writeFields(`${at}/${method.id}`, form.changes(), (await reread(`${at}/${method.id}`)).checked)
                 else await perform(at, form.all(known)) // the server generates the ID, and refuses a name that is taken

@@ -42,7 +42,6 @@ export function Token({ mount, role, stored }: { mount: string; role: string; st
   return (
     <LeasedCredentials
       about="Generate a token for a Kubernetes service account."
-      fields={fields}
       generate={generate}
       facts={(c) => [
         ['Service account', <Copyable text={c.service_account_name} what="service account" />],
@@ -51,9 +50,7 @@ export function Token({ mount, role, stored }: { mount: string; role: string; st
       ]}
       revocation={() => revocation(issuedBy)}
     >
-      <div className="form-grid">
-        <SchemaForm schema={schema} values={values} onChange={setValues} only={fields} />
-      </div>
+      <SchemaForm schema={schema} values={values} onChange={setValues} only={fields} />
     </LeasedCredentials>
   )
 }

@@ -43,7 +43,6 @@ export default function Tune({ of, path, onClose, onDone }: { of: keyof typeof f
       <ActForm
         action="Save"
         cancel={onClose}
-        fields={fields[of]}
         onSubmit={async () => {
           await writeFields(at, form.changes(), (await reread(at)).checked)
           await client.invalidateQueries({ queryKey: ['tune', at] })

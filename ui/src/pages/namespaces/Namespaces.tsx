@@ -114,8 +114,8 @@ export default function Namespaces() {
               create(false)
             }}
           >
-            <TextField label="Name" hint="Without slashes." value={name} onChange={setName} code autoFocus required />
-            <TextArea label="Metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
+            <TextField label="Name" field="name" hint="Without slashes." value={name} onChange={setName} code autoFocus required />
+            <TextArea label="Metadata" field="custom_metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
           </ActForm>
         </Dialog>
       )}

@@ -63,7 +63,7 @@ function Form({ mount, path, title, hints, first, skip = [], confirm, above, cus
     toast(`${title} saved.`)
   }
   return (
-    <ActForm action="Save" label={title} unsaved={edits.dirty} disabled={!editable || !edits.dirty} fields={[...first, ...rest]} onSubmit={save}>
+    <ActForm action="Save" label={title} unsaved={edits.dirty} disabled={!editable || !edits.dirty} onSubmit={save}>
       {above?.((some) => onChange({ ...values, ...some }), values)}
       <Fields {...form.props} first={first} rest={rest} />
       {!editable && edits.dirty && <Note>Your token may read these settings but not change them.</Note>}

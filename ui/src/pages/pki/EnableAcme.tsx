@@ -68,10 +68,8 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
   }
   return (
     <ActForm action={config.enabled ? 'Complete the setup…' : 'Enable ACME…'} disabled={!url.trim()} onSubmit={enable}>
-      {setsUrl && <TextField label="Engine URL" hint="The URL at which ACME clients reach this engine." value={url} onChange={setUrl} code />}
-      <div className="form-grid">
-        <SchemaForm {...form.props} only={Object.keys(policies.properties)} />
-      </div>
+      {setsUrl && <TextField label="Engine URL" field="path" hint="The URL at which ACME clients reach this engine." value={url} onChange={setUrl} code />}
+      <SchemaForm {...form.props} only={Object.keys(policies.properties)} />
       {unrestricted && (
         <Check checked={excludeLoopback} onChange={setExcludeLoopback}>
           Block challenges to this server’s loopback addresses

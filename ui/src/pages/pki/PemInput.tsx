@@ -1,14 +1,11 @@
-import { use } from 'react'
 import { TextArea, toast } from '../../kit'
 import { SecretArea } from '../../kit/SecretArea'
-import { Wrong } from '../../kit/wrong'
 
 /** Far more than any CSR or chain needs. A larger file is the wrong one, and would freeze the field. */
 const maxFileSize = 1 << 20
 
-/** A field for PEM text, which is pasted or read from a file. `field` is its name in the API, for the server's errors. */
+/** A field for PEM text, which is pasted or read from a file. */
 export function PemInput({
-  field,
   secret,
   ...props
 }: {
@@ -20,13 +17,12 @@ export function PemInput({
   onChange: (text: string) => void
   secret?: boolean
 }) {
-  const wrong = use(Wrong)
   const Area = secret ? SecretArea : TextArea
   const load = async (file: File) =>
     file.size > maxFileSize ? toast(`${file.name} is too large. Choose a PEM file.`, 'bad') : props.onChange(await file.text())
   return (
     <div className="stack-s pem-input">
-      <Area {...props} rows={6} code required problem={wrong?.field === field ? wrong.message : undefined} />
+      <Area {...props} rows={6} code required />
       <input type="file" aria-label="Choose a file" onChange={(e) => void (e.target.files?.[0] && load(e.target.files[0]))} />
     </div>
   )

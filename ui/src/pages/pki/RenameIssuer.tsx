@@ -24,7 +24,15 @@ export function RenameIssuer({ mount, issuer, save, onClose }: { mount: string; 
   return (
     <Dialog title={`Rename ${issuer.label}`} onClose={onClose}>
       <ActForm action="Rename" cancel={onClose} disabled={name.trim() === issuer.issuer_name} onSubmit={rename}>
-        <TextField label="Issuer name" hint="Letters, digits, dots, dashes and underscores." value={name} onChange={setName} code autoFocus />
+        <TextField
+          label="Issuer name"
+          field="issuer_name"
+          hint="Letters, digits, dots, dashes and underscores."
+          value={name}
+          onChange={setName}
+          code
+          autoFocus
+        />
         {issuer.issuer_name && (
           <Note kind="warn">Roles, policies and URLs that refer to “{issuer.issuer_name}” by name stop working until you update them.</Note>
         )}

@@ -54,15 +54,9 @@ function Form({ described, action, hints, first, required, propose, notes, send 
     setTyped({})
   }
   return (
-    <ActForm action={action} unsaved={Object.keys(typed).length > 0} fields={[...fields, 'csr']} onSubmit={submit}>
+    <ActForm action={action} unsaved={Object.keys(typed).length > 0} onSubmit={submit}>
       {schema.properties.csr && <CsrInput value={values.csr ?? ''} onChange={(csr) => setTyped({ ...typed, csr })} />}
-      <Fields
-        schema={schema}
-        values={values}
-        onChange={(next) => setTyped({ ...typed, ...differing(next, values) })}
-        first={shown}
-        rest={fields.filter((name) => !shown.includes(name))}
-      />
+      <Fields schema={schema} values={values} onChange={(next) => setTyped({ ...typed, ...differing(next, values) })} first={shown} rest={fields} />
       {notes?.(values)}
     </ActForm>
   )

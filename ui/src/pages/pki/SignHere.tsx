@@ -52,11 +52,16 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
   return (
     <Card title="2. Sign it here" about="An issuer on this server signs the CSR. The signed certificate is then imported into this engine.">
       <ActForm action="Sign and import" onSubmit={sign}>
-        <div className="form-grid">
-          <Select label="Sign with" value={signer.value} onChange={choose} options={signers} />
-          <TextField label="TTL" value={ttl} onChange={setTtl} code hint="Such as 43800h for five years. The intermediate cannot outlive its issuer." />
-          {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
-        </div>
+        <Select label="Sign with" field="issuer_ref" value={signer.value} onChange={choose} options={signers} />
+        <TextField
+          label="TTL"
+          field="ttl"
+          value={ttl}
+          onChange={setTtl}
+          code
+          hint="Such as 43800h for five years. The intermediate cannot outlive its issuer."
+        />
+        {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
         <TtlLimit mount={signer.mount} ttl={ttl} />
       </ActForm>
     </Card>

@@ -112,7 +112,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             if (!old) void navigate({ to: '/policies/passwords/edit/$name', params: { name: name.trim() }, ignoreBlocker: true })
           }}
         >
-          {!old && <TextField label="Name" value={name} onChange={setName} required code autoFocus />}
+          {!old && <TextField label="Name" field="name" value={name} onChange={setName} required code autoFocus />}
           {extensions ? (
             <Suspense fallback={<Loading what="Loading the editor" />}>
               <Editor label="Text of the password policy" value={text} onChange={setText} extensions={extensions} readOnly={!may} />

@@ -35,21 +35,20 @@ export function Tester({ accessor: given }: { accessor?: string }) {
     <div className="card pad stack">
       <p className="muted">Check what a token is allowed to do. The check includes the policies that the token gets from its entity and groups.</p>
       <ActForm action="Test" onSubmit={ask} disabled={paths.length === 0 || (whose === 'accessor' && !accessor) || (whose === 'token' && !token)}>
-        <div className="columns">
-          <Select
-            label="Token"
-            value={whose}
-            onChange={(w) => {
-              setWhose(w as Whose)
-              setAnswer(undefined)
-            }}
-            options={options.filter((o) => o.may || o.value === whose)}
-          />
-          {whose === 'accessor' && <TextField label="Accessor" value={accessor} onChange={setAccessor} code />}
-          {whose === 'token' && <SecretField label="The token" value={token} onChange={setToken} />}
-        </div>
+        <Select
+          label="Token"
+          value={whose}
+          onChange={(w) => {
+            setWhose(w as Whose)
+            setAnswer(undefined)
+          }}
+          options={options.filter((o) => o.may || o.value === whose)}
+        />
+        {whose === 'accessor' && <TextField label="Accessor" field="accessor" value={accessor} onChange={setAccessor} code />}
+        {whose === 'token' && <SecretField label="The token" field="token" value={token} onChange={setToken} />}
         <TextArea
           label="Paths"
+          field="paths"
           hint="One per line, such as secret/data/my-app/db."
           value={text}
           onChange={(t) => {

@@ -154,7 +154,6 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
             action="Save"
             cancel={onClose}
             disabled={!name.trim()}
-            fields={[...texts[kind].fields]}
             onSubmit={async (guard) => {
               const form = edits.of(schema, had)
               const grouping = kind === 'rate-limit' && groupBy !== quota?.group_by && { group_by: groupBy }
@@ -168,7 +167,7 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
               onClose()
             }}
           >
-            {!quota && <TextField label="Name" value={name} onChange={setName} code autoFocus required />}
+            {!quota && <TextField label="Name" field="name" value={name} onChange={setName} code autoFocus required />}
             <Fields
               {...edits.of(schema, had).props}
               first={texts[kind].fields.slice(0, texts[kind].shown)}
@@ -177,6 +176,7 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
             {kind === 'rate-limit' && (
               <Select
                 label="Count requests"
+                field="group_by"
                 value={groupBy}
                 onChange={setGroupBy}
                 options={Object.entries(groups).map(([value, label]) => ({ value, label }))}
@@ -213,7 +213,6 @@ function Config() {
               label="Settings"
               unsaved={edits.dirty}
               disabled={!may || !edits.dirty}
-              fields={settings}
               onSubmit={async () => {
                 await write('sys/quotas/config', edits.of(schema, now).changes())
                 await client.invalidateQueries({ queryKey: ['quotas', 'config'] })

@@ -1,10 +1,11 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { write } from '../../api/client'
 import { mountsChanged, plugins } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
-import { Button, Loading, PageHead, Problem, Select, TextField, toast } from '../../kit'
+import { Loading, PageHead, Select, TextField, toast } from '../../kit'
+import { ActForm } from '../../kit/parts'
 import { current, Fields, initial, toBody } from '../../kit/SchemaForm'
 import { Crumbs } from './Crumbs'
 
@@ -21,36 +22,41 @@ export default function Enable() {
   const [version, setVersion] = useState('2')
   const [values, setValues] = useState<Record<string, string>>({})
   const [path, setPath] = useState('')
-  const [busy, setBusy] = useState(false)
-  const [problem, setProblem] = useState<unknown>()
   if ((!schema && !error) || (!types && !untold)) return <Loading />
-  const submit = async (e: FormEvent) => {
-    e.preventDefault()
-    setBusy(true)
-    try {
-      const at = (path.trim() || type).replace(/\/+$/, '')
-      await write(`sys/mounts/${at}`, { ...(schema && toBody(schema, values)), type, ...(type === 'kv' ? { options: { version } } : {}) })
-      await mountsChanged(client)
-      toast(`${at}/ enabled.`)
-      void navigate({ to: '/secrets/$mount/list/$', params: { mount: `${at}/`, _splat: '' } })
-    } catch (e) {
-      setProblem(e)
-      setBusy(false)
-    }
+  const submit = async () => {
+    const at = (path.trim() || type).replace(/\/+$/, '')
+    await write(`sys/mounts/${at}`, { ...(schema && toBody(schema, values)), type, ...(type === 'kv' ? { options: { version } } : {}) })
+    await mountsChanged(client)
+    toast(`${at}/ enabled.`)
+    void navigate({ to: '/secrets/$mount/list/$', params: { mount: `${at}/`, _splat: '' } })
   }
   return (
     <div>
       <PageHead above={<Crumbs mount="" path="" />} title="Enable an engine" />
-      <form className="card pad stack" onSubmit={submit}>
-        <div className="columns">
+      <div className="card pad">
+        <ActForm action="Enable" cancel={() => history.back()} onSubmit={submit}>
           {types ? (
-            <Select label="Type" value={type} onChange={setType} options={types.secret.filter((t) => t !== 'cubbyhole').map((t) => ({ value: t, label: t }))} />
+            <Select
+              label="Type"
+              field="type"
+              value={type}
+              onChange={setType}
+              options={types.secret.filter((t) => t !== 'cubbyhole').map((t) => ({ value: t, label: t }))}
+            />
           ) : (
-            <TextField label="Type" hint="Your token is not allowed to list the types that this server supports." value={type} onChange={setType} code />
+            <TextField
+              label="Type"
+              field="type"
+              hint="Your token is not allowed to list the types that this server supports."
+              value={type}
+              onChange={setType}
+              code
+            />
           )}
           {type === 'kv' && (
             <Select
               label="Version"
+              field="options.version"
               value={version}
               onChange={setVersion}
               options={[
@@ -59,25 +65,18 @@ export default function Enable() {
               ]}
             />
           )}
-        </div>
-        <TextField label="Path" hint={`Mount path. Default: ${type}/`} value={path} onChange={setPath} code />
-        {schema && (
-          <Fields
-            schema={schema}
-            values={initial(schema, values)}
-            onChange={setValues}
-            first={usual}
-            rest={current(schema).filter((f) => !usual.includes(f) && !elsewhere.includes(f))}
-          />
-        )}
-        {problem !== undefined && <Problem error={problem} />}
-        <div className="row">
-          <Button type="submit" look="primary" busy={busy}>
-            Enable
-          </Button>
-          <Button onPress={() => history.back()}>Cancel</Button>
-        </div>
-      </form>
+          <TextField label="Path" field="path" hint={`Mount path. Default: ${type}/`} value={path} onChange={setPath} code />
+          {schema && (
+            <Fields
+              schema={schema}
+              values={initial(schema, values)}
+              onChange={setValues}
+              first={usual}
+              rest={current(schema).filter((f) => !usual.includes(f) && !elsewhere.includes(f))}
+            />
+          )}
+        </ActForm>
+      </div>
     </div>
   )
 }

@@ -1,10 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { reread } from '../../api/records'
-import { Badge, Button, Check, Empty, Problem, TextField, toast } from '../../kit'
+import { Badge, Button, CheckField, Empty, TextField, toast } from '../../kit'
 import { differing } from '../../kit/fields'
+import { ActForm } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { newRow, type Row } from './draft'
 import { at, type Kv, type Metadata } from './kv'
@@ -79,8 +80,6 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
   const [max, setMax] = useState(String(meta.max_versions))
   const [after, setAfter] = useState(meta.delete_version_after)
   const [cas, setCas] = useState(meta.cas_required)
-  const [busy, setBusy] = useState(false)
-  const [problem, setProblem] = useState<unknown>()
   const change = (id: number, part: Partial<Row>) => setRows((all) => all.map((r) => (r.id === id ? { ...r, ...part } : r)))
   const fields = {
     custom_metadata: Object.fromEntries(rows.filter((r) => r.key).map((r) => [r.key, r.value])),
@@ -89,68 +88,67 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
     delete_version_after: after,
   }
   const [before] = useState(fields)
-  const submit = async (e: FormEvent) => {
-    e.preventDefault()
-    setBusy(true)
-    try {
-      const { checked } = await reread(at.metadata(kv, path))
-      await writeIn('kv-v2', kv.mount, `metadata/${path}`, differing(fields, before), checked)
-      await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })
-      toast('Metadata saved.')
-      onDone()
-    } catch (e) {
-      setProblem(e)
-      setBusy(false)
-    }
+  const submit = async () => {
+    const { checked } = await reread(at.metadata(kv, path))
+    await writeIn('kv-v2', kv.mount, `metadata/${path}`, differing(fields, before), checked)
+    await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })
+    toast('Metadata saved.')
+    onDone()
   }
   return (
-    <form className="card pad stack" onSubmit={submit} aria-label="Metadata">
-      <h2>Custom metadata</h2>
-      <div className="rows">
-        {rows.map((r, i) => (
-          <div className="pair" key={r.id}>
-            <input
-              className="input"
-              aria-label={`Metadata key ${i + 1}`}
-              placeholder="owner"
-              value={r.key}
-              onChange={(e) => change(r.id, { key: e.target.value })}
-            />
-            <input
-              className="input"
-              aria-label={`Metadata value ${i + 1}`}
-              placeholder="team-storage"
-              value={r.value}
-              onChange={(e) => change(r.id, { value: e.target.value })}
-            />
-            <Button
-              look="quiet"
-              icon="trash"
-              aria-label={`Remove ${r.key || `row ${i + 1}`}`}
-              onPress={() => setRows((all) => all.filter((o) => o.id !== r.id))}
-            />
+    <div className="card pad">
+      <ActForm action="Save" label="Metadata" cancel={onDone} onSubmit={submit}>
+        <h2>Custom metadata</h2>
+        <div className="rows">
+          {rows.map((r, i) => (
+            <div className="pair" key={r.id}>
+              <input
+                className="input"
+                aria-label={`Metadata key ${i + 1}`}
+                placeholder="owner"
+                value={r.key}
+                onChange={(e) => change(r.id, { key: e.target.value })}
+              />
+              <input
+                className="input"
+                aria-label={`Metadata value ${i + 1}`}
+                placeholder="team-storage"
+                value={r.value}
+                onChange={(e) => change(r.id, { value: e.target.value })}
+              />
+              <Button
+                look="quiet"
+                icon="trash"
+                aria-label={`Remove ${r.key || `row ${i + 1}`}`}
+                onPress={() => setRows((all) => all.filter((o) => o.id !== r.id))}
+              />
+            </div>
+          ))}
+          <div>
+            <Button small icon="plus" onPress={() => setRows((all) => [...all, newRow()])}>
+              Add a line
+            </Button>
           </div>
-        ))}
-        <div>
-          <Button small icon="plus" onPress={() => setRows((all) => [...all, newRow()])}>
-            Add a line
-          </Button>
         </div>
-      </div>
-      <div className="columns">
-        <TextField label="Versions to keep" type="number" min={0} hint="Enter 0 to use the engine’s default." value={max} onChange={setMax} />
-        <TextField label="Delete versions after" hint="For example 720h. Enter 0s to use the engine’s setting." value={after} onChange={setAfter} code />
-      </div>
-      <Check checked={cas} onChange={setCas}>
-        Require check-and-set: writes must specify the current version
-      </Check>
-      {problem !== undefined && <Problem error={problem} />}
-      <div className="row">
-        <Button type="submit" look="primary" busy={busy}>
-          Save
-        </Button>
-        <Button onPress={onDone}>Cancel</Button>
-      </div>
-    </form>
+        <TextField
+          label="Versions to keep"
+          field="max_versions"
+          type="number"
+          min={0}
+          hint="Enter 0 to use the engine’s default."
+          value={max}
+          onChange={setMax}
+        />
+        <TextField
+          label="Delete versions after"
+          field="delete_version_after"
+          hint="For example 720h. Enter 0s to use the engine’s setting."
+          value={after}
+          onChange={setAfter}
+          code
+        />
+        <CheckField label="Require check-and-set: writes must specify the current version" field="cas_required" checked={cas} onChange={setCas} />
+      </ActForm>
+    </div>
   )
 }

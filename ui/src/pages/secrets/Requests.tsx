@@ -92,11 +92,7 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
               {asked.map((name) => (
                 <TextField key={name} label={words(name)} value={names[name] ?? ''} onChange={(v) => setNames({ ...names, [name]: v })} code required />
               ))}
-              {act === 'Write' && (
-                <div className="form-grid">
-                  <SchemaForm {...form.props} only={fields} />
-                </div>
-              )}
+              {act === 'Write' && <SchemaForm {...form.props} only={fields} />}
             </ActForm>
             {act === 'Write' && stores && (
               <div className="row">

@@ -6,6 +6,7 @@ import { reread } from '../../api/records'
 import { Button, TextField, toast } from '../../kit'
 import { differing } from '../../kit/fields'
 import { ActForm, Card, Facts } from '../../kit/parts'
+import { FieldError } from '../../kit/wrong'
 import { at, type Kv, type Metadata } from './kv'
 
 interface Props {
@@ -63,7 +64,7 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
   const dirty = Object.keys(changes).length > 0
   const bind = (name: keyof typeof values) => ({ value: values[name], onChange: (value: string) => setValues({ ...values, [name]: value.trim() }) })
   const save = async () => {
-    if (/^[1-9]\d*$/.test(values.rotate_after)) throw new Error('Add a unit to "Rotate after", as in 90d.')
+    if (/^[1-9]\d*$/.test(values.rotate_after)) throw new FieldError('rotate_after', 'Add a unit to "Rotate after", as in 90d.')
     const { checked } = await reread(at.metadata(kv, path))
     await writeIn('kv-v2', kv.mount, `metadata/${path}`, changes, checked)
     await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })
@@ -72,16 +73,15 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
   }
   return (
     <ActForm action="Save" label="Due dates" onSubmit={save} cancel={onDone} disabled={!dirty} unsaved={dirty}>
-      <div className="columns">
-        <TextField
-          label="Rotate after"
-          hint="The secret is due for rotation when its current version reaches this age, such as 90d."
-          {...bind('rotate_after')}
-          code
-          autoFocus
-        />
-        <TextField label="Expires at" hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time." {...bind('expires_at')} code />
-      </div>
+      <TextField
+        label="Rotate after"
+        field="rotate_after"
+        hint="The secret is due for rotation when its current version reaches this age, such as 90d."
+        {...bind('rotate_after')}
+        code
+        autoFocus
+      />
+      <TextField label="Expires at" field="expires_at" hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time." {...bind('expires_at')} code />
       <p className="muted">After its due date, a secret is reported as stale, but it can still be read. To remove a setting, leave its field empty.</p>
     </ActForm>
   )

@@ -52,7 +52,7 @@ export function CaSetup({ mount }: { mount: string }) {
     )
   return (
     <Card title="Set up the CA" about="The CA signs every certificate that this engine issues. The CA’s private key can never be exported.">
-      <ActForm action={`${label} CA`} fields={fields} onSubmit={create}>
+      <ActForm action={`${label} CA`} onSubmit={create}>
         <div>
           <Segments label="Source of the key" value={source} options={options} onChange={setSource} />
         </div>

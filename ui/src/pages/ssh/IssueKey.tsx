@@ -25,7 +25,7 @@ export function IssueKey({ mount, role, stored }: RoleUse) {
   return (
     <div className="stack">
       <Card title="Issue a key" about="Get a new private key with a short-lived certificate.">
-        <ActForm action="Issue" fields={request.names} onSubmit={issue}>
+        <ActForm action="Issue" onSubmit={issue}>
           <Fields {...request.props} />
         </ActForm>
       </Card>

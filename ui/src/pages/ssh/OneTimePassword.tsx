@@ -22,7 +22,6 @@ export function OneTimePassword({ mount, role, stored }: RoleUse) {
   return (
     <LeasedCredentials
       about="Get a password that is valid for one login to one host."
-      fields={fields}
       generate={() => writeIn('ssh', mount, `creds/${role}`, toBody(schema, values))}
       facts={(c) => [
         ['Log in', <Copyable text={`ssh ${c.port === 22 ? '' : `-p ${c.port} `}${destination(c.username, c.ip)}`} what="command" />],
@@ -30,9 +29,7 @@ export function OneTimePassword({ mount, role, stored }: RoleUse) {
       ]}
       revocation={() => ({ text: 'The password stops working. SSH sessions that are already open stay connected.', done: 'The password was revoked.' })}
     >
-      <div className="form-grid">
-        <SchemaForm schema={schema} values={values} onChange={setValues} only={fields} />
-      </div>
+      <SchemaForm schema={schema} values={values} onChange={setValues} only={fields} />
     </LeasedCredentials>
   )
 }

@@ -40,7 +40,9 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       tabs={allowed.map(({ id, label, Form }) => ({ id, label, show: () => <Form mount={mount} role={name} stored={stored} /> }))}
       form={{
         ...roleForm(type, hostsTicked || !!stored?.allow_host_certificates),
-        above: !name && <Select label="Key type" hint={typeHints[type]} value={type} onChange={(v) => choose(v as KeyType)} options={keyTypes} />,
+        above: !name && (
+          <Select label="Key type" field="key_type" hint={typeHints[type]} value={type} onChange={(v) => choose(v as KeyType)} options={keyTypes} />
+        ),
         onEdit: (values) => setHostsTicked(values.allow_host_certificates === 'true'),
       }}
     />

@@ -1,10 +1,10 @@
-import { use, useState } from 'react'
+import { useState } from 'react'
 import { FileTrigger } from 'react-aria-components'
 import { writeIn } from '../../api/client'
 import { Button, TextArea, warn } from '../../kit'
 import { ActForm, Card } from '../../kit/parts'
 import { Fields } from '../../kit/SchemaForm'
-import { FieldError, Wrong } from '../../kit/wrong'
+import { FieldError } from '../../kit/wrong'
 import { isPrivateKey, publicKeyOf } from './keys'
 import { type RoleUse, useCertificateRequest } from './request'
 import { type Signed, SignedKey } from './SignedKey'
@@ -25,7 +25,7 @@ export function SignKey({ mount, role, stored }: RoleUse) {
   const sign = async () => {
     setSigned(undefined)
     const publicKey = publicKeyOf(key.text)
-    if (!publicKey) throw new FieldError('public_key', key.text.trim() ? notPublicKey : 'Paste your public key, or choose its file.')
+    if (!publicKey) throw new FieldError('public_key', notPublicKey)
     const { data, warnings } = await writeIn('ssh', mount, `sign/${role}`, { ...request.body(), public_key: publicKey })
     warn(warnings)
     setSigned({ ...data, file: key.file?.replace(/\.pub$/, '') })
@@ -33,7 +33,7 @@ export function SignKey({ mount, role, stored }: RoleUse) {
   return (
     <div className="stack">
       <Card title="Sign my key" about="Get a short-lived certificate for a key that you already have.">
-        <ActForm action="Sign" fields={['public_key', ...request.names]} onSubmit={sign}>
+        <ActForm action="Sign" onSubmit={sign}>
           <PublicKeyField value={key.text} onChange={setKey} />
           <Fields {...request.props} />
         </ActForm>
@@ -48,7 +48,6 @@ const maxFileSize = 64 * 1024
 
 /** Drops a private key at once, so that it is neither shown nor kept. */
 function PublicKeyField({ value, onChange }: { value: string; onChange: (key: KeyInput) => void }) {
-  const wrong = use(Wrong)
   const [refusal, setRefusal] = useState<string>()
   const accept = (key: KeyInput) => {
     const isPrivate = isPrivateKey(key.text)
@@ -64,9 +63,10 @@ function PublicKeyField({ value, onChange }: { value: string; onChange: (key: Ke
     <div className="stack-s">
       <TextArea
         label="Public key"
+        field="public_key"
         hint="The content of a .pub file, such as ~/.ssh/id_ed25519.pub."
         placeholder="ssh-ed25519 AAAA…"
-        problem={refusal ?? (wrong?.field === 'public_key' ? wrong.message : undefined)}
+        problem={refusal}
         rows={3}
         value={value}
         onChange={(text) => accept({ text })}

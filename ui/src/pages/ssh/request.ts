@@ -38,9 +38,8 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
   const names = Object.keys(schema.properties)
   const first = ['valid_principals', 'ttl']
   return {
-    names,
     /** For the component Fields. */
-    props: { schema, values, onChange: setEdits, first, rest: names.filter((name) => !first.includes(name)) },
+    props: { schema, values, onChange: setEdits, first, rest: names },
     body() {
       const misplaced = names.find((name) => isPrivateKey(values[name] ?? ''))
       if (misplaced) throw new FieldError(misplaced, 'This is a private key. The key was not sent to the server.')

@@ -1,7 +1,8 @@
 import { useState } from 'react'
 import { type Auth, write } from '../../api/client'
-import { Badge, Button, Check, CopyButton, Dialog, Note, TextArea, TextField } from '../../kit'
+import { Badge, Button, CheckField, CopyButton, Dialog, Note, TextArea, TextField } from '../../kit'
 import { ActForm, Facts, seconds } from '../../kit/parts'
+import { FieldError } from '../../kit/wrong'
 
 /** Makes a token below one's own. */
 export function Create() {
@@ -14,6 +15,7 @@ export function Create() {
       <ActForm
         action="Create token"
         onSubmit={async () => {
+          if (!/^\d*$/.test(values.uses.trim())) throw new FieldError('num_uses', 'Number of uses must be a whole number.')
           const { auth } = await write('auth/token/create', {
             display_name: values.name || undefined,
             policies: values.policies.split(/[\s,]+/).filter(Boolean),
@@ -27,22 +29,26 @@ export function Create() {
         <p className="muted">
           The new token is a child of your token, so revoking your token also revokes the new token. Without “sudo”, you can grant only policies that you have.
         </p>
-        <div className="form-grid">
-          <TextField label="Name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
-          <TextArea
-            label="Policies"
-            hint="One per line. Leave empty to give the new token the same policies as your token."
-            value={values.policies}
-            onChange={set('policies')}
-            rows={2}
-            code
-          />
-          <TextField label="TTL" hint="For example 30m or 24h." value={values.ttl} onChange={set('ttl')} code />
-          <TextField label="Number of uses" hint="Leave empty for unlimited uses." value={values.uses} onChange={set('uses')} inputMode="numeric" />
-        </div>
-        <Check checked={renewable} onChange={setRenewable}>
-          Renewable
-        </Check>
+        <TextField label="Name" field="display_name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
+        <TextArea
+          label="Policies"
+          field="policies"
+          hint="One per line. Leave empty to give the new token the same policies as your token."
+          value={values.policies}
+          onChange={set('policies')}
+          rows={2}
+          code
+        />
+        <TextField label="TTL" field="ttl" hint="For example 30m or 24h." value={values.ttl} onChange={set('ttl')} code />
+        <TextField
+          label="Number of uses"
+          field="num_uses"
+          hint="Leave empty for unlimited uses."
+          value={values.uses}
+          onChange={set('uses')}
+          inputMode="numeric"
+        />
+        <CheckField label="Renewable" field="renewable" checked={renewable} onChange={setRenewable} />
       </ActForm>
       {made && (
         <Dialog title="New token" onClose={() => setMade(undefined)}>

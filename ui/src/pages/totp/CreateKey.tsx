@@ -62,12 +62,12 @@ function KeyForm({ mount, onCreated }: { mount: string; onCreated: (name: string
   }
   return (
     <div className="card pad">
-      <ActForm action="Create" label="key" fields={fields} unsaved={edits.dirty || !!name} disabled={!name} onSubmit={create}>
+      <ActForm action="Create" label="key" unsaved={edits.dirty || !!name} disabled={!name} onSubmit={create}>
         <div>
           <Segments label="Source of the key" value={source} options={sources} onChange={setSource} />
         </div>
-        <TextField label="Name" value={typedName} onChange={setName} code required autoFocus />
-        <Fields {...form.props} first={first} rest={fields.filter((f) => !first.includes(f))} />
+        <TextField label="Name" field="name" value={typedName} onChange={setName} code required autoFocus />
+        <Fields {...form.props} first={first} rest={fields} />
       </ActForm>
     </div>
   )

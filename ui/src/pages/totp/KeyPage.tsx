@@ -62,16 +62,15 @@ function CheckCode({ mount, name }: { mount: string; name: string }) {
   return (
     <Card title="Check a code">
       <ActForm action="Check" disabled={!code.trim()} onSubmit={check}>
-        <div className="form-grid">
-          <TextField
-            label="Code"
-            hint="Each code is accepted only once. After five wrong codes in a row, validation is blocked for 15 minutes."
-            inputMode="numeric"
-            value={code}
-            onChange={edit}
-            code
-          />
-        </div>
+        <TextField
+          label="Code"
+          field="code"
+          hint="Each code is accepted only once. After five wrong codes in a row, validation is blocked for 15 minutes."
+          inputMode="numeric"
+          value={code}
+          onChange={edit}
+          code
+        />
         {valid !== undefined && (
           <div role="status">
             <Note kind={valid ? 'good' : 'warn'}>{valid ? 'The code is valid.' : 'The code is invalid or has expired.'}</Note>

@@ -52,8 +52,8 @@ export function CreateKey({ mount, onClose }: { mount: string; onClose: () => vo
   }
   return (
     <Dialog title="Create a key" onClose={onClose}>
-      <ActForm action="Create" cancel={onClose} disabled={!name} fields={options} onSubmit={create}>
-        <TextField label="Name" value={typed} onChange={setName} code autoFocus required />
+      <ActForm action="Create" cancel={onClose} disabled={!name} onSubmit={create}>
+        <TextField label="Name" field="name" value={typed} onChange={setName} code autoFocus required />
         <Fields {...form.props} first={['type']} rest={options} />
       </ActForm>
     </Dialog>

@@ -50,7 +50,7 @@ function Form({ mount, info, schema }: { mount: string; info: Key; schema: Schem
   }
   return (
     <div className="card pad">
-      <ActForm action="Save" unsaved={edits.dirty} disabled={!edits.dirty} fields={[...first, ...rest]} onSubmit={save}>
+      <ActForm action="Save" unsaved={edits.dirty} disabled={!edits.dirty} onSubmit={save}>
         <Fields {...form.props} first={first} rest={rest} />
       </ActForm>
     </div>

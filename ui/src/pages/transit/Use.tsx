@@ -66,12 +66,15 @@ function Inputs({ operation: { id, field }, info, input, set }: { operation: Ope
   const isCiphertext = field === 'ciphertext'
   const proofLabel = info?.supports_signing === false ? 'HMAC' : 'Signature or HMAC'
   const context = (hint: string) =>
-    id !== 'hmac' && <TextField label="Context" hint={hint} value={input.context} onChange={(typed) => set({ context: typed })} code required={!!info} />
+    id !== 'hmac' && (
+      <TextField label="Context" field="context" hint={hint} value={input.context} onChange={(typed) => set({ context: typed })} code required={!!info} />
+    )
   return (
     <>
       {field && (
         <TextArea
           label={isCiphertext ? 'Ciphertext' : 'Text'}
+          field={field}
           placeholder={isCiphertext ? 'vault:v1:…' : undefined}
           value={input.text}
           onChange={(text) => set({ text })}
@@ -80,7 +83,7 @@ function Inputs({ operation: { id, field }, info, input, set }: { operation: Ope
         />
       )}
       {id === 'verify' && <TextArea label={proofLabel} placeholder="vault:v1:…" value={input.proof} onChange={(proof) => set({ proof })} rows={2} code />}
-      {id === 'datakey' && <Select label="Size" value={input.bits} onChange={(bits) => set({ bits })} options={sizes} />}
+      {id === 'datakey' && <Select label="Size" field="bits" value={input.bits} onChange={(bits) => set({ bits })} options={sizes} />}
       {info?.derived && context('The context selects the derived key. Decrypting or verifying requires the context that was used to encrypt or sign.')}
       {field && id !== 'rewrap' && (
         <Check checked={input.base64} onChange={(base64) => set({ base64 })}>
