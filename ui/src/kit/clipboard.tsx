@@ -1,5 +1,6 @@
 import { useState } from 'react'
 import { Button } from './Button'
+import { markSaved } from './leaving'
 import { capital } from './text'
 import { toast } from './toast'
 
@@ -11,6 +12,7 @@ export async function copy(text: string, what: string, secret = false) {
     toast('The browser blocked the clipboard. Show the value and copy it manually.', 'bad')
     return false
   }
+  markSaved(text)
   what = capital(what)
   const cleared = secret && (await mayRead())
   toast(cleared ? `${what} copied. The clipboard will be cleared in one minute.` : `${what} copied.`)

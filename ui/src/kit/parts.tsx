@@ -1,11 +1,12 @@
 import './parts.css'
-import { Link, type LinkProps, useBlocker } from '@tanstack/react-router'
+import { Link, type LinkProps } from '@tanstack/react-router'
 import { Activity, type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from 'react-aria-components'
 import { isForbidden } from '../api/errors'
-import { Button, Confirm, CopyButton, Icon, Loading, Problem } from '.'
+import { Button, CopyButton, Icon, Loading, Problem } from '.'
 import { focusField, formFields, validate } from './formFields'
 import { type Guard, useGuard } from './guard'
+import { Unsaved } from './leaving'
 import { words } from './text'
 import { useAct } from './useAct'
 import { useLinkedTab } from './useLinkedTab'
@@ -133,16 +134,7 @@ export function Loaded<T>({
   )
 }
 
-/** Asks before its reader leaves the page with something on it that is not saved. Who navigates after saving does so with ignoreBlocker. */
-export function Unsaved({ when, children = 'Your changes are not saved.' }: { when: boolean; children?: ReactNode }) {
-  const leaving = useBlocker({ shouldBlockFn: () => when, enableBeforeUnload: () => when, withResolver: true })
-  if (leaving.status !== 'blocked') return null
-  return (
-    <Confirm title="Leave without saving?" action="Leave" run={async () => leaving.proceed()} onClose={leaving.reset}>
-      {children}
-    </Confirm>
-  )
-}
+export { Unsaved }
 
 /**
  * A form with its submit button. An error appears at the input whose `field` caused it, or else below the inputs.

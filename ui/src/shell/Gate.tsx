@@ -6,6 +6,7 @@ import { sealStatus, useSession } from '../api/queries'
 import { session } from '../api/session'
 import { ask } from '../api/tabs'
 import { Loading, Problem, Toasts } from '../kit'
+import { LeaveGuard } from '../kit/leaving'
 import { Front } from './Front'
 import { useWatch } from './watch'
 import './shell.css'
@@ -55,6 +56,7 @@ export function Gate({ children }: { children: ReactNode }) {
         </Over>
       )}
       <Toasts />
+      <LeaveGuard />
     </>
   )
 }

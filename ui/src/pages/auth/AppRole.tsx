@@ -2,8 +2,9 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { readIn, writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Button, Confirm, CopyButton, Dialog, Note, Problem, Table } from '../../kit'
+import { Button, Confirm, CopyButton, Problem, Table } from '../../kit'
 import { Card, Facts } from '../../kit/parts'
+import { SecretDialog } from '../../kit/SecretDialog'
 import { useAct } from '../../kit/useAct'
 import { itemNames } from './methods'
 
@@ -78,18 +79,14 @@ export function AppRole({ at, role }: { at: string; role: string }) {
         />
       )}
       {made && (
-        <Dialog title={made.wrapped ? 'A wrapped secret ID' : 'A new secret ID'} onClose={() => setMade(undefined)}>
-          <Note kind="warn">{made.wrapped ? 'This token can be unwrapped once, within 10 minutes, to get the secret ID.' : 'This ID is not shown again.'}</Note>
-          <div className="row">
-            <span className="mono">{'•'.repeat(20)}</span>
-            <CopyButton text={made.secret_id} what={made.wrapped ? 'wrapping token' : 'secret ID'} secret label="Copy" />
-          </div>
-          <div className="buttons">
-            <Button look="primary" onPress={() => setMade(undefined)}>
-              Done
-            </Button>
-          </div>
-        </Dialog>
+        <SecretDialog
+          title={made.wrapped ? 'A wrapped secret ID' : 'A new secret ID'}
+          what={made.wrapped ? 'wrapping token' : 'secret ID'}
+          secret={made.secret_id}
+          onClose={() => setMade(undefined)}
+        >
+          {made.wrapped && <p className="muted">This token can be unwrapped once, within 10 minutes, to get the secret ID.</p>}
+        </SecretDialog>
       )}
       {ending && (
         <Confirm

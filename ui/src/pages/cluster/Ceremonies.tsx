@@ -4,6 +4,7 @@ import { remove, request } from '../../api/client'
 import type { SysDecodedToken, SysRekeyed, SysRekeyStatus, SysRootStatus, SysVerifyStatus } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Button, Check, Confirm, CopyButton, Dialog, Note, Problem, Progress, SecretField, save, TextField, toast } from '../../kit'
+import { ShownOnce } from '../../kit/leaving'
 import { decryptWith, PgpKeys, pgpBody } from '../../kit/PgpKeys'
 import { ActForm, Card, Facts, Unsaved } from '../../kit/parts'
 
@@ -366,6 +367,7 @@ function Made({
                   onPress={() => show(shown === name ? '' : name)}
                 />
                 <CopyButton text={value} what={name} secret />
+                <ShownOnce secret={value} what={name.toLowerCase()} />
                 <Button
                   small
                   look="quiet"
@@ -384,7 +386,6 @@ function Made({
           Saved
         </Button>
       </div>
-      <Unsaved when>The values in this dialog are not shown again.</Unsaved>
     </Dialog>
   )
 }

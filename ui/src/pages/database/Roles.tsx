@@ -69,7 +69,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
           generate={() => readIn('database', mount, `creds/${name}`)}
           facts={(c) => [
             ['User', <Copyable text={c.username} what="user" />],
-            ['Password', <Hidden text={c.password} what="password" />],
+            ['Password', <Hidden text={c.password} what="password" once />],
           ]}
           revocation={(c) => ({ text: `The database user ${c.username} will be deleted.`, done: 'Revoked. The database user was deleted.' })}
         />

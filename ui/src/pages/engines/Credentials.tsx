@@ -6,6 +6,7 @@ import { useMay } from '../../api/queries'
 import { Button, CopyButton, toast, warn } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { Hidden } from '../../kit/Hidden'
+import { mayDiscard } from '../../kit/leaving'
 import { ActForm, Card, Facts, Loaded, seconds } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { engineKey } from './records'
@@ -39,6 +40,7 @@ export function LeasedCredentials<T>({
   const mayRevoke = useMay('sys/leases/revoke', 'update')
   const [lease, setLease] = useState<Envelope<T> & { issued: number }>()
   const issue = async () => {
+    if (!(await mayDiscard())) return
     const response = await generate()
     warn(response.warnings)
     setLease({ ...response, issued: now() })

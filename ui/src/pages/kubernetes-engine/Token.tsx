@@ -46,7 +46,7 @@ export function Token({ mount, role, stored }: { mount: string; role: string; st
       facts={(c) => [
         ['Service account', <Copyable text={c.service_account_name} what="service account" />],
         ['Namespace', <code className="break">{c.service_account_namespace}</code>],
-        ['Token', <Hidden text={c.service_account_token} what="token" />],
+        ['Token', <Hidden text={c.service_account_token} what="token" once />],
       ]}
       revocation={() => revocation(issuedBy)}
     >

@@ -2,7 +2,8 @@ import { useState } from 'react'
 import type { Formed } from '../../api/answers'
 import { writeIn } from '../../api/client'
 import { Note, PageHead, warn } from '../../kit'
-import { Card, Unsaved } from '../../kit/parts'
+import { ShownOnce } from '../../kit/leaving'
+import { Card } from '../../kit/parts'
 import { Allowed } from '../../kit/Settings'
 import { intermediateHints } from './hints'
 import { ImportForm } from './ImportForm'
@@ -16,7 +17,6 @@ import { SignHere } from './SignHere'
  */
 export function CreateIntermediate({ mount }: { mount: string }) {
   const [csr, setCsr] = useState('')
-  const [downloaded, setDownloaded] = useState(false)
   const [signed, setSigned] = useState('')
   return (
     <div>
@@ -29,8 +29,8 @@ export function CreateIntermediate({ mount }: { mount: string }) {
         {csr ? (
           <Card title="1. Generate a CSR">
             <Note>The CSR is not shown again. To have another CA sign it, download the CSR now. Later, import the signed certificate here.</Note>
-            <Pem title="CSR" text={csr} file="intermediate.csr" onSave={() => setDownloaded(true)} />
-            <Unsaved when={!downloaded && !signed}>The CSR is not shown again. Download it first if you want to have it signed elsewhere.</Unsaved>
+            <Pem title="CSR" text={csr} file="intermediate.csr" />
+            {!signed && <ShownOnce secret={csr} what="CSR" />}
           </Card>
         ) : (
           <GenerateCsr mount={mount} onDone={setCsr} />

@@ -3,8 +3,9 @@ import { useState } from 'react'
 import { readIn, remove, writeIn } from '../../api/client'
 import type { PkiBindingMade } from '../../api/generated'
 import { useGrants } from '../../api/useGrants'
-import { Button, Confirm, CopyButton, Dialog, Note, Problem, SecretField, Table } from '../../kit'
+import { Button, Confirm, Problem, Table } from '../../kit'
 import { Card, Facts, Loaded } from '../../kit/parts'
+import { SecretDialog } from '../../kit/SecretDialog'
 import { useAct } from '../../kit/useAct'
 import { When } from '../../kit/When'
 import { engineKey } from '../engines/records'
@@ -45,21 +46,14 @@ export function EabKeys({ mount, directory }: { mount: string; directory: string
 
 function NewKey({ created, onClose }: { created: PkiBindingMade; onClose: () => void }) {
   return (
-    <Dialog title="New EAB key" onClose={onClose}>
-      <div className="stack">
-        <Note kind="warn">The HMAC key is not shown again. Copy it now.</Note>
-        <Facts
-          of={[
-            ['Key ID', <Copyable text={created.id} what="key ID" />],
-            ['Directory', <code className="break">{created.acme_directory}</code>],
-          ]}
-        />
-        <SecretField label="HMAC key" value={created.key} readOnly />
-        <div className="row">
-          <CopyButton text={created.key} what="HMAC key" label="Copy HMAC key" secret />
-        </div>
-      </div>
-    </Dialog>
+    <SecretDialog title="New EAB key" what="HMAC key" secret={created.key} onClose={onClose}>
+      <Facts
+        of={[
+          ['Key ID', <Copyable text={created.id} what="key ID" />],
+          ['Directory', <code className="break">{created.acme_directory}</code>],
+        ]}
+      />
+    </SecretDialog>
   )
 }
 

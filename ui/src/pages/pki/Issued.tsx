@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'react'
 import type { PkiCertificateInfo } from '../../api/generated'
 import { Button, CopyButton, Note } from '../../kit'
+import { ShownOnce } from '../../kit/leaving'
 import { Card, Facts } from '../../kit/parts'
 import { Moment } from '../../kit/When'
 import { joinPem, PageLink, Pem, savePem } from './parts'
@@ -49,6 +50,7 @@ function PrivateKey({ pem }: { pem: string }) {
         <CopyButton text={pem} what="private key" secret />
         <Button look="quiet" small icon="download" aria-label="Download private key" onPress={() => savePem('private-key.pem', pem)} />
       </span>
+      <ShownOnce secret={pem} what="private key" />
       {shown && (
         <div className="code-box pem">
           <pre tabIndex={0} role="group" aria-label="Private key">

@@ -1,18 +1,20 @@
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { Navigate } from '@tanstack/react-router'
+import { useRef, useState } from 'react'
 import type { PkiIssuerShown } from '../../api/generated'
 import { useGrants } from '../../api/useGrants'
 import { Badge, Button, Empty, Loading, PageHead } from '../../kit'
 import { Card, Facts, Loaded, Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { useCommands } from '../engines/commands'
+import { pageLink } from '../engines/records'
 import { IssuerSettings } from './IssuerSettings'
 import { useSaveIssuer } from './issuerEdits'
 import { MakeDefault } from './MakeDefault'
 import { Back, Copyable, certificateFacts, joinPem, Pem } from './parts'
 import { type Issuer, issuerChain, issuers } from './pki'
 import { RenameIssuer } from './RenameIssuer'
-import { SignIntermediate, signingPath, signingPaths } from './SignIntermediate'
+import { SignIntermediate, type SigningPath, signingPath, signingPaths } from './SignIntermediate'
 
 /** The page of an issuer. `reference` is its ID, its name or "default". Its details are public, so the page needs no rights. */
 export function IssuerPage({ mount, reference }: { mount: string; reference: string }) {
@@ -21,6 +23,8 @@ export function IssuerPage({ mount, reference }: { mount: string; reference: str
     <Loaded of={found}>
       {(all) => {
         const issuer = all.find((i) => i.id === reference || i.issuer_name === reference || (i.is_default && reference === 'default'))
+        // A name can change. Switching to the ID later would remount the page and drop its input.
+        if (issuer && issuer.id !== reference) return <Navigate {...pageLink(mount, `issuers/${issuer.id}`)} search replace />
         if (issuer) return <Page mount={mount} issuer={issuer} />
         if (found.isFetching) return <Loading />
         return (
@@ -33,14 +37,23 @@ export function IssuerPage({ mount, reference }: { mount: string; reference: str
   )
 }
 
+/** A new name or default changes the paths to check. The previous result applies meanwhile, so that the tabs keep their input. */
+function useRights(mount: string, issuer: Issuer) {
+  const path = `issuer/${issuer.id}`
+  const may = useGrants(mount, [path, ...signingPaths(issuer)])
+  const rights = useRef<{ mayRead: boolean; signAt?: SigningPath }>(undefined)
+  if (may) rights.current = { mayRead: may(path, 'read'), signAt: signingPath(issuer, may) }
+  return rights.current
+}
+
 function Page({ mount, issuer }: { mount: string; issuer: Issuer }) {
   const chain = useQuery(issuerChain(mount, issuer.id))
-  const may = useGrants(mount, [`issuer/${issuer.id}`, ...signingPaths(issuer)])
+  const rights = useRights(mount, issuer)
   const save = useSaveIssuer(mount, issuer.id)
   const [renaming, setRenaming] = useState(false)
-  if (!may) return <Loading />
+  if (!rights) return <Loading />
   const revoked = !!chain.data?.revocation_time
-  const signAt = issuer.key_id && !revoked ? signingPath(issuer, may) : undefined
+  const signAt = issuer.key_id && !revoked ? rights.signAt : undefined
   return (
     <div>
       <PageHead
@@ -65,7 +78,7 @@ function Page({ mount, issuer }: { mount: string; issuer: Issuer }) {
         tabs={[
           { id: 'details', label: 'Details', show: () => <Loaded of={chain}>{(data) => <Details mount={mount} issuer={issuer} chain={data} />}</Loaded> },
           signAt && { id: 'sign', label: 'Sign an intermediate', show: () => <SignIntermediate mount={mount} issuer={issuer} path={signAt} /> },
-          may(`issuer/${issuer.id}`, 'read') && { id: 'settings', label: 'Settings', show: () => <IssuerSettings mount={mount} issuer={issuer} /> },
+          rights.mayRead && { id: 'settings', label: 'Settings', show: () => <IssuerSettings mount={mount} issuer={issuer} /> },
         ]}
       />
       {renaming && save && <RenameIssuer mount={mount} issuer={issuer} save={save} onClose={() => setRenaming(false)} />}

@@ -1,22 +1,17 @@
 import { useQuery } from '@tanstack/react-query'
-import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import { Dialog, Note, TextField, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
-import { pageLink } from '../engines/records'
 import { renaming, type SaveIssuer } from './issuerEdits'
 import { commonName, proposeName } from './names'
 import { type Issuer, issuers, useRefresh } from './pki'
 
 export function RenameIssuer({ mount, issuer, save, onClose }: { mount: string; issuer: Issuer; save: SaveIssuer; onClose: () => void }) {
   const refresh = useRefresh(mount)
-  const navigate = useNavigate()
   const taken = useQuery(issuers(mount)).data?.map((i) => i.issuer_name) ?? []
   const [name, setName] = useState(issuer.issuer_name || proposeName(commonName(issuer.subject), taken))
   const rename = async () => {
     await save(issuer.id, renaming(name))
-    // The page's URL may contain the old name.
-    await navigate({ ...pageLink(mount, `issuers/${issuer.id}`), search: true, replace: true, ignoreBlocker: true })
     await refresh()
     toast('Issuer renamed.')
     onClose()

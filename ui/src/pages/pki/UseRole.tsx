@@ -3,7 +3,9 @@ import { useState } from 'react'
 import { type Envelope, writeIn } from '../../api/client'
 import type { PkiCertificateInfo } from '../../api/generated'
 import { warn } from '../../kit'
+import { mayDiscard } from '../../kit/leaving'
 import { Card, Snippet } from '../../kit/parts'
+import { Cancelled } from '../../kit/useAct'
 import { useCommands } from '../engines/commands'
 import { engineKey } from '../engines/records'
 import { leafHints } from './hints'
@@ -40,7 +42,10 @@ export function IssueCertificate({ mount, role }: Props) {
           action={issued ? 'Issue another' : 'Issue'}
           hints={leafHints}
           first={{ common_name: types.string, ttl: types.duration, alt_names: types.list, ip_sans: types.list }}
-          send={(body) => writeIn('pki', mount, `issue/${role}`, body).then(show)}
+          send={async (body) => {
+            if (!(await mayDiscard())) throw new Cancelled()
+            await show(await writeIn('pki', mount, `issue/${role}`, body))
+          }}
         />
       </div>
     </div>

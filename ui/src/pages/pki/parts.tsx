@@ -43,19 +43,15 @@ export const joinPem = (blocks: string[]) => `${blocks.map((block) => block.trim
 export const savePem = (file: string, pem: string) => save(file, joinPem([pem]), 'application/x-pem-file')
 
 /** PEM text, with buttons to copy and download it. */
-export function Pem({ title, text, file, onSave }: { title: string; text: string; file: string; onSave?: () => void }) {
+export function Pem({ title, text, file }: { title: string; text: string; file: string }) {
   const what = title === 'CSR' ? title : title.toLowerCase()
-  const download = () => {
-    savePem(file, text)
-    onSave?.()
-  }
   return (
     <div className="code-box pem">
       <div className="spread">
         <h3>{title}</h3>
         <div className="row">
           <CopyButton text={text} what={what} />
-          <Button look="quiet" small icon="download" aria-label={`Download ${what}`} onPress={download} />
+          <Button look="quiet" small icon="download" aria-label={`Download ${what}`} onPress={() => savePem(file, text)} />
         </div>
       </div>
       <pre tabIndex={0} role="group" aria-label={title}>

@@ -1,5 +1,6 @@
 import { checkName, type Fields } from '../../api/records'
 import type { Guard } from '../../kit/guard'
+import { mayDiscard } from '../../kit/leaving'
 import { useEdits } from '../../kit/useEdits'
 import { sendDelete, sendReplace, sendWrite } from './sendRequest'
 import './requests.css'
@@ -33,7 +34,12 @@ export function Requests({ mount, type }: { mount: string; type: string }) {
         return (
           <Card title="Requests" about={one.about}>
             <div className="stack">
-              <Select label="Request" value={id(one)} onChange={choose} options={all.map((r) => ({ value: id(r), label: id(r) }))} />
+              <Select
+                label="Request"
+                value={id(one)}
+                onChange={async (next) => (await mayDiscard()) && choose(next)}
+                options={all.map((r) => ({ value: id(r), label: id(r) }))}
+              />
               <Request
                 key={id(one)}
                 mount={mount}
@@ -77,6 +83,7 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
           return response
         }
         const send = async (guard: Guard) => {
+          if (!(await mayDiscard())) return
           setAnswer(undefined)
           for (const name of asked) checkName(names[name]?.trim() ?? '')
           if (act === 'List') return setAnswer({ keys: await list(at) })
@@ -104,7 +111,9 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
             {loading.problem !== undefined && <Problem error={loading.problem} />}
             {!!answer && (
               <div role="status">
-                <Facts of={Object.entries(answer).map(([name, value]) => [words(name), <Value key={name} name={name} value={value} />])} />
+                <Facts
+                  of={Object.entries(answer).map(([name, value]) => [words(name), <Value key={name} name={name} value={value} once={act === 'Write'} />])}
+                />
               </div>
             )}
           </>
@@ -121,10 +130,10 @@ async function readAny(path: string): Promise<object> {
   return ((await response.json()) as Envelope<object>).data
 }
 
-function Value({ name, value }: { name: string; value: unknown }) {
+function Value({ name, value, once }: { name: string; value: unknown; once: boolean }) {
   const text = typeof value === 'string' ? value : JSON.stringify(value, null, 2)
   if (text.startsWith('iVBORw0KGgo')) return <img className="barcode" src={`data:image/png;base64,${text}`} alt={words(name)} />
-  if (/^(key|private_key|url)$/.test(name)) return <Hidden text={text} what={words(name)} />
+  if (/^(key|private_key|url)$/.test(name)) return <Hidden once={once} text={text} what={words(name)} />
   return (
     <span className="row">
       <code className="break">{text}</code>

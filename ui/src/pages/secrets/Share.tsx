@@ -2,6 +2,7 @@ import { useState } from 'react'
 import type { WrapInfo } from '../../api/client'
 import { useNamespace } from '../../api/queries'
 import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
+import { mayDiscard, ShownOnce } from '../../kit/leaving'
 import { vaultCommand } from '../../kit/shell'
 import { type Kv, wrapSecret } from './kv'
 
@@ -20,10 +21,11 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
     }
     setBusy(false)
   }
+  const close = async () => (await mayDiscard()) && onClose()
   const namespace = useNamespace()
   const link = `${location.origin}/ui/unwrap${namespace && `?${new URLSearchParams({ namespace })}`}#${wrapped?.token}`
   return (
-    <Dialog title="Share once" onClose={onClose}>
+    <Dialog title="Share once" onClose={close}>
       {!wrapped ? (
         <>
           <p className="muted">
@@ -60,12 +62,13 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
               {link}
             </pre>
             <CopyButton text={link} what="the link" />
+            <ShownOnce secret={wrapped.token} what="link" />
           </div>
           <p className="small muted">
             On the command line: <code>{vaultCommand('unwrap', namespace)} TOKEN</code>. Replace TOKEN with the part of the link after “#”.
           </p>
           <div className="buttons">
-            <Button look="primary" onPress={onClose}>
+            <Button look="primary" onPress={close}>
               Done
             </Button>
           </div>

@@ -1,7 +1,9 @@
 import { useState } from 'react'
 import { type Envelope, request } from '../../api/client'
 import { ApiError } from '../../api/errors'
+import { stringify } from '../../api/json'
 import { Button, Note, Problem, SecretField, Toasts } from '../../kit'
+import { LeaveGuard, ShownOnce } from '../../kit/leaving'
 import { Front } from '../../shell/Front'
 import type { Data } from './kv'
 import { Values } from './Values'
@@ -44,6 +46,7 @@ export default function Unwrap() {
           <>
             <Note kind="warn">This link works only once. Save what you need now.</Note>
             <Values data={data} />
+            <ShownOnce secret={stringify(data, 2)} what="shared secret" />
           </>
         ) : (
           <>
@@ -57,6 +60,7 @@ export default function Unwrap() {
         )}
       </div>
       <Toasts />
+      <LeaveGuard />
     </Front>
   )
 }

@@ -2,6 +2,7 @@ import { useState } from 'react'
 import { writeIn } from '../../api/client'
 import type { Schema } from '../../api/schema'
 import { warn } from '../../kit'
+import { mayDiscard } from '../../kit/leaving'
 import { ActForm, Card } from '../../kit/parts'
 import { Fields } from '../../kit/SchemaForm'
 import { type RoleUse, useCertificateRequest } from './request'
@@ -18,6 +19,7 @@ export function IssueKey({ mount, role, stored }: RoleUse) {
   const request = useCertificateRequest(stored, newKeyFields)
   const [issued, setIssued] = useState<Signed>()
   const issue = async () => {
+    if (!(await mayDiscard())) return
     const { data, warnings } = await writeIn('ssh', mount, `issue/${role}`, request.body())
     warn(warnings)
     setIssued({ ...data, file: `${role}_${data.private_key_type}` }) // not id_ed25519, which would replace the user's own key

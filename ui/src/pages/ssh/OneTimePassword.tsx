@@ -25,7 +25,7 @@ export function OneTimePassword({ mount, role, stored }: RoleUse) {
       generate={() => writeIn('ssh', mount, `creds/${role}`, toBody(schema, values))}
       facts={(c) => [
         ['Log in', <Copyable text={`ssh ${c.port === 22 ? '' : `-p ${c.port} `}${destination(c.username, c.ip)}`} what="command" />],
-        ['Password', <Hidden text={c.key} what="password" />],
+        ['Password', <Hidden text={c.key} what="password" once />],
       ]}
       revocation={() => ({ text: 'The password stops working. SSH sessions that are already open stay connected.', done: 'The password was revoked.' })}
     >

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'react'
 import type { SshSigned } from '../../api/generated'
 import { Button, CopyButton, Note, save, TextField } from '../../kit'
+import { ShownOnce } from '../../kit/leaving'
 import { Card, Facts, Snippet } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { destination, inSshDirectory } from './commands'
@@ -35,6 +36,7 @@ export function SignedKey({ signed: { signed_key, serial_number, private_key, fi
           />
         </div>
         {private_key && <Note kind="warn">Download the private key now. The server does not store it.</Note>}
+        {private_key && <ShownOnce secret={private_key} what="private key" />}
         <div className="row">
           {private_key && (
             <Button look="primary" icon="download" onPress={() => download(keyFile, private_key)}>

@@ -1,7 +1,8 @@
 import { useState } from 'react'
 import { type Auth, write } from '../../api/client'
-import { Badge, Button, CheckField, CopyButton, Dialog, Note, TextArea, TextField } from '../../kit'
+import { Badge, CheckField, TextArea, TextField } from '../../kit'
 import { ActForm, Facts, seconds } from '../../kit/parts'
+import { SecretDialog } from '../../kit/SecretDialog'
 import { FieldError } from '../../kit/wrong'
 
 /** Makes a token below one's own. */
@@ -51,12 +52,7 @@ export function Create() {
         <CheckField label="Renewable" field="renewable" checked={renewable} onChange={setRenewable} />
       </ActForm>
       {made && (
-        <Dialog title="New token" onClose={() => setMade(undefined)}>
-          <Note kind="warn">The token is not shown again.</Note>
-          <div className="row">
-            <span className="mono">{'•'.repeat(20)}</span>
-            <CopyButton text={made.client_token} what="token" secret label="Copy" />
-          </div>
+        <SecretDialog title="New token" what="token" secret={made.client_token} onClose={() => setMade(undefined)}>
           <Facts
             of={[
               ['Accessor', <code className="break">{made.accessor}</code>],
@@ -71,12 +67,7 @@ export function Create() {
               ['TTL', made.lease_duration ? seconds(made.lease_duration) : 'never expires'],
             ]}
           />
-          <div className="buttons">
-            <Button look="primary" onPress={() => setMade(undefined)}>
-              Done
-            </Button>
-          </div>
-        </Dialog>
+        </SecretDialog>
       )}
     </div>
   )

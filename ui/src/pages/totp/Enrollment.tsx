@@ -1,7 +1,7 @@
 import type { TotpMade } from '../../api/generated'
 import { Button, Note } from '../../kit'
 import { Hidden } from '../../kit/Hidden'
-import { Card, Facts, Unsaved } from '../../kit/parts'
+import { Card, Facts } from '../../kit/parts'
 import '../secrets/requests.css'
 import './totp.css'
 
@@ -16,7 +16,7 @@ export function Enrollment({ of: { barcode, url }, onDone }: { of: TotpMade; onD
           <Note kind="warn">The QR code and the secret are shown only once. Anyone who has either one can generate this key’s one-time codes.</Note>
           <Facts
             of={[
-              ['Secret', <Hidden text={secret} what="secret" />],
+              ['Secret', <Hidden text={secret} what="secret" once />],
               ['URL', <Hidden text={url} what="URL" />],
             ]}
           />
@@ -27,7 +27,6 @@ export function Enrollment({ of: { barcode, url }, onDone }: { of: TotpMade; onD
           </div>
         </div>
       </div>
-      <Unsaved when>The QR code and the secret cannot be shown again.</Unsaved>
     </Card>
   )
 }

@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import type { TransitResult } from '../../api/generated'
 import { Button, CopyButton, Note } from '../../kit'
+import { ShownOnce } from '../../kit/leaving'
 import { fromBase64 } from './transit'
 
 /** The response of an operation. A plaintext is decoded, unless it is a data key, is binary, or `base64` is set. */
@@ -17,6 +18,7 @@ export function Results({ result, isDataKey, base64 }: { result: TransitResult; 
       )}
       {ciphertext && <Result name="Ciphertext" text={ciphertext} />}
       {plaintext !== undefined && <Result key={plaintext} secret name={name} text={decoded ?? plaintext} />}
+      {isDataKey && ciphertext && <ShownOnce secret={ciphertext} what="encrypted data key" />}
       {signature && <Result name="Signature" text={signature} />}
       {hmac && <Result name="HMAC" text={hmac} />}
     </div>

@@ -3,6 +3,7 @@ import { type Envelope, request } from '../../api/client'
 import type { TransitResult } from '../../api/generated'
 import type { May } from '../../api/useGrants'
 import { Check, Select, TextArea, TextField } from '../../kit'
+import { mayDiscard } from '../../kit/leaving'
 import { ActForm, Snippet, Tabs } from '../../kit/parts'
 import { useCommands } from '../engines/commands'
 import { dataKeyPath, type Input, type Operation, requestBody } from './operations'
@@ -41,6 +42,7 @@ function OperationForm({ mount, name, info, may, operation }: Props & { operatio
   const [result, setResult] = useState<TransitResult>()
   const path = id === 'datakey' ? dataKeyPath(name, reveal) : `${id}/${name}`
   const run = async () => {
+    if (id === 'datakey' && !(await mayDiscard())) return
     setResult(undefined)
     setResult((await request<Envelope<TransitResult>>('POST', mount + path, { body: requestBody(operation, input, info) })).data)
   }
