@@ -45,7 +45,7 @@ function findField(text: string, fields: FormField[]) {
   const named = (name?: string) => fields.find((f) => f.name === name)
   const mentioned = cause.toLowerCase().split(/[ ,]+/).filter(isDistinct).find(named)
   const quoted = fields.filter((f) => quotesValue(cause, f))
-  const requested = named(/: (?:set|restrict it with) (\w+)/.exec(text)?.[1])
+  const requested = named(/: (?:set|request a shorter|restrict it with) (\w+)/.exec(text)?.[1])
   return fields.find((f) => isSubject(text, f)) ?? named(mentioned) ?? (quoted.length === 1 ? quoted[0] : requested)
 }
 

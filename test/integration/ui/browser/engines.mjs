@@ -18,6 +18,7 @@ export async function described() {
   await both(page, 'described-engine')
 
   await request('Read code/{name}')
+  await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click()
   await page.getByLabel('Name', { exact: true }).fill('ada')
   await page.getByRole('button', { name: 'Read', exact: true }).click()
   const code = await answer.locator('dt:text-is("Code") + dd code').innerText()

@@ -5,11 +5,13 @@ import * as account from './account.mjs'
 import * as audit from './audit.mjs'
 import * as backup from './backup.mjs'
 import * as database from './database.mjs'
+import * as defaults from './defaults.mjs'
 import * as destroy from './destroy.mjs'
 import * as dotenv from './dotenv.mjs'
 import * as edits from './edits.mjs'
 import * as factors from './factors.mjs'
 import * as engines from './engines.mjs'
+import * as fieldErrors from './field-errors.mjs'
 import * as firstDay from './firstDay.mjs'
 import * as founding from './founding.mjs'
 import * as hard from './hard.mjs'
@@ -34,6 +36,7 @@ import * as seals from './seals.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
 import * as services from './services.mjs'
+import * as shownOnce from './shown-once.mjs'
 import * as ssh from './ssh.mjs'
 import * as start from './start.mjs'
 import * as totp from './totp.mjs'
@@ -216,6 +219,14 @@ const parts = {
     ['pki: ACME in a namespace', pkiEngine.acme],
     ['pki: what expires soon', pkiEngine.expiring],
     ['pki: forms have their own hints, and fit a phone', pkiEngine.forms],
+    ['forms: defaults of PKI', defaults.pki],
+    ['forms: the TTL limit of PKI', defaults.pkiLimit],
+    ['forms: defaults of SSH', defaults.ssh],
+    ['forms: defaults of auth methods', defaults.logins],
+    ['forms: errors at their fields', fieldErrors.atFields],
+    ['forms: secrets shown once, on pages', shownOnce.onPages],
+    ['forms: secrets shown once, in dialogs', shownOnce.inDialogs],
+    ['forms: renaming an issuer keeps input', shownOnce.renamedIssuer],
     ['pki: one right is enough', pkiRights.inRoot],
     ['pki: one right is enough, in a namespace', pkiRights.inNamespace],
     ['pki: operators with few rights', pkiRights.operators],

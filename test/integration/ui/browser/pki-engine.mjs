@@ -191,6 +191,7 @@ export const acme = () => withNamespace('pki-acme', (ns) => withCa('ca', async (
   equal((await read(`${ns}ca/eab?list=true`)).key_info[id].acme_directory, 'roles/web/acme/directory', 'the directory of the key')
   await both(page, 'pki-eab')
   await press(page, 'Close')
+  await confirm(page, 'Continue')
   await both(page, 'pki-acme')
   await page.setViewportSize({ width: 360, height: 1600 })
   await both(page, 'small-pki-acme-on')

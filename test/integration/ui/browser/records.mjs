@@ -42,7 +42,7 @@ const records = ({ accessor, method }) => [
     create: ['/secrets/r-db%2F/show/roles'], edit: ['/secrets/r-db%2F/show/roles/one'], change: ['Max TTL', '2h', { max_ttl: 7200 }] },
   { path: 'r-transit/keys/one', body: { auto_rotate_period: '90m', exportable: true }, create: ['/secrets/r-transit%2F/list/', 'button Create key'],
     edit: ['/secrets/r-transit%2F/show/one', 'tab Configuration'], change: ['Min encryption version', '1', { min_encryption_version: 1 }] },
-  { path: 'r-ssh/roles/signs', typed: 'signs', body: { key_type: 'ca', allow_host_certificates: true, allowed_domains: 'a, b', algorithm_signer: '', not_before_duration: 0,
+  { path: 'r-ssh/roles/signs', typed: 'signs', fill: { 'Allowed users': 'a' }, body: { key_type: 'ca', allow_host_certificates: true, allowed_domains: 'a, b', algorithm_signer: '', not_before_duration: 0,
     default_critical_options: { 'force-command': ' x ' }, allowed_user_key_lengths: { rsa: [3072, 4096] } },
     create: ['/secrets/r-ssh%2F/show/roles'], edit: ['/secrets/r-ssh%2F/show/roles/signs', 'tab Settings'], change: ['Max TTL', '2h', { max_ttl: 7200 }] },
   { path: 'r-ssh/roles/otp', body: { key_type: 'otp', default_user: 'a', cidr_list: '10.0.0.0/8', exclude_cidr_list: '10.1.0.0/16', port: 2222 },

@@ -79,7 +79,8 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
 
   const fields = current(schema).filter((f) => !(name && f === 'role_id'))
   const first = [...items.first, ...tokenFields].filter((f) => fields.includes(f))
-  const form = edits.of(schema, now ?? {})
+  // The server's default role type is oidc, even in a jwt method.
+  const form = edits.of(schema, now ?? { role_type: mount?.type })
   const may = allows(caps, name ? 'update' : 'create')
   const changed = () => client.invalidateQueries({ queryKey: ['auth'] })
   const save = async (guard: Guard) => {

@@ -1,17 +1,20 @@
 import type { Formed } from '../../api/answers'
 import { writeIn } from '../../api/client'
 import { PageHead, warn } from '../../kit'
+import type { Values } from '../../kit/fields'
 import { Allowed } from '../../kit/Settings'
 import { caHints } from './hints'
 import { useOpenIssuer, useProposeName } from './newIssuer'
 import { Back } from './parts'
 import { RequestForm, types } from './RequestForm'
-import { TtlLimit } from './TtlLimit'
+import { useTtlLimit } from './useTtlLimit'
 
 export function CreateRoot({ mount }: { mount: string }) {
   const propose = useProposeName(mount)
   const open = useOpenIssuer(mount)
-  const send = async (body: Formed) => {
+  const limit = useTtlLimit(mount)
+  const send = async (body: Formed, _guard: unknown, values: Values) => {
+    await limit.raise(values.ttl)
     const { data, warnings } = await writeIn('pki', mount, 'root/generate/internal', body)
     warn(warnings)
     await open(data.issuer_id)
@@ -32,8 +35,9 @@ export function CreateRoot({ mount }: { mount: string }) {
             hints={caHints}
             first={{ common_name: types.string, issuer_name: types.string, ttl: types.duration, key_type: types.keyType }}
             required={['common_name']}
-            propose={(typed) => ({ ttl: '87600h', issuer_name: propose(typed.common_name ?? '') })}
-            notes={(values) => <TtlLimit mount={mount} ttl={values.ttl ?? ''} />}
+            propose={(typed) => ({ ttl: typed.not_after ? '' : '87600h', issuer_name: propose(typed.common_name ?? '') })}
+            notes={(values) => limit.notice(values.ttl)}
+            disabled={limit.loading}
             send={send}
           />
         </div>

@@ -27,7 +27,8 @@ interface Props {
   propose?: (typed: Values) => Values
   /** Notes below the fields. */
   notes?: (values: Values) => ReactNode
-  send: (body: Formed, guard: Guard) => Promise<unknown>
+  disabled?: boolean
+  send: (body: Formed, guard: Guard, values: Values) => Promise<unknown>
 }
 
 /** The form of a request that stores no settings, such as issuing a certificate. */
@@ -41,7 +42,7 @@ export function RequestForm(props: Props) {
   )
 }
 
-function Form({ described, action, hints, first, required, propose, notes, send }: Props & { described: Schema }) {
+function Form({ described, action, hints, first, required, propose, notes, disabled, send }: Props & { described: Schema }) {
   const [typed, setTyped] = useState<Values>({})
   const skipped = [...alwaysSkipped, ...ignoredFields(described)]
   const fields = current(described).filter((name) => !skipped.includes(name))
@@ -50,11 +51,11 @@ function Form({ described, action, hints, first, required, propose, notes, send 
   const values = { ...initial(schema, {}), ...propose?.(typed), ...typed }
   const submit = async (guard: Guard) => {
     const sent = Object.entries(values).filter(([name]) => name === 'csr' || fields.includes(name))
-    await send(toBody(schema, Object.fromEntries(sent)), guard)
+    await send(toBody(schema, Object.fromEntries(sent)), guard, values)
     setTyped({})
   }
   return (
-    <ActForm action={action} unsaved={Object.keys(typed).length > 0} onSubmit={submit}>
+    <ActForm action={action} disabled={disabled} unsaved={Object.keys(typed).length > 0} onSubmit={submit}>
       {schema.properties.csr && <CsrInput value={values.csr ?? ''} onChange={(csr) => setTyped({ ...typed, csr })} />}
       <Fields schema={schema} values={values} onChange={(next) => setTyped({ ...typed, ...differing(next, values) })} first={shown} rest={fields} />
       {notes?.(values)}

@@ -4,12 +4,13 @@ import { writeIn } from '../../api/client'
 import type { PkiCertificateInfo } from '../../api/generated'
 import type { May } from '../../api/useGrants'
 import { warn } from '../../kit'
+import type { Values } from '../../kit/fields'
 import type { Guard } from '../../kit/guard'
 import { intermediateHints } from './hints'
 import { Issued } from './Issued'
 import { type Issuer, useRefresh } from './pki'
 import { RequestForm, types } from './RequestForm'
-import { TtlLimit } from './TtlLimit'
+import { useTtlLimit } from './useTtlLimit'
 
 export type SigningPath = `issuer/${string}/sign-intermediate` | 'root/sign-intermediate'
 
@@ -31,12 +32,14 @@ export async function signIntermediate(mount: string, path: SigningPath, body: F
 export function SignIntermediate({ mount, issuer, path }: { mount: string; issuer: Issuer; path: SigningPath }) {
   const refresh = useRefresh(mount)
   const [signed, setSigned] = useState<PkiCertificateInfo>()
-  const send = async (body: Formed, guard: Guard) => {
+  const limit = useTtlLimit(mount)
+  const send = async (body: Formed, guard: Guard, values: Values) => {
     await guard.confirm({
       title: `Sign a CA with ${issuer.label}?`,
       text: 'The owner of this CSR can then issue certificates that your clients trust. Roles do not restrict those certificates; only name constraints do.',
       action: 'Sign',
     })
+    await limit.raise(values.ttl)
     setSigned(await signIntermediate(mount, path, body))
     await refresh()
   }
@@ -51,8 +54,9 @@ export function SignIntermediate({ mount, issuer, path }: { mount: string; issue
           hints={intermediateHints}
           first={{ csr: types.string, ttl: types.duration, max_path_length: types.integer, permitted_dns_domains: types.list, use_csr_values: types.boolean }}
           required={['csr']}
-          propose={() => ({ ttl: '43800h', use_csr_values: 'true', max_path_length: '0' })}
-          notes={(values) => <TtlLimit mount={mount} ttl={values.ttl ?? ''} />}
+          propose={(typed) => ({ ttl: typed.not_after ? '' : '43800h', use_csr_values: 'true', max_path_length: '0' })}
+          notes={(values) => limit.notice(values.ttl)}
+          disabled={limit.loading}
           send={send}
         />
       </div>

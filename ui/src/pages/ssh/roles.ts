@@ -79,6 +79,7 @@ export function roleForm(type: KeyType, hosts: boolean): FormLayout {
   return {
     ...shared,
     first: ['allow_user_certificates', 'allow_host_certificates', 'allowed_users', 'default_user', 'ttl', 'max_ttl', ...domains],
+    needs: hosts ? [] : ['allowed_users'], // otherwise the role refuses even its default user
     skip: skip(ofPasswords),
     begin: { allow_user_certificates: true, default_extensions: { 'permit-pty': '' }, ttl: '30m' },
     hints: { ...common, ...ofCertificates },

@@ -1,0 +1,94 @@
+// The defaults of the create forms work together: each step fills in only what has no default, up to the first use.
+// database.mjs, services.mjs, totp.mjs, oidc-provider.mjs, access.mjs and methods.mjs cover the other engines and auth methods.
+import { X509Certificate } from 'node:crypto'
+import { click, fill, look, snippet, withMount } from './forms.mjs'
+import { api, check, enter, equal, keys, setting, tokenWith } from './lib.mjs'
+import { field, openForm } from './records.mjs'
+
+const certificate = async (page) => new X509Certificate(await snippet(page, 'Certificate'))
+const daysLeft = ({ validTo }) => Math.round((Date.parse(validTo) - Date.now()) / 86_400_000)
+const limitInDays = async (mount) => (await api('GET', `sys/mounts/${mount}/tune`)).data.max_lease_ttl / 86_400
+
+async function issueFrom(page, mount, ca) {
+  await click(page, 'link', `${mount}/`)
+  await click(page, 'link', 'Create role')
+  await fill(page, { Name: 'web', 'Allowed domains': 'example.com' })
+  await page.getByLabel('Allow subdomains').check()
+  await click(page, 'button', 'Create')
+  await fill(page, { 'Common name': 'app.example.com' })
+  await click(page, 'button', 'Issue')
+  check((await certificate(page)).verify(ca.publicKey), `the CA of ${mount} did not sign the certificate`)
+}
+
+export const pki = () => withMount('d-root', 'pki', () => withMount('d-int', 'pki', async () => {
+  const page = await enter(keys.root, '/secrets/d-root%2F/show/root')
+  await fill(page, { 'Common name': 'Root' })
+  await look(page, 'defaults-root')
+  await click(page, 'button', 'Create')
+  const root = await certificate(page)
+  equal(daysLeft(root), 3650, 'days of the root')
+  await issueFrom(page, 'd-root', root)
+
+  await api('POST', 'sys/mounts/d-root/tune', { max_lease_ttl: '768h' }) // as with an imported root
+  await openForm(page, ['/secrets/d-int%2F/show/intermediate'])
+  await fill(page, { 'Common name': 'Intermediate' })
+  await click(page, 'button', 'Generate CSR')
+  await page.getByLabel('Sign with').selectOption({ label: 'root in d-root/' })
+  await click(page, 'button', 'Sign and import')
+  const intermediate = await certificate(page)
+  equal([daysLeft(intermediate), await limitInDays('d-int')], [1825, 32], 'days of the intermediate, and the limit of its engine')
+  await issueFrom(page, 'd-int', intermediate)
+}))
+
+/** The limit stays if the user declines or lacks the right, and the form says what follows. */
+export const pkiLimit = () => withMount('d-limit', 'pki', async () => {
+  const rules = { 'd-limit/*': ['update'] }
+  for (const [token, notice] of [
+    [keys.root, 'will expire after only 32 d'],
+    [await tokenWith({ ...rules, 'sys/mounts/d-limit/tune': ['read'] }, 'reads-limit'), 'Ask an administrator to raise'],
+    [await tokenWith(rules), 'could not be checked'],
+  ]) {
+    const page = await enter(token, '/secrets/d-limit%2F/show/root')
+    await fill(page, { 'Common name': 'Root' })
+    if (token === keys.root) await page.getByLabel('Raise the limit').uncheck()
+    await page.getByText(notice).waitFor()
+    await click(page, 'button', 'Create')
+    equal([daysLeft(await certificate(page)), await limitInDays('d-limit')], [32, 32], notice)
+  }
+})
+
+export const ssh = () => withMount('d-ssh', 'ssh', async () => {
+  await api('POST', 'd-ssh/config/ca', { key_type: 'ed25519' })
+  const page = await enter(keys.root, '/secrets/d-ssh%2F/show/roles')
+  await fill(page, { Name: 'web', 'Default user': 'ubuntu' })
+  await click(page, 'button', 'Create')
+  await page.getByText('Allowed users is required.').waitFor()
+  await field(page, 'Allowed users').fill('ubuntu')
+  await click(page, 'button', 'Create')
+  await click(page, 'tab', 'Issue a key')
+  await click(page, 'button', 'Issue')
+  await page.getByText('Your certificate').waitFor()
+})
+
+export async function logins() {
+  const page = await enter(keys.root, '/auth')
+  const { config, jwt } = setting.kubernetes
+  for (const [type, settings, role, token] of [
+    ['jwt', { 'Public keys': setting.jwt.key }, { 'User claim': 'sub', 'Allowed audiences': 'strongroom' }, setting.jwt.token],
+    ['kubernetes', { 'Kubernetes host': config.kubernetes_host, 'Kubernetes CA certificate': config.kubernetes_ca_cert, 'Reviewer token': config.token_reviewer_jwt },
+      { 'Service accounts': 'default', 'Kubernetes namespaces': 'app' }, jwt],
+  ]) {
+    await api('POST', `sys/auth/d-${type}`, { type })
+    await openForm(page, [`/auth/d-${type}`, 'tab Configuration'])
+    await fill(page, settings)
+    await click(page, 'button', 'Save configuration')
+    await page.getByText('Configuration saved').waitFor()
+    await openForm(page, [`/auth/d-${type}/role/create`])
+    await fill(page, { Name: 'app', ...role })
+    await click(page, 'button', 'Create')
+    await page.getByText('app saved.').waitFor()
+    const { auth } = await api('POST', `auth/d-${type}/login`, { role: 'app', jwt: token }, '')
+    await api('DELETE', `identity/entity/id/${auth.entity_id}`)
+    await api('DELETE', `sys/auth/d-${type}`)
+  }
+}
