@@ -74,8 +74,8 @@ export function wrongField(problem: unknown, fields: FormField[]): FieldError | 
   const field = findField(text, fields)
   if (!field) return undefined
   const message = withLabels(text, field, fields)
-  // Capitalizing the user's own input would misquote it.
-  return new FieldError(field.name, field.value && message.startsWith(`${field.value} `) ? message : sentence(message))
+  // Capitalizing a value would misquote it.
+  return new FieldError(field.name, /^\S+ is not a valid value/.test(message) ? message : sentence(message))
 }
 
 const sentence = (text: string) => capital(text) + (/[.!?]$/.test(text) ? '' : '.')

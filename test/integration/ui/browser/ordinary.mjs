@@ -21,6 +21,8 @@ async function getCredentials(page) {
   await click(page, 'button', 'Get credentials')
   const lease = await fact(page, 'Lease').innerText()
   equal((await api('POST', 'sys/leases/lookup', { lease_id: lease })).data.id, lease, 'the lease')
+  await click(page, 'button', 'Copy password')
+  await page.getByText('Password copied').waitFor()
 }
 
 async function issueCertificate(page) {
@@ -28,6 +30,7 @@ async function issueCertificate(page) {
   await click(page, 'button', 'Issue')
   const files = { 'root.pem': (await read('pki/cert/ca')).certificate, 'shop.pem': await block(page, 'Certificate') }
   openssl('verify -CAfile root.pem -verify_hostname shop.example.com shop.pem', files)
+  await click(page, 'button', 'Download private key')
 }
 
 async function encrypt(page) {

@@ -75,6 +75,7 @@ async function checkSurroundings(page, ns, mount, name) {
   const command = await page.getByRole('group').filter({ hasText: 'vault write' }).last().innerText()
   check(command.includes(`vault write ${ns && `-namespace=${ns.slice(0, -1)} `}${mount}/`), `the command: ${command}`)
   await page.getByRole('link', { name: `${mount}/` }).click()
+  if (isPki) await confirm(page, 'Leave') // the private key was not saved
   await field(page, isPki ? 'Role name' : 'Key name').waitFor()
   equal(await page.getByText(/denied|no access/i).count(), 0, 'denials on the engine’s page')
   await both(page, `pki-unlisted-${mount}`)

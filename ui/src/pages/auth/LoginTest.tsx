@@ -36,12 +36,13 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
       </p>
       <ActForm action="Test" disabled={!chosen || !jwt.trim()} onSubmit={test}>
         {roles && roles.length > 0 ? (
-          <Select label="Role" value={chosen} onChange={setRole} options={roles.map((r) => ({ value: r, label: r }))} />
+          <Select label="Role" field="role" value={chosen} onChange={setRole} options={roles.map((r) => ({ value: r, label: r }))} />
         ) : (
-          <TextField label="Role" value={role} onChange={setRole} code />
+          <TextField label="Role" field="role" value={role} onChange={setRole} code />
         )}
         <TextArea
           label={kubernetes ? 'Service account token' : 'Token'}
+          field="jwt"
           hint={
             kubernetes ? (
               <>

@@ -7,6 +7,7 @@ import type { Confirmed } from '../../api/permits'
 import { useMay } from '../../api/queries'
 import type { Fields } from '../../api/records'
 import { Button, Confirm, capital, Empty, PageHead, toast } from '../../kit'
+import { mayDiscard } from '../../kit/leaving'
 import { seconds, type TabOf, Tabs, Trail } from '../../kit/parts'
 import { type FormLayout, Settings } from '../../kit/Settings'
 import { type Collection, engineKey, engineTrail, linksOf, record } from './records'
@@ -94,7 +95,7 @@ function DeleteButton({ mount, of, name }: { mount: string; of: Collection; name
   }
   return (
     <>
-      <Button icon="trash" onPress={() => setAsking(true)}>
+      <Button icon="trash" onPress={async () => (await mayDiscard()) && setAsking(true)}>
         Delete
       </Button>
       {asking && (

@@ -5,6 +5,7 @@ import type { MfaapiEnforcementInfo } from '../../api/generated'
 import { mounts } from '../../api/queries'
 import { Check, Dialog, TextField, toast } from '../../kit'
 import { differing } from '../../kit/fields'
+import { useField } from '../../kit/inputs'
 import { ActForm } from '../../kit/parts'
 import { Pick } from '../identity/Pick'
 import { called, kinds, methods } from './factors'
@@ -45,14 +46,22 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
         {!rule && <TextField label="Name" field="name" value={name} onChange={setName} code autoFocus required />}
         <Checks
           label="Any of these methods"
+          field="mfa_method_ids"
           value={lists.mfa_method_ids}
           onChange={set('mfa_method_ids')}
           options={known.map((m) => [m.id, `${kinds[m.type]}: ${called(m)}`])}
         />
         <p className="muted">The rule applies to a login that matches an entry in any of the lists below.</p>
-        <Checks label="Types of auth methods" value={lists.auth_method_types} onChange={set('auth_method_types')} options={types.map((t) => [t, t])} />
+        <Checks
+          label="Types of auth methods"
+          field="auth_method_types"
+          value={lists.auth_method_types}
+          onChange={set('auth_method_types')}
+          options={types.map((t) => [t, t])}
+        />
         <Checks
           label="Auth methods"
+          field="auth_method_accessors"
           value={lists.auth_method_accessors}
           onChange={set('auth_method_accessors')}
           options={accessors.map(([path, m]) => [m.accessor ?? '', path])}
@@ -64,26 +73,33 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
   )
 }
 
-/** Several of a few. */
+/** A checkbox for each option. */
 function Checks({
   label,
+  field,
   value,
   onChange,
   options,
 }: {
   label: string
+  field: string
   value: string[]
   onChange: (ids: string[]) => void
   options: [id: string, label: string][]
 }) {
+  const { wrapper, control, apiName, notes } = useField({ label, field })
   return (
-    <fieldset className="stack-s">
-      <legend className="label">{label}</legend>
+    <fieldset {...wrapper} aria-label={label} aria-describedby={control['aria-describedby']}>
+      <div className="field-head">
+        <span className="label">{label}</span>
+        {apiName}
+      </div>
       {options.map(([id, text]) => (
         <Check key={id} checked={value.includes(id)} onChange={(on) => onChange(on ? [...value, id] : value.filter((v) => v !== id))}>
           {text}
         </Check>
       ))}
+      {notes}
     </fieldset>
   )
 }

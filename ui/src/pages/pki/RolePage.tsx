@@ -5,6 +5,7 @@ import { remove } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { useGrants } from '../../api/useGrants'
 import { Button, Confirm, Empty, Loading, PageHead } from '../../kit'
+import { mayDiscard } from '../../kit/leaving'
 import { Tabs } from '../../kit/parts'
 import { type Collection, engineKey, overviewLink, record } from '../engines/records'
 import { Back } from './parts'
@@ -69,7 +70,7 @@ function DeleteRole({ mount, name }: { mount: string; name: string }) {
   const [asking, ask] = useState(false)
   return (
     <>
-      <Button icon="trash" onPress={() => ask(true)}>
+      <Button icon="trash" onPress={async () => (await mayDiscard()) && ask(true)}>
         Delete
       </Button>
       {asking && (

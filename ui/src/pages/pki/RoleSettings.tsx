@@ -27,15 +27,15 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
       replaces
       first={[
         'allowed_domains',
-        'issuer_ref',
         'allow_subdomains',
         'allow_bare_domains',
-        'ttl',
-        'max_ttl',
-        'key_type',
-        'key_bits',
         'allow_ip_sans',
         'allow_any_name',
+        'ttl',
+        'max_ttl',
+        'issuer_ref',
+        'key_type',
+        'key_bits',
       ]}
       skip={['name', 'backend', 'no_store_metadata']}
       tall={(field) => field === 'policy_identifiers'} // a single line would join the OIDs into one
