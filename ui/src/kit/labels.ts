@@ -40,7 +40,7 @@ export const labels = new Map(
     secret_id_num_uses: 'Uses per secret ID',
     service_account_jwt: 'Service account token',
     skew: 'Allowed clock skew',
-    tls_ca: 'CA certificate',
+    tls_ca: 'TLS CA certificate',
     tls_skip_verify: 'Skip TLS verification',
     token_bound_cidrs: 'Networks that may use the token',
     token_explicit_max_ttl: 'Hard limit on the token’s lifetime',
