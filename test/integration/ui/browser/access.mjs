@@ -289,6 +289,7 @@ export async function transit() {
   equal(await datakey.panel.getByText('Key, in base64').count(), 0, 'keys that were shown unasked')
   await datakey.form.getByText('Also show the key in plain text').click()
   await datakey.run()
+  await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click() // the first data key was not saved
   await datakey.panel.getByRole('button', { name: 'Show the key' }).click()
   equal((await api('POST', 'transit/decrypt/orders', { ciphertext: await datakey.text(/^vault:v2:/) })).data.plaintext, await datakey.text(/^[A-Za-z0-9+/=]+$/), 'the data key')
   await both(page, 'transit-datakey')
