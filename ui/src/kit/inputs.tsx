@@ -22,9 +22,9 @@ export function useField({ label, field, hint, problem: ownProblem }: FieldProps
   const problem = ownProblem ?? (wrong?.field === field ? wrong?.message : undefined)
   return {
     wrapper: { className: 'field', 'data-field': field, 'data-label': label },
-    control: { id, 'aria-invalid': !!problem, 'aria-describedby': [problem && `${id}-problem`, hint && `${id}-hint`].filter(Boolean).join(' ') || undefined },
+    control: { id, 'aria-invalid': !!problem, 'aria-describedby': [hint && `${id}-hint`, problem && `${id}-problem`].filter(Boolean).join(' ') || undefined },
     // A record's name is usually part of the path, not a parameter.
-    apiName: field && field !== 'name' && <code className="api-name">{field}</code>,
+    apiName: field && field !== 'name' && <span className="api-name">{field}</span>,
     notes: (
       <>
         {problem && (

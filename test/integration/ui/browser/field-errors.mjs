@@ -40,7 +40,7 @@ export const atFields = () => withCa('errors', async () => {
     const error = await page.locator('main').getByRole('alert').innerText()
     check(want.test(error), `the error is: ${error}`)
     const got = await input.evaluate((e) => ({
-      error: e.ariaDescribedByElements?.[0]?.textContent,
+      error: e.ariaDescribedByElements?.at(-1)?.textContent,
       name: e.closest('.field').querySelector('.api-name')?.textContent ?? '',
       focused: e === document.activeElement,
       columns: new Set([...e.form.querySelectorAll('.field')].filter((f) => f.checkVisibility()).map((f) => f.getBoundingClientRect().left)).size,
