@@ -127,7 +127,7 @@ export async function described() {
   await page.getByLabel('Name', { exact: true }).fill('ann')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
   await eventually(() => page.getByRole('alert').allInnerTexts(), ['Password is required.'], 'what is wrong')
-  await eventually(() => password.evaluate((e) => [e.required, e.ariaInvalid, e.closest('.form-grid').querySelector('input') === e]), [true, 'true', true], 'its field')
+  await eventually(() => password.evaluate((e) => [e.required, e.ariaInvalid, e.form.querySelectorAll('input')[1] === e]), [true, 'true', true], 'its field, right after the name')
   await page.getByLabel('Token TTL', { exact: true }).fill('soon')
   await password.fill('pw')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
@@ -135,7 +135,7 @@ export async function described() {
   await page.getByText(/more settings/).click()
   await page.getByLabel('Token type', { exact: true }).selectOption('batch')
   await page.setViewportSize({ width: 360, height: 720 })
-  await eventually(() => page.locator('.form-grid').first().evaluate((e) => getComputedStyle(e).gridTemplateColumns.split(' ').length), 1, 'columns in a narrow window')
+  await eventually(() => page.locator('.form-grid .field').evaluateAll((all) => new Set(all.map((e) => e.getBoundingClientRect().left)).size), 1, 'columns in a narrow window')
   await both(page, 'small-form')
 }
 
