@@ -3,6 +3,8 @@ package discovery
 import (
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // How well the last segment of a name matches the query, best first.
@@ -11,6 +13,8 @@ const (
 	startsWithWord
 	containsWord
 	matchesElsewhere
+	typoInName
+	typoElsewhere
 	ranks
 )
 
@@ -38,7 +42,9 @@ func (r *ranking) collector(s source) func(name string) {
 		if !ok {
 			return
 		}
-		r.total++
+		if rank < typoInName {
+			r.total++
+		}
 		if len(r.byRank[rank]) < r.limit {
 			item.Name = strings.Clone(name)
 			r.byRank[rank] = append(r.byRank[rank], item)
@@ -50,7 +56,7 @@ func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 	rank = matchesElsewhere
 	for _, word := range r.words {
 		if !strings.Contains(path, word) && !strings.Contains(" "+kind+" ", " "+word+" ") {
-			return 0, false
+			return r.rankWithTypos(path, kind)
 		}
 		switch name, wanted := lastSegment(path), lastSegment(word); {
 		case name == wanted:
@@ -64,12 +70,36 @@ func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 	return rank, true
 }
 
+// rankWithTypos allows one typo in each word. After the first exact match, nobody needs a guess.
+func (r *ranking) rankWithTypos(path, kind string) (rank int, ok bool) {
+	if r.total > 0 {
+		return 0, false
+	}
+	rank = typoElsewhere
+	for _, word := range r.words {
+		if !strings.Contains(path, word) && word != kind && !spelling.MatchesWithTypo(path, word) && !spelling.MatchesWithTypo(kind, word) {
+			return 0, false
+		}
+		if spelling.MatchesWithTypo(lastSegment(path), lastSegment(word)) {
+			rank = typoInName
+		}
+	}
+	return rank, true
+}
+
 func lastSegment(path string) string {
 	path = strings.TrimSuffix(path, "/")
 	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
-func (r *ranking) best() []Item {
-	all := append([]Item{}, slices.Concat(r.byRank[:]...)...)
+func (r *ranking) results() SearchResults {
+	if r.total == 0 {
+		return SearchResults{Results: []Item{}, Similar: r.best(r.byRank[typoInName:])}
+	}
+	return SearchResults{Results: r.best(r.byRank[:typoInName]), Total: r.total}
+}
+
+func (r *ranking) best(byRank [][]Item) []Item {
+	all := slices.Concat(byRank...)
 	return all[:min(len(all), r.limit)]
 }

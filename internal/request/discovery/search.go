@@ -25,6 +25,7 @@ const (
 // SearchResults is the response of sys/internal/ui/search.
 type SearchResults struct {
 	Results    []Item `json:"results" help:"The results, with the best matches first."`
+	Similar    []Item `json:"similar,omitempty" help:"If there are no results, the names that match with one typo in each word."`
 	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
 	Incomplete bool   `json:"incomplete" help:"Whether the search skipped some names. A warning gives the reason."`
 }
@@ -72,7 +73,9 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 			return nil, err
 		}
 	}
-	resp.Data = SearchResults{Results: matches.best(), Total: matches.total, Incomplete: resp.Warnings != nil}
+	found := matches.results()
+	found.Incomplete = resp.Warnings != nil
+	resp.Data = found
 	return resp, nil
 }
 

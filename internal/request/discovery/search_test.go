@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/request/discovery"
 )
 
 func TestSearch(t *testing.T) {
@@ -33,6 +34,31 @@ func TestSearch(t *testing.T) {
 			t.Errorf("accepted %.40s", body)
 		}
 	}
+}
+
+func TestSearchForgivesATypo(t *testing.T) {
+	s := start(t)
+	s.create("old/a/stripe/key", "old/b/stripe", "old/c/strife", "old/zürich", "pki/roles/web")
+	similar := func(token, query string) (paths []string) {
+		found := s.Must(token, engine.Update, "sys/internal/ui/search", fmt.Sprintf(`{"query": %q}`, query)).Data.(discovery.SearchResults)
+		if found.Total != len(found.Results) || found.Total > 0 && found.Similar != nil {
+			t.Errorf("%s: matches and guesses are mixed: %+v", query, found)
+		}
+		for _, item := range found.Similar {
+			paths = append(paths, pathOf(item))
+		}
+		return paths
+	}
+	for _, query := range []string{"stirpe", "strpe", "strippe", "strype", "TSRIPE", "xtripe", "stripes"} {
+		expect(t, query, similar(s.Root, query), "old/a/stripe/", "old/b/stripe", "old/a/stripe/key")
+	}
+	for query, want := range map[string][]string{
+		"zurich": {"old/zürich"}, "web rloe": {"pki/roles/web"}, "b/stirpe": {"old/b/stripe"},
+		"strife": nil, "wbe": nil, "stirep": nil, // an exact match, too short, and two typos
+	} {
+		expect(t, query, similar(s.Root, query), want...)
+	}
+	expect(t, "few rights", similar(s.token("old/b/* list"), "stirpe"), "old/b/stripe")
 }
 
 func TestSearchFindsOneAmong100000(t *testing.T) {

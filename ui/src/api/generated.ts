@@ -574,6 +574,8 @@ export interface components {
             incomplete: boolean;
             /** @description The results, with the best matches first. */
             results: components["schemas"]["DiscoveryItem"][];
+            /** @description If there are no results, the names that match with one typo in each word. */
+            similar?: components["schemas"]["DiscoveryItem"][];
             /** @description Number of matches, including those beyond the limit. */
             total: number;
         };
