@@ -15,8 +15,8 @@ export interface NavEntry {
   orRead?: string
   /** The page is about the whole cluster, so only the root namespace has it. */
   rootOnly?: boolean
-  /** Tabs that the search finds, by ID. */
-  tabs?: Record<string, string>
+  /** Other words that the search finds it by. Tabs and tasks are in search/tasks.ts. */
+  keywords?: string
 }
 
 /** What the side of every page lists. A page adds its line here. */
@@ -24,36 +24,44 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
   {
     section: 'Use',
     entries: [
-      { label: 'Start', to: '/', icon: 'home', key: 'h' },
-      { label: 'Secrets', to: '/secrets', icon: 'key', key: 's' },
+      { label: 'Start', to: '/', keywords: 'home dashboard', icon: 'home', key: 'h' },
+      { label: 'Secrets', to: '/secrets', keywords: 'engines mounts', icon: 'key', key: 's' },
     ],
   },
   {
     section: 'Access',
     entries: [
+      { label: 'Policies', to: '/policies', keywords: 'acl permissions', icon: 'shield', key: 'p', path: 'sys/policies/acl', needs: 'list' },
+      { label: 'Auth methods', to: '/auth', keywords: 'login sign-in sso enable add create users', icon: 'user', key: 'm', path: 'sys/auth', needs: 'read' },
       {
-        label: 'Policies',
-        to: '/policies',
-        icon: 'shield',
-        key: 'p',
-        path: 'sys/policies/acl',
+        label: 'Entities and groups',
+        to: '/identity',
+        keywords: 'identity entity people aliases merge',
+        icon: 'people',
+        key: 'i',
+        path: 'identity/entity/id',
         needs: 'list',
-        tabs: { access: 'Check access', review: 'Review', passwords: 'Passwords' },
       },
-      { label: 'Auth methods', to: '/auth', icon: 'user', key: 'm', path: 'sys/auth', needs: 'read' },
-      { label: 'Entities and groups', to: '/identity', icon: 'people', key: 'i', path: 'identity/entity/id', needs: 'list' },
-      { label: 'Second factors', to: '/factors', icon: 'lock', key: 'f', path: 'identity/mfa/method', needs: 'list' },
       {
-        label: 'OIDC provider',
-        to: '/oidc',
-        icon: 'out',
-        key: 'o',
-        path: 'identity/oidc/client',
+        label: 'Second factors',
+        to: '/factors',
+        keywords: 'mfa 2fa two-factor multi-factor passkeys webauthn',
+        icon: 'lock',
+        key: 'f',
+        path: 'identity/mfa/method',
         needs: 'list',
-        tabs: { client: 'Clients', provider: 'Providers', assignment: 'Assignments', scope: 'Scopes', key: 'Keys' },
       },
-      { label: 'Tokens and leases', to: '/tokens', icon: 'clock', key: 't', path: 'auth/token/lookup-accessor', needs: 'update' },
-      { label: 'Namespaces', to: '/namespaces', icon: 'folder', key: 'n', path: 'sys/namespaces', needs: 'list' },
+      { label: 'OIDC provider', to: '/oidc', icon: 'out', key: 'o', path: 'identity/oidc/client', needs: 'list' },
+      {
+        label: 'Tokens and leases',
+        to: '/tokens',
+        keywords: 'lookup renew revoke',
+        icon: 'clock',
+        key: 't',
+        path: 'auth/token/lookup-accessor',
+        needs: 'update',
+      },
+      { label: 'Namespaces', to: '/namespaces', keywords: 'tenants', icon: 'folder', key: 'n', path: 'sys/namespaces', needs: 'list' },
     ],
   },
   {
@@ -68,12 +76,20 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
         needs: 'read',
         orRead: 'sys/metrics/history',
         rootOnly: true,
-        tabs: { health: 'Health', nodes: 'Nodes', snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
       },
       { label: 'Recover', to: '/recover', icon: 'undo', key: 'r', path: 'sys/storage/raft/snapshot-load', needs: 'list' },
-      { label: 'Kubernetes', to: '/kubernetes', icon: 'wheel', key: 'k', path: 'sys/kubernetes/consumers', needs: 'read' },
-      { label: 'Quotas', to: '/quotas', icon: 'chart', key: 'q', path: 'sys/quotas/rate-limit', needs: 'list', rootOnly: true },
-      { label: 'Audit', to: '/audit', icon: 'list', key: 'a', path: 'sys/internal/audit/search', needs: 'read', tabs: { devices: 'Devices' } },
+      { label: 'Kubernetes', to: '/kubernetes', keywords: 'k8s operator sync', icon: 'wheel', key: 'k', path: 'sys/kubernetes/consumers', needs: 'read' },
+      {
+        label: 'Quotas',
+        to: '/quotas',
+        keywords: 'rate limits throttle',
+        icon: 'chart',
+        key: 'q',
+        path: 'sys/quotas/rate-limit',
+        needs: 'list',
+        rootOnly: true,
+      },
+      { label: 'Audit', to: '/audit', keywords: 'logs history', icon: 'list', key: 'a', path: 'sys/internal/audit/search', needs: 'read' },
     ],
   },
 ]

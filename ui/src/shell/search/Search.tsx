@@ -32,7 +32,8 @@ export function Search() {
     const result = found.results[Math.max(selected - 1, 0)]
     if (!entered || (open && !result && found.searching)) return
     setEntered(false)
-    if (!open || !result) return
+    const mayMissExact = found.guessed && (found.error || found.warning)
+    if (!open || !result || (mayMissExact && selected === 0)) return
     close()
     void navigate(result.link)
   })
@@ -58,7 +59,7 @@ export function Search() {
         aria-expanded={open && count > 0}
         aria-controls={listId}
         aria-activedescendant={open && found.results[selected - 1] ? optionId(selected) : undefined}
-        placeholder={open ? 'Secrets, policies, roles and pages' : 'Search'}
+        placeholder={open ? 'Secrets, policies, roles, pages and tasks' : 'Search'}
         value={text}
         onChange={(e) => change(e.target.value)}
         onFocus={() => setOpen(true)}
@@ -97,6 +98,7 @@ function status({ results, total, warning, searching, error }: Found) {
   if (searching) return 'Searching…'
   if (error) return `Only pages and mounts were searched. ${explain(error).what}`
   if (warning) return warning
+  if (total === 0 && results.length > 0) return 'No exact match. These have a similar spelling.'
   if (total === 0) return 'No matches in this namespace. The search covers only names that your token can see.'
   return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found`
 }

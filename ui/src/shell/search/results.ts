@@ -4,25 +4,33 @@ import { useEffect, useState } from 'react'
 import { write } from '../../api/client'
 import { type Mounts, mounts } from '../../api/queries'
 import { type Item, itemLink } from '../../pages/usable/usable'
-import { type NavEntry, useNavEntries } from '../nav'
+import { useNavEntries } from '../nav'
+import { matchesWithTypo, startsWord } from './match'
+import { useTasks } from './tasks'
 
 export interface Result {
   text: string
   kind: string
   link: LinkProps
+  keywords?: string
 }
 
 /** Milliseconds between the last key and the request. */
 const debounce = 150
 
-const account: Result = { text: 'Your account: password and second factors', kind: 'page', link: { to: '/account' } }
+const page = ({ label, to, tab, keywords }: { label: string; to: string; tab?: string; keywords?: string }): Result => ({
+  text: label,
+  kind: 'page',
+  link: { to: to as LinkProps['to'], search: tab ? { tab } : undefined },
+  keywords,
+})
 
-const page = (entry: NavEntry): Result => ({ text: entry.label, kind: 'page', link: { to: entry.to as LinkProps['to'] } })
+type Matcher = (result: Result, word: string) => boolean
 
-const tabs = (entry: NavEntry) =>
-  Object.entries(entry.tabs ?? {}).map(
-    ([tab, label]): Result => ({ text: `${entry.label}: ${label}`, kind: 'page', link: { ...page(entry).link, search: { tab } } }),
-  )
+const byName: Matcher = ({ text, kind }, word) =>
+  (kind === 'page' ? startsWord(text.toLowerCase(), word) : text.toLowerCase().includes(word)) || kind.split(' ').includes(word)
+const byKeyword: Matcher = (result, word) => byName(result, word) || startsWord(result.keywords ?? '', word)
+const withTypo: Matcher = (result, word) => byKeyword(result, word) || matchesWithTypo(`${result.text.toLowerCase()} ${result.keywords ?? ''}`, word)
 
 function mountResults(all: Mounts | undefined): Result[] {
   const engines = Object.entries(all?.secret ?? {}).filter(([, m]) => m.type !== 'system' && m.type !== 'identity')
@@ -42,7 +50,8 @@ function itemResult(item: Item): Result {
 /** Matches pages and mounts in the browser, and everything else on the server. Without a query, it returns the pages. */
 export function useResults(query: string) {
   const entries = useNavEntries()
-  const { data: mounted } = useQuery({ ...mounts, enabled: query !== '' })
+  const tasks = useTasks(entries, query !== '')
+  const mounted = useQuery({ ...mounts, enabled: query !== '' })
   const [sent, setSent] = useState('')
   useEffect(() => {
     const timer = setTimeout(() => setSent(query), debounce)
@@ -55,14 +64,22 @@ export function useResults(query: string) {
     gcTime: 0,
     refetchOnWindowFocus: false,
   })
-  const words = query.toLowerCase().split(/\s+/)
-  const candidates = query ? [...entries.map(page), account, ...mountResults(mounted), ...entries.flatMap(tabs)] : entries.map(page)
-  const local = candidates.filter((r) => words.every((w) => r.text.toLowerCase().includes(w) || r.kind.split(' ').includes(w)))
+  const words = query.toLowerCase().split(/\s+(?:(?:an?|the)\s+)?/) // "revoke a token" needs no "a"
+  const candidates = query ? [...entries.map(page), ...mountResults(mounted.data), ...tasks.allowed.map(page)] : entries.map(page)
+  const matching = (matcher: Matcher) => candidates.filter((result) => words.every((word) => matcher(result, word)))
+  const loading = query !== '' && (tasks.isLoading || mounted.isLoading)
+  const searching = loading || (query !== '' && !data && !error)
+  const named = loading ? [] : matching(byName)
+  // Weaker matches wait for the server and follow its results. So Enter never opens one too early, and no row moves under the selection.
+  const related = searching ? [] : matching(byKeyword).filter((result) => !named.includes(result))
+  const exact = searching ? named : [...named, ...(data?.data.results ?? []).map(itemResult), ...related]
+  const guessed = !searching && exact.length === 0
   return {
-    results: [...local, ...(data?.data.results ?? []).map(itemResult)],
-    total: local.length + (data?.data.total ?? 0),
+    results: guessed ? [...matching(withTypo), ...(data?.data.similar ?? []).map(itemResult)] : exact,
+    total: named.length + related.length + (data?.data.total ?? 0),
+    guessed,
     warning: data?.warnings?.[0],
-    searching: query !== '' && !data && !error,
+    searching,
     error,
   }
 }
