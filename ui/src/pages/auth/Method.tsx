@@ -1,10 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, useParams } from '@tanstack/react-router'
-import { useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay, useNamespace } from '../../api/queries'
-import { Badge, capital, counted, Empty, Icon, Loading, Note, openFirstRow, PageHead, Problem, SearchField, Table } from '../../kit'
+import { Badge, capital, counted, Empty, Icon, Loading, Note, PageHead, Problem } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
+import { FilteredTable } from '../lists/FilteredTable'
+import { summaryColumns } from '../lists/summaryColumns'
 import { Unlisted } from '../usable/Unlisted'
 import { useMayCreate } from '../usable/usable'
 import { Config } from './Config'
@@ -45,7 +46,7 @@ function Shown({ at }: { at: string }) {
           ...(kind.items ?? []).map((items) => ({
             id: items.path,
             label: capital(items.many),
-            show: () => <List key={items.path} at={at} items={items} />,
+            show: () => <List key={items.path} at={at} type={mount.type} items={items} />,
           })),
           mayConfig && { id: 'config', label: 'Configuration', show: () => <Config at={at} type={mount.type} /> },
           kind.login && { id: 'test', label: 'Test a sign-in', show: () => <LoginTest at={at} type={mount.type} /> },
@@ -77,13 +78,12 @@ function Shown({ at }: { at: string }) {
   )
 }
 
-function List({ at, items }: { at: string; items: Items }) {
+function List({ at, type, items }: { at: string; type: string; items: Items }) {
   const path = `auth/${at}/${items.path}`
   const { data, error, refetch } = useQuery(itemNames(path))
-  const [filter, setFilter] = useState('')
   const mayCreate = useMayCreate(`auth/${at}/`, items.path)
   const create = mayCreate && (
-    <Link className="button primary" to="/auth/$mount/$of/create" params={{ mount: at, of: items.path }} data-create>
+    <Link className="button primary small" to="/auth/$mount/$of/create" params={{ mount: at, of: items.path }} data-create>
       <Icon name="plus" />
       Create {items.one}
     </Link>
@@ -97,41 +97,21 @@ function List({ at, items }: { at: string; items: Items }) {
     )
   if (error) return <Problem error={error} retry={() => void refetch()} />
   if (!data) return <Loading />
-  const rows = data.filter((n) => n.toLowerCase().includes(filter.trim().toLowerCase()))
+  const link = ({ name }: { name: string }) => (
+    <Link className="break" to="/auth/$mount/$of/edit/$name" params={{ mount: at, of: items.path, name }}>
+      {name}
+    </Link>
+  )
   return (
-    <div className="stack">
-      <div className="spread">
-        {data.length > 8 ? (
-          <div className="grow">
-            <SearchField label={`Filter ${counted(data.length, items.one, items.many)}`} value={filter} onChange={setFilter} onKeyDown={openFirstRow} />
-          </div>
-        ) : (
-          <span />
-        )}
-        {data.length > 0 && create}
-      </div>
-      <div className="card">
-        <Table
-          label={items.many}
-          rows={rows}
-          id={(n) => n}
-          empty={
-            <Empty icon="user" title={data.length > 0 ? 'No matches' : `No ${items.many} yet`}>
-              {data.length === 0 && create}
-            </Empty>
-          }
-          columns={[
-            {
-              head: 'Name',
-              cell: (n) => (
-                <Link className="break" to="/auth/$mount/$of/edit/$name" params={{ mount: at, of: items.path, name: n }}>
-                  {n}
-                </Link>
-              ),
-            },
-          ]}
-        />
-      </div>
-    </div>
+    <Card title={counted(data.length, items.one, items.many)} flush actions={create}>
+      <FilteredTable
+        label={items.many}
+        one={items.one}
+        rows={data.map((name) => ({ name }))}
+        id={(row) => row.name}
+        empty={<Empty icon="user" title={`No ${items.many} yet`} />}
+        columns={[{ head: 'Name', cell: link }, ...summaryColumns(`auth/${type}/${items.path}`, path, ['auth'])]}
+      />
+    </Card>
   )
 }

@@ -108,11 +108,19 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
         }}
       >
         {types ? (
-          <Select label="Type" value={type} onChange={setType} options={types.auth.map((t) => ({ value: t, label: t }))} hint={kinds[type]?.about} />
+          <Select
+            label="Type"
+            field="type"
+            value={type}
+            onChange={setType}
+            options={types.auth.map((t) => ({ value: t, label: t }))}
+            hint={kinds[type]?.about}
+          />
         ) : (
           error && (
             <TextField
               label="Type"
+              field="type"
               value={type}
               onChange={setType}
               hint={kinds[type]?.about ?? 'Your token is not allowed to list the auth method types that this server supports.'}
@@ -120,8 +128,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
             />
           )
         )}
-        <TextField label="Path" hint={`Mount path. Default: ${type}/`} value={path} onChange={setPath} code />
-        <TextField label="Description" value={description} onChange={setDescription} />
+        <TextField label="Path" field="path" hint={`Mount path. Default: ${type}/`} value={path} onChange={setPath} code />
+        <TextField label="Description" field="description" value={description} onChange={setDescription} />
       </ActForm>
     </Dialog>
   )

@@ -1,18 +1,21 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { isForbidden } from '../../api/errors'
-import { type Column, Empty, Icon, Loading, Problem, Table } from '../../kit'
+import { mounts } from '../../api/queries'
+import { type Column, Empty, Icon, Loading, Problem } from '../../kit'
 import { Card } from '../../kit/parts'
+import { FilteredTable } from '../lists/FilteredTable'
+import { summaryColumns } from '../lists/summaryColumns'
 import { Unlisted } from '../usable/Unlisted'
 import { useMayCreate, useUsable } from '../usable/usable'
-import { type Collection, linksOf, recordNames } from './records'
+import { type Collection, engineKey, linksOf, recordNames } from './records'
 
 interface Props<Row> {
   mount: string
   of: Collection
   /** Hides the list if the token has no rule for its records. */
   optional?: boolean
-  /** Columns after the name. */
+  /** Columns after the name and the summary. */
   columns?: Column<Row>[]
 }
 interface Named {
@@ -37,6 +40,8 @@ export function RecordTable<Row extends Named>({
 }: Props<Row> & { rows: { data: Row[] | undefined; error: unknown; refetch: () => unknown } }) {
   const mayCreate = useMayCreate(mount, of.id, of.createNeeds)
   const usable = useUsable(mount, of.id)
+  const type = useQuery(mounts).data?.secret[mount]?.type
+  const summary = summaryColumns(`${type}/${of.id}`, mount + of.id, engineKey(mount))
   if (optional && isForbidden(error) && !mayCreate && !usable?.length) return null
   const { page } = linksOf(mount, of)
   const create = (
@@ -62,7 +67,14 @@ export function RecordTable<Row extends Named>({
           {isForbidden(error) ? <Unlisted mount={mount} collection={of.id} one={of.one} /> : <Problem error={error} retry={() => void refetch()} />}
         </div>
       ) : data ? (
-        <Table label={of.many} rows={data} id={(row) => row.name} empty={empty} columns={[{ head: 'Name', cell: link }, ...columns]} />
+        <FilteredTable
+          one={of.one}
+          label={of.many}
+          rows={data}
+          id={(row) => row.name}
+          empty={empty}
+          columns={[{ head: 'Name', cell: link }, ...summary, ...columns]}
+        />
       ) : (
         <Loading />
       )}
