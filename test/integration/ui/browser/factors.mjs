@@ -141,7 +141,7 @@ export async function administration() {
   await page.getByLabel('Codes: <i>Acme</i>').check()
   await page.getByRole('button', { name: 'Save' }).click()
   await page.getByRole('alert').filter({ hasText: 'Choose who the rule applies to' }).waitFor()
-  const { name: called } = (await api('GET', `identity/entity/id/${entity}`)).data
+  const called = 'barbara (people)'
   await page.getByLabel('Add to entities').selectOption(called)
   await both(page, 'second-factor-rule')
   await page.getByRole('button', { name: 'Save' }).click()

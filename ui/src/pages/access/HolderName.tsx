@@ -1,20 +1,36 @@
 import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { Holder } from '../../api/generated'
-import { type Mounts, mounts } from '../../api/queries'
+import { type Mounts, mounts, useNamespace } from '../../api/queries'
 import { Badge } from '../../kit'
 import { policyLink, RecordLink } from '../../kit/RecordLink'
 import { kinds } from '../auth/methods'
+import { EntityName } from '../identity/EntityName'
+import { isGenerated } from '../identity/labels'
 
 /** A policy, role, group, entity or token, with a link to its page and who is behind it. */
 export function HolderName({ holder }: { holder: Holder }) {
   const { data } = useQuery({ ...mounts, refetchOnMount: false })
+  const local = useNamespace() === (holder.namespace ?? '').replace(/\/$/, '')
+  const entity = (name: string, id?: string) =>
+    local && isGenerated(name) ? (
+      <EntityName id={id} name={name}>
+        {name}
+      </EntityName>
+    ) : (
+      name
+    )
   return (
     <div className="break">
       <Badge>{holder.kind}</Badge>{' '}
       <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, data?.auth ?? {})}>
-        {holder.kind === 'token' && holder.name === 'token' ? '(no name)' : holder.name}
+        {holder.kind === 'entity'
+          ? entity(holder.name, holder.path.split('/').at(-1))
+          : holder.kind === 'token' && holder.name === 'token'
+            ? '(no name)'
+            : holder.name}
       </RecordLink>
+      {holder.entity && <div className="small muted">entity {entity(holder.entity)}</div>}
       {details(holder).map((line) => (
         <div key={line} className="small muted">
           {line}
@@ -24,13 +40,12 @@ export function HolderName({ holder }: { holder: Holder }) {
   )
 }
 
-function details({ kind, path, namespace, subjects, via, entity, tokens = 0, accessor }: Holder): string[] {
+function details({ kind, path, namespace, subjects, via, tokens = 0, accessor }: Holder): string[] {
   return [
     kind === 'role' && path,
     namespace && `in namespace ${namespace}`,
     subjects?.length && `for ${subjects.join(', ')}`,
     via?.length && `via ${via.join(', ')}`,
-    entity && `entity ${entity}`,
     accessor && (tokens > 1 ? `${tokens} tokens, one with accessor ${accessor}` : `accessor ${accessor}`),
   ].filter((line): line is string => !!line)
 }

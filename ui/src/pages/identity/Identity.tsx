@@ -4,8 +4,10 @@ import { useState } from 'react'
 import { write } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { NameTaken } from '../../api/records'
-import { Badge, Button, counted, Dialog, Empty, openFirstRow, PageHead, SearchField, Select, Table, TextField } from '../../kit'
-import { ActForm, Loaded, Tabs } from '../../kit/parts'
+import { Button, counted, Dialog, Empty, PageHead, Select, TextField } from '../../kit'
+import { ActForm, Card, Loaded, Tabs } from '../../kit/parts'
+import { FilteredTable } from '../lists/FilteredTable'
+import { Tags } from '../lists/Tags'
 import { hasName, named, type Of } from './identity'
 
 /** Who callers are, beyond their tokens. */
@@ -36,70 +38,46 @@ const texts = {
 
 function List({ of }: { of: Of }) {
   const found = useQuery(named(of))
-  const [filter, setFilter] = useState('')
   const [creating, create] = useState(false)
   const mayCreate = useMay(`identity/${of}`, 'update')
-  const data = found.data ?? []
-  const wanted = filter.trim().toLowerCase()
-  const rows = data.filter((r) => `${r.name} ${r.id} ${(r.aliases ?? []).map((a) => a.name).join(' ')}`.toLowerCase().includes(wanted))
+  const [many, about] = texts[of]
+  const createButton = (
+    <Button small look="primary" icon="plus" onPress={() => create(true)} data-create>
+      Create {of}
+    </Button>
+  )
   return (
     <Loaded of={found}>
-      {() => (
-        <div className="stack">
-          <div className="spread">
-            <div className="grow">
-              <SearchField label={`Filter ${counted(data.length, of, texts[of][0])}`} value={filter} onChange={setFilter} onKeyDown={openFirstRow} />
-            </div>
-            {mayCreate && (
-              <Button look="primary" icon="plus" onPress={() => create(true)} data-create>
-                Create {of}
-              </Button>
-            )}
-          </div>
-          <div className="card">
-            <Table
-              label={texts[of][0]}
-              rows={rows.slice(0, 500)}
-              id={(r) => r.id}
-              empty={
-                <Empty icon="people" title={filter ? 'No matches' : `No ${texts[of][0]} yet`}>
-                  <p>{texts[of][1]}</p>
-                </Empty>
-              }
-              columns={[
-                {
-                  head: 'Name',
-                  cell: (r) =>
-                    of === 'entity' ? (
-                      <Link className="break" to="/identity/entity/$id" params={{ id: r.id }}>
-                        {r.name}
-                      </Link>
-                    ) : (
-                      <Link className="break" to="/identity/group/$id" params={{ id: r.id }}>
-                        {r.name}
-                      </Link>
-                    ),
-                },
-                of === 'entity'
-                  ? {
-                      head: 'Aliases',
-                      cell: (r) => (
-                        <span className="row">
-                          {r.aliases?.map((a) => (
-                            <Badge key={a.id}>
-                              {a.name} at {a.mount_path}
-                            </Badge>
-                          ))}
-                        </span>
-                      ),
-                    }
-                  : { head: 'Members', cell: (r) => r.num_member_entities ?? 0 },
-              ]}
-            />
-          </div>
-          {rows.length > 500 && <p className="small muted">Showing the first 500 of {rows.length.toLocaleString('en')}. Filter to see the others.</p>}
+      {(rows) => (
+        <Card title={counted(rows.length, of, many)} flush actions={mayCreate && createButton}>
+          <FilteredTable
+            label={many}
+            one={of}
+            minRowsToFilter={0}
+            rows={rows}
+            id={(r) => r.id}
+            text={(r) => [r.label, r.name, r.id, ...(r.aliases ?? []).map((a) => a.name)].join(' ')}
+            empty={
+              <Empty icon="people" title={`No ${many} yet`}>
+                <p>{about}</p>
+              </Empty>
+            }
+            columns={[
+              {
+                head: 'Name',
+                cell: (r) => (
+                  <Link className="break" to={`/identity/${of}/$id`} params={{ id: r.id }}>
+                    {r.label}
+                  </Link>
+                ),
+              },
+              of === 'entity'
+                ? { head: 'Aliases', cell: (r) => <Tags values={(r.aliases ?? []).map((a) => `${a.name} at ${a.mount_path || 'a disabled method'}`)} /> }
+                : { head: 'Members', cell: (r) => r.num_member_entities ?? 0 },
+            ]}
+          />
           {creating && <Create of={of} onClose={() => create(false)} />}
-        </div>
+        </Card>
       )}
     </Loaded>
   )
@@ -126,10 +104,11 @@ function Create({ of, onClose }: { of: Of; onClose: () => void }) {
           void navigate(of === 'entity' ? { to: '/identity/entity/$id', params: { id: data.id } } : { to: '/identity/group/$id', params: { id: data.id } })
         }}
       >
-        <TextField label="Name" value={name} onChange={setName} autoFocus required />
+        <TextField label="Name" field="name" value={name} onChange={setName} autoFocus required />
         {of === 'group' && (
           <Select
             label="Kind"
+            field="type"
             value={type}
             onChange={setType}
             options={[

@@ -11,6 +11,7 @@ import { differing } from '../../kit/fields'
 import { ActForm, Card, Facts, Loaded, Trail } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { type Entity, type Group, hasAlias, isGroup, lines, named, type Of, one, pairs, words } from './identity'
+import { isGenerated, labelOf } from './labels'
 import { Pick } from './Pick'
 
 export function EntityPage() {
@@ -45,7 +46,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
     <div>
       <PageHead
         above={<Trail steps={[{ label: 'Entities and groups', link: { to: '/identity' } }]} />}
-        title={it.name}
+        title={labelOf(it)}
         about={
           <span className="row">
             {isGroup(it) ? <Badge>{it.type}</Badge> : it.disabled && <Badge kind="bad">disabled</Badge>}
@@ -73,9 +74,9 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
       </div>
       {ask === 'delete' && (
         <Confirm
-          title={`Delete ${it.name}?`}
+          title={`Delete ${labelOf(it)}?`}
           action="Delete"
-          typed={it.name}
+          typed={labelOf(it)}
           onClose={() => setAsk(undefined)}
           run={async (confirmed) => {
             await remove(path, confirmed)
@@ -126,18 +127,25 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
         }}
       >
         <div className="form-grid">
-          <TextField label="Name" value={name} onChange={setName} />
+          <TextField
+            label="Name"
+            field="name"
+            hint={isGenerated(it.name) && 'The server generated this name. Until you change it, the UI shows the login name instead.'}
+            value={name}
+            onChange={setName}
+          />
           <TextArea
             label="Policies"
+            field="policies"
             hint="One per line. These policies apply in addition to a token’s own policies."
             value={policies}
             onChange={setPolicies}
             rows={2}
             code
           />
-          <TextArea label="Metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
-          {internal && <Pick label="Member entities" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
-          {internal && <Pick label="Member groups" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
+          <TextArea label="Metadata" field="metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
+          {internal && <Pick label="Member entities" field="member_entity_ids" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
+          {internal && <Pick label="Member groups" field="member_group_ids" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
         </div>
         {of === 'entity' && (
           <Check checked={disabled} onChange={setDisabled}>
@@ -197,9 +205,10 @@ function AliasForm({
           onClose()
         }}
       >
-        <Select label="Auth method" value={accessor} onChange={setChosen} options={methods} />
+        <Select label="Auth method" field="mount_accessor" value={accessor} onChange={setChosen} options={methods} />
         <TextField
           label="Name in the auth method"
+          field="name"
           hint="For example a username, the UID of a service account, a role ID or a group name."
           value={name}
           onChange={setName}
@@ -208,6 +217,7 @@ function AliasForm({
         {of === 'entity' && (
           <TextArea
             label="Alias metadata"
+            field="custom_metadata"
             hint="key=value, one per line. Policy templates can use this metadata."
             value={metadata}
             onChange={setMetadata}
@@ -362,7 +372,7 @@ function Groups({ it }: { it: Entity }) {
 function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; onDone: () => Promise<void> }) {
   const [from, setFrom] = useState<string[]>([])
   return (
-    <Dialog title={`Merge into ${into.name}`} onClose={onClose}>
+    <Dialog title={`Merge into ${labelOf(into)}`} onClose={onClose}>
       <ActForm
         action="Merge"
         look="danger"
@@ -370,7 +380,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
         disabled={from.length === 0}
         onSubmit={async (guard) => {
           const confirmed = await guard.confirm({
-            title: `Merge ${from.length} ${from.length === 1 ? 'entity' : 'entities'} into ${into.name}?`,
+            title: `Merge ${from.length} ${from.length === 1 ? 'entity' : 'entities'} into ${labelOf(into)}?`,
             text: 'The entities that you selected are deleted, along with their policies and metadata. This cannot be undone.',
             action: 'Merge',
           })
@@ -383,7 +393,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
         <p className="muted">
           The selected entities are deleted, and their aliases and group memberships move to this entity. The policies of the deleted entities are not copied.
         </p>
-        <Pick label="Entities to merge" of="entity" value={from} onChange={setFrom} without={into.id} />
+        <Pick label="Entities to merge" field="from_entity_ids" of="entity" value={from} onChange={setFrom} without={into.id} />
       </ActForm>
     </Dialog>
   )

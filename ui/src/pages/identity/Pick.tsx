@@ -1,29 +1,38 @@
 import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { Badge, Button, Select, TextField } from '../../kit'
+import { useField } from '../../kit/inputs'
 import { named, type Of } from './identity'
 
-/** Chooses several entities or groups by name. */
-export function Pick({
-  label,
-  of,
-  value,
-  onChange,
-  without,
-  disabled,
-}: {
+const maxOptions = 300
+
+interface Props {
   label: string
+  field?: string
   of: Of
   value: string[]
   onChange: (ids: string[]) => void
   without?: string
   disabled?: boolean
-}) {
-  const { data = [] } = useQuery(named(of))
-  const nameOf = (id: string) => data.find((n) => n.id === id)?.name ?? id
-  const left = data.filter((n) => n.id !== without && !value.includes(n.id))
+}
+
+/** Chooses several entities or groups by name, or by ID if they cannot be listed. */
+export function Pick({ label, field, of, value, onChange, without, disabled }: Props) {
+  const { data = [], error, isPending } = useQuery(named(of))
+  const { wrapper, apiName, notes } = useField({ label, field })
+  const [filter, setFilter] = useState('')
+  const labels = new Map(data.map((n) => [n.id, n.label]))
+  const nameOf = (id: string) => labels.get(id) ?? id
+  const taken = new Set([without, ...value])
+  const left = data.filter((n) => !taken.has(n.id) && `${n.label} ${n.name} ${n.id}`.toLowerCase().includes(filter.trim().toLowerCase()))
+  const prompt =
+    left.length > maxOptions ? `Add one of the first ${maxOptions}…` : left.length > 0 || isPending ? 'Add…' : filter ? 'No matches' : 'Nothing left to add'
   return (
-    <div className="stack-s">
-      <span className="label">{label}</span>
+    <div {...wrapper}>
+      <div className="field-head">
+        <span className="label">{label}</span>
+        {apiName}
+      </div>
       {value.length > 0 && (
         <div className="pick">
           {value.map((id) =>
@@ -38,8 +47,18 @@ export function Pick({
           )}
         </div>
       )}
+      {!disabled && data.length > maxOptions && (
+        <TextField
+          label={`Filter ${label.toLowerCase()}`}
+          hideLabel
+          placeholder="Filter by name or ID"
+          value={filter}
+          onChange={setFilter}
+          onKeyDown={(e) => e.key === 'Enter' && e.preventDefault()}
+        />
+      )}
       {!disabled &&
-        (data.length > 300 ? (
+        (error ? (
           <AddById label={label} onAdd={(id) => onChange([...value, id])} />
         ) : (
           <Select
@@ -47,9 +66,10 @@ export function Pick({
             hideLabel
             value=""
             onChange={(id) => id && onChange([...value, id])}
-            options={[{ value: '', label: left.length ? 'Add…' : 'Nothing left to add' }, ...left.map((n) => ({ value: n.id, label: n.name }))]}
+            options={[{ value: '', label: prompt }, ...left.slice(0, maxOptions).map((n) => ({ value: n.id, label: n.label }))]}
           />
         ))}
+      {notes}
     </div>
   )
 }

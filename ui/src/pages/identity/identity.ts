@@ -1,7 +1,9 @@
-import { queryOptions } from '@tanstack/react-query'
+import { type QueryClient, queryOptions } from '@tanstack/react-query'
 import { read, write } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
 import type { SysEntityInfo, SysEntityListed, SysGroupInfo, SysGroupListed } from '../../api/generated'
+import { allows, capabilities } from '../../api/queries'
+import { isGenerated, isOpaque, withLabels } from './labels'
 
 export type { SysEntityInfo as Entity, SysGroupInfo as Group } from '../../api/generated'
 export type Of = 'entity' | 'group'
@@ -11,17 +13,32 @@ export type Named = { id: string } & Pick<SysEntityListed, 'name'> & Partial<Sys
 async function listNamed(of: Of, signal?: AbortSignal): Promise<Named[]> {
   try {
     const { data } = await read(`identity/${of}/id`, { query: { list: true }, signal })
-    return Object.entries(data.key_info)
-      .map(([id, about]) => ({ ...about, id }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1))
+    return Object.entries(data.key_info).map(([id, about]) => ({ ...about, id }))
   } catch (e) {
     if (isMissing(e)) return []
     throw e
   }
 }
 
-/** All entities, or groups, by name. */
-export const named = (of: Of) => queryOptions({ queryKey: ['identity', of], queryFn: ({ signal }) => listNamed(of, signal) })
+/** The list of entities lacks the metadata of aliases. */
+async function listAliases(client: QueryClient, signal: AbortSignal) {
+  const path = 'identity/entity-alias/id'
+  const granted = await client.fetchQuery(capabilities([path]))
+  return allows(granted[path], 'list') ? (await read(path, { query: { list: true }, signal })).data.key_info : undefined
+}
+
+/** All entities or groups, sorted by label. An application keeps its stored name if the aliases cannot be listed. */
+export const named = (of: Of) =>
+  queryOptions({
+    queryKey: ['identity', of],
+    queryFn: async ({ signal, client }) => {
+      const all = await listNamed(of, signal)
+      const needsMetadata = all.some((it) => isGenerated(it.name) && it.aliases?.some(isOpaque))
+      const aliases = needsMetadata ? await listAliases(client, signal).catch(() => undefined) : undefined
+      return withLabels(all.map((it) => ({ ...it, aliases: it.aliases?.map((a) => ({ ...a, metadata: aliases?.[a.id]?.metadata })) })))
+    },
+  })
+
 /** An entity, or a group. */
 export const one = (of: Of, id: string) =>
   queryOptions({ queryKey: ['identity', of, id], queryFn: async ({ signal }) => (await read(`identity/${of}/id/${id}`, { signal })).data })
