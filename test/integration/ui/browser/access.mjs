@@ -143,7 +143,7 @@ export async function tokens() {
   await page.getByRole('tab', { name: 'All tokens' }).click()
   const row = page.getByRole('row').filter({ hasText: accessor })
   await row.or(page.getByRole('button', { name: 'Show more' })).first().waitFor()
-  await page.getByLabel(/^Filter the accessors/).fill(accessor)
+  await page.getByLabel('Filter by name or accessor').fill(accessor)
   await row.getByText(/^in (59 minutes|1 hour)$/).waitFor()
   check(/\btoken\s+app\s+default\s/.test(await row.innerText()), `the token in the list: ${await row.innerText()}`)
   await both(page, 'tokens')
@@ -188,7 +188,7 @@ export async function identity() {
   const page = await enter(keys.root, '/identity')
   await page.getByText('ada at auth/userpass/').waitFor()
   await both(page, 'entities')
-  const name = (await api('GET', `identity/entity/id/${ada.entity_id}`)).data.name
+  const name = 'ada (userpass)'
   await page.getByRole('tab', { name: 'Groups' }).click()
   await page.getByRole('button', { name: 'Create group' }).click()
   await page.getByRole('dialog').getByLabel('Name').fill('operators')

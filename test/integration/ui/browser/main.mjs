@@ -39,6 +39,8 @@ import * as services from './services.mjs'
 import * as shownOnce from './shown-once.mjs'
 import * as ssh from './ssh.mjs'
 import * as start from './start.mjs'
+import * as summaries from './summaries.mjs'
+import * as tasks from './tasks.mjs'
 import * as totp from './totp.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
@@ -195,8 +197,12 @@ const parts = {
     ['account: authenticator app', account.authenticator],
     ['search: from the header', search.header],
     ['search: input stays with its record', search.namesake],
+    ['search: tasks and typos', tasks.tasksAndTypos],
     ['links: namespace and tab', links.shared],
     ['lists: details and selection', lists.selection],
+    ['lists: policies and bindings', summaries.roles],
+    ['lists: people by name', summaries.people],
+    ['lists: filter all tokens', summaries.tokens],
     ['ssh: from an empty engine to a login', ssh.firstLogin],
     ['ssh: import and delete the CA', ssh.importedCa],
     ['ssh: one-time passwords', ssh.passwords],

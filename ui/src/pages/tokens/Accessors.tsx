@@ -1,109 +1,94 @@
-import { queryOptions, useInfiniteQuery, useQueries } from '@tanstack/react-query'
 import { useState } from 'react'
-import { list, write } from '../../api/client'
-import type { SysTokenInfo } from '../../api/generated'
-import { useMay } from '../../api/queries'
-import { Badge, Button, Empty, Loading, Problem, SearchField, Table } from '../../kit'
+import { explain } from '../../api/errors'
+import { Badge, Button, type Column, capital, counted, Note, SearchField, Table, TextField } from '../../kit'
+import { Loaded } from '../../kit/parts'
 import { When } from '../../kit/When'
-import { pageSize } from './tokens'
+import { Tags } from '../lists/Tags'
+import { policiesOf } from './tokens'
+import { type TokenRow, useTokenSearch } from './useTokenSearch'
 
-// The server lists accessors alone: what tokens are is asked of each that is shown, so few are at once.
-const step = 20
-const about = (accessor: string) =>
-  queryOptions({
-    queryKey: ['tokens', 'about', accessor],
-    retry: false,
-    staleTime: 60_000,
-    queryFn: async ({ signal }) => (await write('auth/token/lookup-accessor', { accessor }, { signal })).data,
-  })
+type Search = ReturnType<typeof useTokenSearch>
 
-interface Row {
-  accessor: string
-  data?: SysTokenInfo
-  error?: unknown
-}
+const details: Column<TokenRow>[] = [
+  {
+    head: 'Name',
+    cell: ({ token, owner }) =>
+      token ? (
+        <div className="break">
+          {owner ?? (token.display_name || token.path)}
+          {owner && <div className="small muted">{token.display_name}</div>}
+        </div>
+      ) : (
+        <Badge kind="warn">failed to load</Badge>
+      ),
+  },
+  { head: 'Policies', cell: ({ token }) => token && <Tags values={policiesOf(token)} /> },
+  { head: 'Expires', cell: ({ token }) => token && (token.expire_time ? <When at={token.expire_time} /> : 'never') },
+]
 
-/** All tokens there are, by their accessors. */
-export function Accessors({ onOpen }: { onOpen: (accessor: string) => void }) {
-  const [filter, setFilter] = useState('')
-  const found = useInfiniteQuery({
-    queryKey: ['tokens', 'accessors'],
-    initialPageParam: '',
-    queryFn: ({ pageParam, signal }) => list('auth/token/accessors', { query: { limit: pageSize, after: pageParam || undefined }, signal }),
-    getNextPageParam: (last) => (last.length === pageSize ? last.at(-1) : undefined),
-  })
-  const mayLook = useMay('auth/token/lookup-accessor', 'update')
-  const [most, setMost] = useState(step)
-  const all = found.data?.pages.flat() ?? []
-  const fitting = all.filter((a) => a.toLowerCase().includes(filter.trim().toLowerCase()))
-  const shown = fitting.slice(0, most)
-  const known = useQueries({ queries: mayLook ? shown.map(about) : [] })
-  if (found.error) return <Problem error={found.error} retry={() => void found.refetch()} />
-  if (!found.data) return <Loading />
-  const rows = shown.map((accessor, i) => ({ accessor, ...known[i] }))
-  const more = () => {
-    setMost(most + step)
-    if (fitting.length < most + step && found.hasNextPage) void found.fetchNextPage()
-  }
+/** The service tokens of the namespace, filtered by name and policy. */
+export function Accessors({ mayLookUp, onOpen }: { mayLookUp: boolean; onOpen: (accessor: string) => void }) {
+  const [name, setName] = useState('')
+  const [policy, setPolicy] = useState('')
+  const search = useTokenSearch(name.trim(), policy.trim(), mayLookUp)
+  const open = ({ accessor }: TokenRow) => (
+    <button type="button" className="link mono" onClick={() => onOpen(accessor)}>
+      {accessor}
+    </button>
+  )
   return (
     <div className="stack">
-      <SearchField
-        label={`Filter the accessors of ${all.length.toLocaleString('en')}${found.hasNextPage ? ' or more' : ''} tokens`}
-        value={filter}
-        onChange={setFilter}
-      />
-      <div className="card">
-        <Table
-          label="Accessors of tokens"
-          rows={rows}
-          id={(r) => r.accessor}
-          empty={
-            <Empty icon="clock" title="No matches">
-              <p>None of the accessors loaded so far contains “{filter}”.</p>
-            </Empty>
-          }
-          columns={[
-            {
-              head: 'Accessor',
-              cell: (r) => (
-                <button type="button" className="link mono" onClick={() => onOpen(r.accessor)}>
-                  {r.accessor}
-                </button>
-              ),
-            },
-            ...(mayLook
-              ? [
-                  {
-                    head: 'Name',
-                    cell: (r: Row) =>
-                      r.data ? <span className="break">{r.data.display_name || r.data.path}</span> : r.error ? <span className="muted">expired</span> : '…',
-                  },
-                  {
-                    head: 'Policies',
-                    cell: (r: Row) =>
-                      r.data && (
-                        <span className="row">
-                          {[...new Set([...r.data.policies, ...(r.data.identity_policies ?? [])])].map((p) => (
-                            <Badge key={p}>{p}</Badge>
-                          ))}
-                        </span>
-                      ),
-                  },
-                  { head: 'Expires', cell: (r: Row) => r.data && (r.data.expire_time ? <When at={r.data.expire_time} /> : 'never') },
-                ]
-              : []),
-          ]}
-        />
-        {(fitting.length > most || found.hasNextPage) && (
-          <div className="card-body">
-            <div>
-              <Button busy={found.isFetchingNextPage} onPress={more}>
-                Show more
-              </Button>
+      {!mayLookUp && <Note>Your token may not look up other tokens, so their names and policies are hidden.</Note>}
+      <Failures {...search} />
+      <Loaded of={search.query}>
+        {() => (
+          <div className="card">
+            <div className="list-bar">
+              <SearchField label={mayLookUp ? 'Filter by name or accessor' : 'Filter by accessor'} value={name} onChange={setName} />
+              {mayLookUp && <TextField label="Filter by policy" hideLabel placeholder="Filter by policy" value={policy} onChange={setPolicy} />}
+            </div>
+            {search.rows.length > 0 && (
+              <Table label="Tokens" rows={search.rows} id={(row) => row.accessor} columns={[...(mayLookUp ? details : []), { head: 'Accessor', cell: open }]} />
+            )}
+            <div className="list-bar">
+              <span className="small muted" role="status">
+                {status(search, (name + policy).trim() !== '')}
+              </span>
+              {(search.matches > search.rows.length || search.query.hasNextPage) && (
+                <Button small busy={search.searching} onPress={search.more}>
+                  {search.matches > search.rows.length ? 'Show more' : 'Keep searching'}
+                </Button>
+              )}
             </div>
           </div>
         )}
-      </div>
+      </Loaded>
     </div>
   )
+}
+
+function Failures({ failed, ownersError, retry, searching }: Search) {
+  const error = failed[0]?.error ?? ownersError
+  if (!error) return null
+  return (
+    <Note kind="warn">
+      <div className="spread">
+        <span>
+          The result is incomplete: {failed.length > 0 ? counted(failed.length, 'token') : 'the names of entities'} could not be read.{' '}
+          {capital(explain(error).what)}
+        </span>
+        <Button small busy={searching} onPress={retry}>
+          Try again
+        </Button>
+      </div>
+    </Note>
+  )
+}
+
+function status({ query, rows, matches, read, failed, searching }: Search, filtered: boolean) {
+  const checked = counted(read - failed.length, 'token')
+  if (searching) return `Searching… ${checked} checked so far.`
+  if (!filtered) return `Showing ${rows.length} of ${query.hasNextPage ? 'at least ' : ''}${counted(read, 'token')}.`
+  const found = counted(matches, 'match', 'matches')
+  return query.hasNextPage || query.error || failed.length > 0 ? `${found} in the ${checked} checked so far. There may be more.` : `${found} in all ${checked}.`
 }

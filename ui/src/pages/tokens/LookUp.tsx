@@ -1,13 +1,17 @@
+import { useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { write } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import type { SysTokenInfo } from '../../api/generated'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Confirm, CopyButton, Problem, SecretField, Segments, TextField, toast } from '../../kit'
+import { Button, Confirm, CopyButton, Problem, SecretField, Segments, TextField, toast } from '../../kit'
 import { ActForm, Card, Facts, seconds } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 import { When } from '../../kit/When'
+import { EntityName } from '../identity/EntityName'
+import { Tags } from '../lists/Tags'
 import { Tester } from '../policies/Tester'
+import { policiesOf } from './tokens'
 
 /** What a token is, by itself or by its accessor: the accessor is no secret and allows nothing. */
 export function LookUp({ given }: { given: string }) {
@@ -18,6 +22,7 @@ export function LookUp({ given }: { given: string }) {
   const [found, setFound] = useState<SysTokenInfo>()
   const [ending, end] = useState(false)
   const act = useAct()
+  const client = useQueryClient()
   const mayRenew = useMay('auth/token/renew-accessor', 'update')
   const mayRevoke = useMay('auth/token/revoke-accessor', 'update')
   const look = async (accessor?: string) => {
@@ -25,6 +30,7 @@ export function LookUp({ given }: { given: string }) {
     const answer =
       by === 'token' && !accessor ? await write('auth/token/lookup', { token: value }) : await write('auth/token/lookup-accessor', { accessor: value })
     setFound(answer.data)
+    client.setQueryData(['tokens', 'about', answer.data.accessor], answer.data)
   }
   // biome-ignore lint/correctness/useExhaustiveDependencies: it was chosen in the list: there is nothing more to ask
   useEffect(() => {
@@ -103,19 +109,20 @@ export function LookUp({ given }: { given: string }) {
                   <CopyButton text={t.accessor} what="accessor" />
                 </span>,
               ],
-              [
-                'Policies',
-                <span className="row">
-                  {[...new Set([...t.policies, ...(t.identity_policies ?? [])])].map((p) => (
-                    <Badge key={p}>{p}</Badge>
-                  ))}
-                </span>,
-              ],
+              ['Policies', <Tags values={policiesOf(t)} />],
               ['Issued by', <code className="break">{t.path}</code>],
               ['Role', t.role],
               ['Type', t.type],
               ['Namespace', t.namespace_path],
-              ['Entity', t.entity_id && <code>{t.entity_id}</code>],
+              [
+                'Entity',
+                t.entity_id && (
+                  <span className="row">
+                    <EntityName id={t.entity_id} />
+                    <code className="break">{t.entity_id}</code>
+                  </span>
+                ),
+              ],
               ['Created', <When at={t.creation_time * 1000} />],
               [
                 'Expires',
@@ -157,6 +164,7 @@ export function LookUp({ given }: { given: string }) {
             await write('auth/token/revoke-accessor', { accessor: t.accessor }, confirmed)
             setFound(undefined)
             setText('')
+            void client.invalidateQueries({ queryKey: ['tokens', 'accessors'] })
             toast('Revoked.')
           }}
         >

@@ -8,9 +8,10 @@ import { Create } from './Create'
 import { Leases } from './Leases'
 import { LookUp } from './LookUp'
 
-/** What was lent, and to whom. */
+/** Looks up, lists, creates and revokes tokens and leases. */
 export default function Tokens() {
   const mayList = useMay('auth/token/accessors', 'list', 'sudo')
+  const mayLookUp = useMay('auth/token/lookup-accessor', 'update')
   const mayLeases = useMay('sys/leases/lookup/auth', 'list', 'sudo')
   const mayCreate = useMay('auth/token/create', 'update')
   const [, setTab] = useLinkedTab()
@@ -27,6 +28,7 @@ export default function Tokens() {
             label: 'All tokens',
             show: () => (
               <Accessors
+                mayLookUp={mayLookUp}
                 onOpen={(a) => {
                   setAccessor(a)
                   setTab('lookup')
