@@ -24,7 +24,7 @@ export function useField({ label, field, hint, problem: ownProblem }: FieldProps
     wrapper: { className: 'field', 'data-field': field, 'data-label': label },
     control: { id, 'aria-invalid': !!problem, 'aria-describedby': [hint && `${id}-hint`, problem && `${id}-problem`].filter(Boolean).join(' ') || undefined },
     // A record's name is usually part of the path, not a parameter.
-    apiName: field && field !== 'name' && <span className="api-name">{field}</span>,
+    apiName: field && field !== 'name' && field !== label.toLowerCase() && <span className="api-name">{field}</span>,
     notes: (
       <>
         {problem && (

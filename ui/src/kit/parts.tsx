@@ -7,7 +7,6 @@ import { Button, CopyButton, Icon, Loading, Problem } from '.'
 import { focusField, formFields, validate } from './formFields'
 import { type Guard, useGuard } from './guard'
 import { Unsaved } from './leaving'
-import { words } from './text'
 import { useAct } from './useAct'
 import { useLinkedTab } from './useLinkedTab'
 import { type FieldError, Wrong, wrongField } from './wrong'
@@ -148,7 +147,6 @@ export function ActForm({
   label,
   cancel,
   unsaved = false,
-  fields = [],
   look = 'primary',
 }: {
   action: string
@@ -158,8 +156,6 @@ export function ActForm({
   label?: string
   cancel?: () => void
   unsaved?: boolean
-  /** Only for inputs without `field` that read the Wrong context. The caller then validates the input. */
-  fields?: string[]
   look?: 'primary' | 'danger'
 }) {
   const act = useAct()
@@ -176,10 +172,10 @@ export function ActForm({
     setWrong(undefined)
     void act.run(async () => {
       try {
-        if (fields.length === 0) validate(element)
+        validate(element)
         await onSubmit(guard)
       } catch (error) {
-        const found = wrongField(error, [...formFields(element), ...fields.map((name) => ({ name, label: words(name) }))])
+        const found = wrongField(error, formFields(element))
         setWrong(found)
         if (found) focusField(element, found.field)
         throw error

@@ -4,6 +4,7 @@ import { lazy, Suspense, useEffect, useRef, useState } from 'react'
 import { leave } from '../api/auth'
 import { sealStatus, useNamespace, useSession } from '../api/queries'
 import { Button, Icon, Mark, Menu } from '../kit'
+import { mayLeave } from '../kit/leaving'
 import { NamespacePicker } from './NamespacePicker'
 import { ReachableNamespace } from './NamespaceScope'
 import { nav, useNavEntries } from './nav'
@@ -133,7 +134,7 @@ function Account() {
         entries={[
           { label: 'Password and second factors', icon: 'key', run: () => void navigate({ to: '/account' }) },
           { label: 'Session details…', icon: 'info', run: () => show(true) },
-          { label: 'Sign out', icon: 'out', run: () => void leave(who) },
+          { label: 'Sign out', icon: 'out', run: async () => (await mayLeave()) && leave(who) },
         ]}
       >
         <Icon name="user" />

@@ -1,5 +1,6 @@
 import { Badge, Button, CopyButton, Dialog } from '../../kit'
 import { Facts, Snippet } from '../../kit/parts'
+import { EntityName } from '../identity/EntityName'
 import type { AuditRecord } from './audit'
 
 const json = (v: unknown) => JSON.stringify(v, null, 2)
@@ -25,7 +26,14 @@ export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord;
               </span>
             ),
           ],
-          ['Entity', auth?.entity_id && <code>{auth.entity_id}</code>],
+          [
+            'Entity',
+            auth?.entity_id && (
+              <>
+                <EntityName id={auth.entity_id} /> <code>{auth.entity_id}</code>
+              </>
+            ),
+          ],
           [
             'Metadata',
             auth?.metadata &&

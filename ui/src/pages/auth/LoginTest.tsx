@@ -4,6 +4,7 @@ import { type Auth, write } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import { Badge, Note, Select, TextArea, TextField } from '../../kit'
 import { ActForm, Facts, seconds } from '../../kit/parts'
+import { EntityName } from '../identity/EntityName'
 import { itemNames } from './methods'
 
 type Given = Auth & { metadata?: Record<string, string> | null }
@@ -78,7 +79,14 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
                 </span>,
               ],
               ['Token TTL', seconds(given.lease_duration)],
-              ['Entity', given.entity_id && <code>{given.entity_id}</code>],
+              [
+                'Entity',
+                given.entity_id && (
+                  <>
+                    <EntityName id={given.entity_id} /> <code>{given.entity_id}</code>
+                  </>
+                ),
+              ],
             ]}
           />
         </div>

@@ -9,7 +9,7 @@ import { When } from '../../kit/When'
 import { WhyDenied } from '../../kit/WhyDenied'
 import { consumersOf } from '../kubernetes/consumers'
 import { ReadBy } from '../kubernetes/ReadBy'
-import { RecoverLink } from '../recover/RecoverLink'
+import { RecoverLink, useMayRecover } from '../recover/RecoverLink'
 import { AccessTab } from './AccessTab'
 import { Crumbs } from './Crumbs'
 import { at, type Kv, removeAll, removeLatest, removeVersion, undelete, useAddress } from './kv'
@@ -53,6 +53,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const leave = () => navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: folder } })
   const tell = (e: unknown) => toast(e instanceof Error ? e.message : String(e), 'bad')
 
+  const mayRecover = useMayRecover(kv, path)
   const mayAudit = useMay('sys/internal/audit/search', 'read', 'sudo')
   useEffect(() => {
     if (data?.data) seen(kv, path)
@@ -63,6 +64,9 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?exact=true&path=${encodeURIComponent(paths.data)}` }) }]
+      : []),
+    ...(mayRecover
+      ? [{ label: 'Recover from a snapshot', icon: 'undo' as const, run: () => void navigate({ to: '/recover', search: { mount: kv.mount, path } }) }]
       : []),
     ...((data ? data.data : meta) && kv.v2 && version === undefined && may(paths.data, 'delete')
       ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setAsk('delete') }]

@@ -102,7 +102,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
         {status && <SealWarnings status={status} />}
       </div>
       {status && <Restoring status={status} />}
-      <div className="columns narrow">
+      <div className="stack">
         <TextField
           label={auto ? 'Recovery key shares' : 'Key shares'}
           type="number"

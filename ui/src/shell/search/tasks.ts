@@ -7,6 +7,8 @@ type Task = [label: string, url: string, keywords: string, path?: string, ...nee
 
 const tasks: Task[] = [
   ['Enable a secrets engine', '/secrets/enable', 'add create new mount', 'sys/mounts/new', 'update'],
+  ['Stale secrets', '/secrets/stale', 'expired unused unread rotation due', 'sys/kv/stale', 'read'],
+  ['Create an administrator', '/administrator', 'add new first admin user revoke root token', 'sys/auth/userpass', 'root'],
   ['Create a policy', '/policies/create', 'add new write acl', 'sys/policies/acl/new', 'update'],
   ['Policies: Test a token', '/policies?tab=test', 'capabilities permission denied'],
   ['Policies: Check access', '/policies?tab=access', 'who has can read permissions'],
