@@ -28,7 +28,7 @@ session.subscribe(() => {
     client.removeQueries(own)
     if (!session.isKept()) forget() // a reload also starts signed out
   }
-  const name = state.kind === 'out' ? '' : `${state.who.path} ${state.who.name} ${state.who.policies.join()}`
+  const name = session.user()
   if (state.kind === 'in' && reader && reader !== name) {
     // the page stays, with what was typed into it; what it shows is asked for again
     client.removeQueries({ ...own, type: 'inactive' })

@@ -52,6 +52,12 @@ class Session {
   namespace = () => this.space
   home = () => (this.state.kind === 'out' ? '' : this.state.who.home)
 
+  /** Identifies the user across sign-ins. It is '' while signed out. */
+  user() {
+    const who = this.state.kind === 'out' ? undefined : this.state.who
+    return who ? `${who.home} ${who.path} ${who.name} ${who.policies.join()}` : ''
+  }
+
   private change(to: State) {
     this.state = to
     for (const tell of this.listeners) tell()

@@ -11,7 +11,7 @@ export const formFields = (form: HTMLFormElement) =>
 /** Throws if an input violates its own constraints, such as `required`. */
 export function validate(form: HTMLFormElement) {
   const empty = formFields(form).find(({ input }) => input?.validity.valueMissing)
-  if (empty) throw new FieldError(empty.name, `${empty.label} is required.`)
+  if (empty) throw new FieldError(empty.name, 'This field is required.')
   if (!form.reportValidity()) throw new Cancelled()
 }
 

@@ -1,7 +1,7 @@
 /** Labels for API names that do not read as plain words. A `title` in a form's hints takes precedence. */
 export const labels = new Map(
   Object.entries({
-    alias_name_source: 'Name aliases after',
+    alias_name_source: 'Alias name source',
     allowed_dns_sans: 'Allowed DNS names',
     allowed_email_sans: 'Allowed email addresses',
     allowed_policies_glob: 'Allowed policy patterns',

@@ -1,11 +1,15 @@
 import { useBlocker } from '@tanstack/react-router'
 import { type ReactNode, useEffect, useInsertionEffect, useMemo, useState } from 'react'
+import { session } from '../api/session'
 import { Confirm } from './Confirm'
 
 /** Something that exists only in this page: unsaved input, or a `secret` that is shown once. */
 interface Loss {
   message: ReactNode
   secret?: string
+  /** The user who got the secret. */
+  owner?: string
+  saved?: boolean
 }
 
 interface Question {
@@ -34,28 +38,35 @@ export function Unsaved({ when, children = 'Your changes are not saved.' }: { wh
 
 /** Asks before the user leaves the page, until they copy or download `secret`. `what` names it: "private key". */
 export function ShownOnce({ secret, what }: { secret: string; what: string }) {
-  useLoss(useMemo(() => ({ secret: secret.trim(), message: `You have not saved the ${what}. It cannot be shown again.` }), [secret, what]))
+  useLoss(
+    useMemo(() => ({ secret: secret.trim(), owner: session.user(), message: `You have not saved the ${what}. It cannot be shown again.` }), [secret, what]),
+  )
   return null
 }
 
 /** Records that the user has copied or downloaded `text`. */
 export function markSaved(text: string) {
-  for (const loss of pending) if (loss.secret && text.includes(loss.secret)) pending.delete(loss)
+  for (const loss of pending) if (loss.secret && text.includes(loss.secret)) loss.saved = true
 }
+
+/** Whether the page has a secret of a user who was signed in before. */
+export const hasOthersSecret = () => [...pending].some(({ owner }) => owner && owner !== session.user())
+
+const unsaved = () => [...pending].filter((loss) => !loss.saved)
 
 const confirm = async (action: string, losses: Loss[]) => losses.length === 0 || new Promise<boolean>((resolve) => showQuestion?.({ action, losses, resolve }))
 
 /** Asks if leaving would lose anything. Resolves to false if the user cancels. */
-export const mayLeave = () => confirm('Leave', [...pending])
+export const mayLeave = () => confirm('Leave', unsaved())
 
 /** Like mayLeave, for an action that closes or replaces a secret that is shown once. */
 export const mayDiscard = () =>
   confirm(
     'Continue',
-    [...pending].filter((loss) => loss.secret),
+    unsaved().filter((loss) => loss.secret),
   )
 
-const blocker = { shouldBlockFn: async () => !(await mayLeave()), enableBeforeUnload: () => pending.size > 0 }
+const blocker = { shouldBlockFn: async () => !(await mayLeave()), enableBeforeUnload: () => unsaved().length > 0 }
 
 /** Asks one question for every Unsaved and ShownOnce on the page. Render it once, outside all tabs. */
 export function LeaveGuard() {

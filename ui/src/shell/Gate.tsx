@@ -5,8 +5,8 @@ import { adopt } from '../api/auth'
 import { sealStatus, useSession } from '../api/queries'
 import { session } from '../api/session'
 import { ask } from '../api/tabs'
-import { Loading, Problem, Toasts } from '../kit'
-import { LeaveGuard } from '../kit/leaving'
+import { Button, Loading, Problem, Toasts } from '../kit'
+import { hasOthersSecret, LeaveGuard } from '../kit/leaving'
 import { Front } from './Front'
 import { useWatch } from './watch'
 import './shell.css'
@@ -25,6 +25,8 @@ export function Gate({ children }: { children: ReactNode }) {
   const state = useSession()
   const restored = useRestored(status?.sealed === false)
   const [founding, setFounding] = useState(false) // the shares are on the screen: what the server says now must not take them away
+  const [discarding, setDiscarding] = useState(false) // unmounts the page for one render
+  useEffect(() => void (discarding && setDiscarding(false)), [discarding])
   useWatch()
 
   if (!status) return <Front>{error ? <Problem error={error} /> : <Loading what="Connecting to the server" />}</Front>
@@ -39,8 +41,10 @@ export function Gate({ children }: { children: ReactNode }) {
       <Loading />
     ) : state.kind !== 'in' ? (
       <SignIn key={state.kind} reason={state.reason} locked={state.kind === 'locked' ? state.who : undefined} />
+    ) : hasOthersSecret() ? (
+      <OthersSecret onDiscard={() => setDiscarding(true)} />
     ) : null
-  const keeps = status.initialized && state.kind !== 'out'
+  const keeps = status.initialized && state.kind !== 'out' && !discarding
   return (
     <>
       {keeps && (
@@ -58,6 +62,22 @@ export function Gate({ children }: { children: ReactNode }) {
       <Toasts />
       <LeaveGuard />
     </>
+  )
+}
+
+/** A page outlasts its session, but the next user must not see a token or key that was issued on it. */
+function OthersSecret({ onDiscard }: { onDiscard: () => void }) {
+  return (
+    <div className="front-card stack">
+      <h1>This page belongs to another user</h1>
+      <p className="muted">It has a secret that was issued to the previous user, and cannot be shown again.</p>
+      <Button look="primary" wide onPress={() => session.lock('Sign in as the previous user.')}>
+        Sign in again
+      </Button>
+      <Button wide onPress={onDiscard}>
+        Discard the secret
+      </Button>
+    </div>
   )
 }
 

@@ -13,7 +13,6 @@ async function issueFrom(page, mount, ca) {
   await click(page, 'link', `${mount}/`)
   await click(page, 'link', 'Create role')
   await fill(page, { Name: 'web', 'Allowed domains': 'example.com' })
-  await page.getByLabel('Allow subdomains').check()
   await click(page, 'button', 'Create')
   await fill(page, { 'Common name': 'app.example.com' })
   await click(page, 'button', 'Issue')
@@ -29,14 +28,21 @@ export const pki = () => withMount('d-root', 'pki', () => withMount('d-int', 'pk
   equal(daysLeft(root), 3650, 'days of the root')
   await issueFrom(page, 'd-root', root)
 
-  await api('POST', 'sys/mounts/d-root/tune', { max_lease_ttl: '768h' }) // as with an imported root
+  equal((await api('GET', 'sys/mounts/d-root')).data.config.max_lease_ttl, 0, 'the limit afterwards')
+  await api('POST', 'sys/mounts/d-root/tune', { max_lease_ttl: '72h' })
+  await openForm(page, ['/secrets/d-root%2F/show/root'])
+  await fill(page, { 'Common name': 'Another', 'Issuer name': 'root' })
+  await click(page, 'button', 'Create')
+  await page.getByRole('alert').filter({ hasText: 'in use' }).waitFor()
+  equal(await limitInDays('d-root'), 3, 'the limit after a failure')
+
   await openForm(page, ['/secrets/d-int%2F/show/intermediate'])
   await fill(page, { 'Common name': 'Intermediate' })
   await click(page, 'button', 'Generate CSR')
   await page.getByLabel('Sign with').selectOption({ label: 'root in d-root/' })
   await click(page, 'button', 'Sign and import')
   const intermediate = await certificate(page)
-  equal([daysLeft(intermediate), await limitInDays('d-int')], [1825, 32], 'days of the intermediate, and the limit of its engine')
+  equal([daysLeft(intermediate), await limitInDays('d-root')], [1825, 3], 'days of the intermediate, and the limit of its signer')
   await issueFrom(page, 'd-int', intermediate)
 }))
 
@@ -50,7 +56,7 @@ export const pkiLimit = () => withMount('d-limit', 'pki', async () => {
   ]) {
     const page = await enter(token, '/secrets/d-limit%2F/show/root')
     await fill(page, { 'Common name': 'Root' })
-    if (token === keys.root) await page.getByLabel('Raise the limit').uncheck()
+    if (token === keys.root) await page.getByLabel('Raise the max TTL').uncheck()
     await page.getByText(notice).waitFor()
     await click(page, 'button', 'Create')
     equal([daysLeft(await certificate(page)), await limitInDays('d-limit')], [32, 32], notice)
@@ -60,9 +66,9 @@ export const pkiLimit = () => withMount('d-limit', 'pki', async () => {
 export const ssh = () => withMount('d-ssh', 'ssh', async () => {
   await api('POST', 'd-ssh/config/ca', { key_type: 'ed25519' })
   const page = await enter(keys.root, '/secrets/d-ssh%2F/show/roles')
-  await fill(page, { Name: 'web', 'Default user': 'ubuntu' })
+  await fill(page, { Name: 'web' })
   await click(page, 'button', 'Create')
-  await page.getByText('Allowed users is required.').waitFor()
+  await page.getByText('This field is required.').waitFor()
   await field(page, 'Allowed users').fill('ubuntu')
   await click(page, 'button', 'Create')
   await click(page, 'tab', 'Issue a key')

@@ -7,7 +7,7 @@ import { each, field, openForm, submit } from './records.mjs'
 const role = ['/secrets/errors%2F/show/roles'], issue = ['/secrets/errors%2F/show/roles/web'], token = ['/tokens', 'tab Create a token']
 const user = ['/auth/errors/users/create'], ada = { Name: 'ada', Password: 'correct horse' }, app = { 'Common name': 'app.example.com' }
 
-/** A form, its input with the bad value last, that field's API name, and the error. */
+/** A form, its input with the bad value last, that field's API name unless the label repeats it, and the error. */
 const cases = [
   [user, { ...ada, 'Token max TTL': '1h', 'Token TTL': '2h' }, 'token_ttl', /^Token TTL cannot be greater than “Token max TTL”/],
   [user, { ...ada, 'Networks that may use the token': 'x' }, 'token_bound_cidrs', /^Networks that may use the token: "x"/],
@@ -17,11 +17,11 @@ const cases = [
   [issue, { 'Common name': 'other.test' }, 'common_name', /other\.test/],
   [issue, { ...app, 'Alternative names': 'other.test' }, 'alt_names', /other\.test/],
   [issue, { ...app, 'IP addresses': '<b>' }, 'ip_sans', /"<b>"/],
-  [issue, { ...app, TTL: '87600h' }, 'ttl', /TTL/],
+  [issue, { ...app, TTL: '87600h' }, '', /TTL/],
   [['/secrets/errors%2F/show/root'], { 'Common name': 'x', 'Issuer name': 'root' }, 'issuer_name', /in use/],
   [['/secrets/errors%2F/show/import'], { 'PEM bundle': 'x' }, 'pem_bundle', /PEM/],
-  [['/secrets/enable'], { Path: 'errors' }, 'path', /in use/],
-  [token, { TTL: 'soon' }, 'ttl', /^TTL: /],
+  [['/secrets/enable'], { Path: 'errors' }, '', /in use/],
+  [token, { TTL: 'soon' }, '', /^TTL: /],
   [token, { 'Number of uses': 'one' }, 'num_uses', /whole number/],
 ]
 

@@ -232,6 +232,7 @@ const parts = {
     ['forms: errors at their fields', fieldErrors.atFields],
     ['forms: secrets shown once, on pages', shownOnce.onPages],
     ['forms: secrets shown once, in dialogs', shownOnce.inDialogs],
+    ['forms: secrets shown once, and the next user', shownOnce.nextUser],
     ['forms: renaming an issuer keeps input', shownOnce.renamedIssuer],
     ['pki: one right is enough', pkiRights.inRoot],
     ['pki: one right is enough, in a namespace', pkiRights.inNamespace],

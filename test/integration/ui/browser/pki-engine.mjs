@@ -67,7 +67,7 @@ export const issuerNames = () => withCa('names', async (root) => {
 export const signing = () => withCa('signing', async (root) => {
   const page = await enter(keys.root, '/secrets/signing%2F/show/roles/web?tab=sign')
   await press(page, 'Sign')
-  await page.getByRole('alert').filter({ hasText: 'CSR is required.' }).waitFor()
+  await page.getByRole('alert').filter({ hasText: 'This field is required.' }).waitFor()
   await field(page, 'CSR').fill('not a CSR')
   await press(page, 'Sign')
   await page.getByRole('alert').filter({ hasNotText: 'is required' }).waitFor()

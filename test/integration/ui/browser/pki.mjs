@@ -30,7 +30,6 @@ export async function day() {
   await both(page, 'pki-new-role')
   await page.getByLabel('Name', { exact: true }).fill('web')
   await page.getByLabel('Allowed domains', { exact: true }).fill('example.com')
-  await page.getByText('Allow subdomains').click()
   await page.getByLabel('Key type', { exact: true }).selectOption('ec')
   await page.getByLabel('Key bits', { exact: true }).fill('256')
   await page.getByLabel('Max TTL', { exact: true }).fill('72h')

@@ -27,7 +27,7 @@ const records = ({ accessor, method }) => [
     edit: ['/auth/r-jwt', 'tab Configuration'], change: ['Required issuer', 'x', { bound_issuer: 'x' }] },
   { path: 'auth/r-ldap/config', body: { url: setting.ldap.url, certificate: setting.ldap.ca, groupfilter: '', deny_null_bind: true, ...token }, single: true,
     edit: ['/auth/r-ldap', 'tab Configuration'], change: ['Token TTL', '1h', { token_ttl: 3600 }] },
-  { path: 'r-pki/roles/one', body: { key_usage: [], allow_any_name: true, organization: ['Acme, Inc.'], ttl: 90, server_flag: false, not_before_duration: 0 },
+  { path: 'r-pki/roles/one', fill: { 'Allowed domains': 'a.example' }, body: { key_usage: [], allow_any_name: true, organization: ['Acme, Inc.'], ttl: 90, server_flag: false, not_before_duration: 0 },
     create: ['/secrets/r-pki%2F/show/roles'], edit: ['/secrets/r-pki%2F/show/roles/one', 'tab Settings'], change: ['Max TTL', '72h', { max_ttl: 259200 }] },
   ...[
     ['urls', 'URLs', { ocsp_servers: ['{{cluster_path}}/ocsp'], enable_templating: true }, ['CRL URLs', 'http://a.example/crl', { crl_distribution_points: ['http://a.example/crl'] }]],

@@ -1,7 +1,7 @@
 // The UI asks before it loses a secret that is shown once, until the user has copied or downloaded it.
 import { confirm } from './destroy.mjs'
 import { click, fill, look, withMount } from './forms.mjs'
-import { api, enter, equal, keys } from './lib.mjs'
+import { api, enter, equal, keys, signIn, tokenWith } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
 import { field, openForm } from './records.mjs'
 
@@ -85,4 +85,31 @@ export const renamedIssuer = () => withCa('renamed', async ({ issuer_id }) => {
     await confirm(page, 'Leave') // one question for both hidden forms
     await page.waitForURL(/policies/)
   }
+})
+
+/** A private key survives its role and its session, but no other user sees it. */
+export const nextUser = () => withCa('next', async () => {
+  const other = await tokenWith({ 'next/*': ['read', 'update'] })
+  const page = await enter(keys.root, '/secrets/next%2F/show/roles/web', { ahead: 0 })
+  const key = page.getByRole('button', { name: 'Copy private key' })
+  const returnAsOther = async () => {
+    await page.clock.fastForward(16 * 60_000)
+    await signIn(page, other)
+    await page.getByText('This page belongs to another user').waitFor()
+    equal(await key.count(), 0, 'keys that the other user sees')
+  }
+  await fill(page, { 'Common name': 'app.example.com' })
+  await click(page, 'button', 'Issue')
+  await key.waitFor()
+  await api('DELETE', 'next/roles/web')
+  await returnAsOther()
+  await look(page, 'next-user')
+  await click(page, 'button', 'Sign in again')
+  await signIn(page, keys.root)
+  await page.getByText('This role has been deleted').waitFor()
+  await key.click()
+  await returnAsOther()
+  await click(page, 'button', 'Discard the secret')
+  await page.getByRole('navigation', { name: 'Main' }).waitFor()
+  equal(await key.count(), 0, 'discarded keys')
 })

@@ -126,7 +126,7 @@ export async function described() {
   const password = page.getByLabel('Password', { exact: true })
   await page.getByLabel('Name', { exact: true }).fill('ann')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
-  await eventually(() => page.getByRole('alert').allInnerTexts(), ['Password is required.'], 'what is wrong')
+  await eventually(() => page.getByRole('alert').allInnerTexts(), ['This field is required.'], 'what is wrong')
   await eventually(() => password.evaluate((e) => [e.required, e.ariaInvalid, e.form.querySelectorAll('input')[1] === e]), [true, 'true', true], 'its field, right after the name')
   await page.getByLabel('Token TTL', { exact: true }).fill('soon')
   await password.fill('pw')

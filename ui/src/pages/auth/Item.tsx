@@ -45,6 +45,11 @@ function AppRoleCredentials({ at, name }: { at: string; name: string }) {
   )
 }
 
+/** Whether other values make a usually required field unnecessary. */
+const isOptional = (field: string, values: Record<string, string>) =>
+  (field === 'bound_service_account_namespaces' && !!values.bound_service_account_namespace_selector) ||
+  (field === 'allowed_redirect_uris' && values.role_type === 'jwt')
+
 function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
@@ -80,7 +85,9 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const fields = current(schema).filter((f) => !(name && f === 'role_id'))
   const first = [...items.first, ...tokenFields].filter((f) => fields.includes(f))
   // The server's default role type is oidc, even in a jwt method.
-  const form = edits.of(schema, now ?? { role_type: mount?.type })
+  const stored = now ?? { role_type: mount?.type }
+  const { values } = edits.of(schema, stored).props
+  const form = edits.of({ ...schema, required: schema.required?.filter((field) => !isOptional(field, values)) }, stored)
   const may = allows(caps, name ? 'update' : 'create')
   const changed = () => client.invalidateQueries({ queryKey: ['auth'] })
   const save = async (guard: Guard) => {

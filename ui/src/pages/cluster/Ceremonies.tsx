@@ -4,9 +4,9 @@ import { remove, request } from '../../api/client'
 import type { SysDecodedToken, SysRekeyed, SysRekeyStatus, SysRootStatus, SysVerifyStatus } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Button, Check, Confirm, CopyButton, Dialog, Note, Problem, Progress, SecretField, save, TextField, toast } from '../../kit'
-import { ShownOnce } from '../../kit/leaving'
+import { ShownOnce, Unsaved } from '../../kit/leaving'
 import { decryptWith, PgpKeys, pgpBody } from '../../kit/PgpKeys'
-import { ActForm, Card, Facts, Unsaved } from '../../kit/parts'
+import { ActForm, Card, Facts } from '../../kit/parts'
 
 // A ceremony: k of n people each give their share, at their own machines or here; the nonce tells them that it is the same one.
 type State = Pick<SysRekeyStatus, 'started' | 'nonce' | 'progress' | 'required'> & Partial<SysRekeyStatus & SysRootStatus>
@@ -350,6 +350,8 @@ function Made({
   return (
     <Dialog title={title} onClose={onClose} locked wide>
       <Note kind="warn">{children}</Note>
+      {/* Copying is not enough here, because each copy replaces the previous one. */}
+      <Unsaved when>Make sure that you have stored each of these values.</Unsaved>
       <ul className="stack-s">
         {items.map(({ name, value, note }) => (
           <li key={name} className="stack-s">

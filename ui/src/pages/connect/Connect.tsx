@@ -103,7 +103,7 @@ function ApplicationFields({ form, mode }: { form: ApplicationForm; mode: Mode }
         label="Role"
         hint={
           listed &&
-          `Service accounts: ${listed.subjects.slice(0, 5).join(', ')}${listed.subjects.length > 5 ? ' and others' : ''}. Allows ${listed.capabilities.join(', ')} on ${listed.rule}`
+          `Service accounts: ${listed.subjects.slice(0, 5).join(', ')}${listed.subjects.length > 5 ? ' and others' : ''}. Its policies ${form.policies ? `(${form.policies}) ` : ''}allow ${listed.capabilities.join(', ')} on ${listed.rule}, and may allow more.`
         }
         value={form.choice}
         onChange={form.choose}

@@ -58,6 +58,7 @@ export function useApplication(source: Source) {
     isNew,
     listed,
     choice: isNew || listed ? choice : 'other',
+    policies: (stored.data?.token_policies as string[] | undefined)?.join(', '),
     missing: !isNew && stored.data === null,
     /** The existing role could not be read, so its audience is unknown. */
     unread: !isNew && stored.data === undefined && edits.audience === undefined,

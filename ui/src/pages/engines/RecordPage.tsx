@@ -6,7 +6,7 @@ import { isForbidden, isMissing } from '../../api/errors'
 import type { Confirmed } from '../../api/permits'
 import { useMay } from '../../api/queries'
 import type { Fields } from '../../api/records'
-import { Button, Confirm, capital, Empty, PageHead, toast } from '../../kit'
+import { Button, Confirm, capital, Empty, Note, PageHead, toast } from '../../kit'
 import { mayDiscard } from '../../kit/leaving'
 import { seconds, type TabOf, Tabs, Trail } from '../../kit/parts'
 import { type FormLayout, Settings } from '../../kit/Settings'
@@ -36,7 +36,8 @@ export function RecordPage({ mount, of, name, form, instead, toFields, actions, 
   const found = useQuery({ ...record(mount, of.id, name), select: toFields })
   const links = linksOf(mount, of)
   const mayCreate = useMay(isMissing(found.error) ? `${mount}${of.id}/${name}` : '', of.createNeeds ?? 'create')
-  if (isMissing(found.error))
+  // A page that has loaded stays, because it may show credentials.
+  if (isMissing(found.error) && !found.data)
     return (
       <Empty icon="server" title={`There is no such ${of.one}`}>
         <p>It was deleted, or has not been created yet.</p>
@@ -66,6 +67,7 @@ export function RecordPage({ mount, of, name, form, instead, toFields, actions, 
           </>
         )}
       </PageHead>
+      {isMissing(found.error) && <Note kind="warn">This {of.one} has been deleted.</Note>}
       <div className="stack">
         {name && children}
         {tabs.length > 0 ? <Tabs label={capital(of.one)} tabs={[...tabs, settingsTab]} /> : settings}

@@ -14,8 +14,7 @@ export function CreateRoot({ mount }: { mount: string }) {
   const open = useOpenIssuer(mount)
   const limit = useTtlLimit(mount)
   const send = async (body: Formed, _guard: unknown, values: Values) => {
-    await limit.raise(values.ttl)
-    const { data, warnings } = await writeIn('pki', mount, 'root/generate/internal', body)
+    const { data, warnings } = await limit.raiseFor(values.ttl, () => writeIn('pki', mount, 'root/generate/internal', body))
     warn(warnings)
     await open(data.issuer_id)
   }

@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { remove } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { useGrants } from '../../api/useGrants'
-import { Button, Confirm, Empty, Loading, PageHead } from '../../kit'
+import { Button, Confirm, Empty, Loading, Note, PageHead } from '../../kit'
 import { mayDiscard } from '../../kit/leaving'
 import { Tabs } from '../../kit/parts'
 import { type Collection, engineKey, overviewLink, record } from '../engines/records'
@@ -36,7 +36,8 @@ function ExistingRole({ mount, name }: { mount: string; name: string }) {
   const may = useGrants(mount, [path, `issue/${name}`, `sign/${name}`])
   const found = useQuery({ ...record(mount, 'roles', name), enabled: !!may?.(path, 'read') })
   if (!may || found.isLoading) return <Loading />
-  if (isMissing(found.error))
+  // A page that has loaded stays, because it may show a private key.
+  if (isMissing(found.error) && !found.data)
     return (
       <Empty icon="people" title="There is no such role">
         <p>It may have been deleted.</p>
@@ -51,6 +52,7 @@ function ExistingRole({ mount, name }: { mount: string; name: string }) {
       <PageHead above={<Back mount={mount} />} title={name} about="Role">
         {may(path, 'delete') && <DeleteRole mount={mount} name={name} />}
       </PageHead>
+      {isMissing(found.error) && <Note kind="warn">This role has been deleted.</Note>}
       <Tabs
         label="Role"
         tabs={[

@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
+import { useState } from 'react'
 import { Settings } from '../../kit/Settings'
 import { pageLink, record } from '../engines/records'
 import { issuers, useRefresh } from './pki'
@@ -11,6 +12,7 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
   const navigate = useNavigate()
   const found = useQuery(record(mount, 'roles', name))
   const all = useQuery(issuers(mount)).data ?? []
+  const [needsDomains, setNeedsDomains] = useState(true)
   const saved = async (savedName: string, isNew: boolean) => {
     await refresh()
     if (isNew) void navigate({ ...pageLink(mount, `roles/${savedName}`), ignoreBlocker: true })
@@ -37,6 +39,9 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
         'key_type',
         'key_bits',
       ]}
+      begin={{ allow_subdomains: true }}
+      needs={needsDomains ? ['allowed_domains'] : []}
+      onEdit={(values) => setNeedsDomains(values.allow_subdomains === 'true' && values.allow_any_name !== 'true')}
       skip={['name', 'backend', 'no_store_metadata']}
       tall={(field) => field === 'policy_identifiers'} // a single line would join the OIDs into one
       hints={roleHints(all, found.data?.issuer_ref)}

@@ -45,8 +45,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
   if (!signers) return <Loading />
   if (!signer) return <Card title="2. Sign it here">This server has no issuer that you can sign with. Have another CA sign the CSR.</Card>
   const sign = async () => {
-    await limit.raise(ttl)
-    const data = await signIntermediate(signer.mount, signer.path, toBody(schema, { csr, use_csr_values: 'true', ttl }))
+    const data = await limit.raiseFor(ttl, () => signIntermediate(signer.mount, signer.path, toBody(schema, { csr, use_csr_values: 'true', ttl })))
     const pem = joinPem([data.certificate, ...(data.ca_chain ?? [])])
     onSigned(pem)
     await importing.signed(pem, name)

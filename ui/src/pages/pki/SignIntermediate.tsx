@@ -39,8 +39,7 @@ export function SignIntermediate({ mount, issuer, path }: { mount: string; issue
       text: 'The owner of this CSR can then issue certificates that your clients trust. Roles do not restrict those certificates; only name constraints do.',
       action: 'Sign',
     })
-    await limit.raise(values.ttl)
-    setSigned(await signIntermediate(mount, path, body))
+    setSigned(await limit.raiseFor(values.ttl, () => signIntermediate(mount, path, body)))
     await refresh()
   }
   return (

@@ -97,7 +97,7 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
   }
   return (
     <div className="card pad">
-      <ActForm action="Save" label="Metadata" cancel={onDone} onSubmit={submit}>
+      <ActForm action="Save" label="Metadata" unsaved={Object.keys(differing(fields, before)).length > 0} cancel={onDone} onSubmit={submit}>
         <h2>Custom metadata</h2>
         <div className="rows">
           {rows.map((r, i) => (

@@ -25,7 +25,7 @@ const uses = [
 /** A role with a tab for each use that the token may make of it, or without a name the form that creates one. */
 export function Role({ mount, name }: { mount: string; name: string }) {
   const [chosen, choose] = useState<KeyType>('ca')
-  const [hostsTicked, setHostsTicked] = useState(false)
+  const [typed, setTyped] = useState<Record<string, string>>({})
   const { data: stored, isFetched } = useQuery(record(mount, roles.id, name))
   const route = (use: { id: string }) => `${mount}${use.id}/${name}`
   const granted = useQuery({ ...capabilities(uses.map(route)), enabled: name !== '' })
@@ -39,11 +39,12 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       name={name}
       tabs={allowed.map(({ id, label, Form }) => ({ id, label, show: () => <Form mount={mount} role={name} stored={stored} /> }))}
       form={{
-        ...roleForm(type, hostsTicked || !!stored?.allow_host_certificates),
+        ...roleForm(type, typed.allow_host_certificates === 'true' || !!stored?.allow_host_certificates),
+        ...(type === 'ca' && typed.allow_empty_principals === 'true' && { needs: [] }),
         above: !name && (
           <Select label="Key type" field="key_type" hint={typeHints[type]} value={type} onChange={(v) => choose(v as KeyType)} options={keyTypes} />
         ),
-        onEdit: (values) => setHostsTicked(values.allow_host_certificates === 'true'),
+        onEdit: setTyped,
       }}
     />
   )

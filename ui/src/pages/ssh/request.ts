@@ -34,7 +34,8 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
       ...more,
     },
   }
-  const values = { ...initial(schema, {}), ...edits }
+  const onlyUser = usualType === 'user' && !stored?.default_user && /^[\w.@-]+$/.exec(String(stored?.allowed_users ?? ''))?.[0]
+  const values = { ...initial(schema, { valid_principals: onlyUser || '' }), ...edits }
   const names = Object.keys(schema.properties)
   const first = ['valid_principals', 'ttl']
   return {
