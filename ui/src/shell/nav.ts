@@ -25,14 +25,22 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
     section: 'Use',
     entries: [
       { label: 'Start', to: '/', keywords: 'home dashboard', icon: 'home', key: 'h' },
-      { label: 'Secrets', to: '/secrets', keywords: 'engines mounts', icon: 'key', key: 's' },
+      { label: 'Secrets', to: '/secrets', keywords: 'engines mounts create secret connect application issue certificate', icon: 'key', key: 's' },
     ],
   },
   {
     section: 'Access',
     entries: [
-      { label: 'Policies', to: '/policies', keywords: 'acl permissions', icon: 'shield', key: 'p', path: 'sys/policies/acl', needs: 'list' },
-      { label: 'Auth methods', to: '/auth', keywords: 'login sign-in sso enable add create users', icon: 'user', key: 'm', path: 'sys/auth', needs: 'read' },
+      { label: 'Policies', to: '/policies', keywords: 'policy acl permissions', icon: 'shield', key: 'p', path: 'sys/policies/acl', needs: 'list' },
+      {
+        label: 'Auth methods',
+        to: '/auth',
+        keywords: 'login sign-in sso ldap userpass approle enable add create users',
+        icon: 'user',
+        key: 'm',
+        path: 'sys/auth',
+        needs: 'read',
+      },
       {
         label: 'Entities and groups',
         to: '/identity',
@@ -45,7 +53,7 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
       {
         label: 'Second factors',
         to: '/factors',
-        keywords: 'mfa 2fa two-factor multi-factor passkeys webauthn',
+        keywords: 'mfa 2fa two-factor multi-factor passkeys webauthn totp',
         icon: 'lock',
         key: 'f',
         path: 'identity/mfa/method',

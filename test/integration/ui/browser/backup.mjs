@@ -78,6 +78,7 @@ export async function setUp() {
 
   await until('the backup is healthy', async () => (await api('GET', 'sys/doctor')).data.checks.find((c) => c.id === 'backup').status === 'ok', 60_000)
   await page.goto(`${nodes[0]}/ui/`)
+  await page.getByText(/checks? passed/).click()
   await page.getByRole('list', { name: 'Passed checks' }).getByText('Can I lose every disk?').waitFor()
   equal(await warning(page).count(), 0, 'warnings with a healthy backup')
 

@@ -8,13 +8,15 @@ const options = (page) => page.getByRole('listbox', { name: 'Results' }).getByRo
 export const tasksAndTypos = inWorld(async () => {
   const page = await enter(keys.root, '/secrets')
   for (const [text, url] of Object.entries({
-    unseal: '/cluster?tab=seal', restore: '/cluster?tab=snapshots', rekey: '/cluster?tab=seal', mfa: '/factors', 'revoke a token': '/tokens',
+    unseal: '/cluster?tab=seal', restore: '/cluster?tab=snapshots', rekey: '/cluster?tab=seal', mfa: '/factors', connect: '/secrets', 'revoke a token': '/tokens',
     unsael: '/cluster?tab=seal', stirpe: '/secrets/secret%2F/show/teams/payments/stripe',
   })) {
     await search(page, text)
     await eventually(async () => (await options(page))[0], '/ui' + url, `the first result for ${text}`)
   }
   await page.getByText('No exact match.').waitFor()
+  await page.keyboard.press('Enter') // only selects a guess
+  await page.getByRole('option', { selected: true }).waitFor()
   await both(page, 'search-typo')
 
   // "quotes" is one letter away from the page Quotas. Enter waits for the secret, however slow the server is.

@@ -12,7 +12,7 @@ import { auto } from '../snapshots/plans'
 import { History } from './History'
 import type { StoredSnapshot } from './periods'
 import { useScanning } from './scan'
-import { inRoot, loadedSnapshot, loadPath, useMayInRoot, useWanted } from './snapshot'
+import { inRoot, isFolder, loadedSnapshot, loadPath, useMayInRoot, useWanted, wantedLink } from './snapshot'
 import { sourcesOf } from './sources'
 
 const pageSize = 20
@@ -46,7 +46,7 @@ function SecretPath() {
     if (full && !mount) return setProblem('Start with the path of an enabled KV mount, such as secret/.')
     if (full && isBadPath(full)) return setProblem(badPathHint)
     setProblem(undefined)
-    void navigate({ to: '/recover', search: (now) => ({ ...now, mount, path: mount && full.slice(mount.length) }) })
+    void navigate({ to: '/recover', search: (now) => ({ ...now, version: undefined, mount, path: mount && full.slice(mount.length) }) })
   }
   return (
     <form className="row-top secret-path" onSubmit={submit}>
@@ -76,7 +76,7 @@ function useAfterLoad() {
   const wanted = useWanted()
   return async () => {
     const snapshot = await client.fetchQuery({ ...loadedSnapshot, staleTime: 0 })
-    if (wanted && snapshot?.status === 'ready') await navigate({ to: '/recover/$mount/show/$', params: { mount: wanted.mount, _splat: wanted.path } })
+    if (wanted && snapshot?.status === 'ready') await navigate(wantedLink(wanted))
   }
 }
 
@@ -114,6 +114,7 @@ function Listing({ name }: { name: string }) {
   const { data: sources } = useQuery({ ...mounts, select: sourcesOf })
   const kv = sources?.find((s) => s.kind === 'secret' && s.mount === wanted?.mount)
   const scanning = useScanning()
+  const version = Number(useSearch({ strict: false }).version) || undefined
   const session = useSession()
   const accessor = session.kind === 'out' ? '' : session.who.accessor // another token must not see the values that this one read
   const [loading, setLoading] = useState('')
@@ -135,7 +136,6 @@ function Listing({ name }: { name: string }) {
         Load
       </Button>
     )
-  const table = (all: StoredSnapshot[]) => <SnapshotTable name={name} all={all} loadButton={loadButton} />
   if (mayRead === false) return <Empty icon="lock" title="Your token is not allowed to list this schedule’s snapshots" />
   return (
     <Loaded of={found}>
@@ -146,13 +146,15 @@ function Listing({ name }: { name: string }) {
               <Problem error={act.problem} />
             </div>
           )}
-          {wanted && kv && mayLoad && all.length > 0 ? (
-            <History key={`${accessor} ${kv.mount}${wanted.path}`} target={{ schedule: name, kv, path: wanted.path }} listed={all} loadButton={loadButton}>
-              {table}
-            </History>
-          ) : (
-            table(all)
+          {wanted && kv && !isFolder(wanted.path) && mayLoad && all.length > 0 && (
+            <History
+              key={`${accessor} ${version} ${kv.mount}${wanted.path}`}
+              target={{ schedule: name, kv, path: wanted.path, version }}
+              listed={all}
+              loadButton={loadButton}
+            />
           )}
+          <SnapshotTable name={name} all={all} loadButton={loadButton} />
         </>
       )}
     </Loaded>

@@ -2,7 +2,7 @@ import '../secrets/secrets.css'
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 import { allows, capabilities } from '../../api/queries'
-import { Badge, Button, Confirm, counted, Dialog, Problem, Table } from '../../kit'
+import { Badge, Button, Confirm, counted, Dialog, Note, Problem, Table } from '../../kit'
 import { bytes } from '../../kit/parts'
 import { exactTime, Moment } from '../../kit/When'
 import { at, type Data, same, secret } from '../secrets/kv'
@@ -16,25 +16,25 @@ interface Props {
   loadButton: (snapshot: StoredSnapshot) => ReactNode
 }
 
-/** Shows in which snapshots a secret changed. `children` renders the snapshots that the scan has not reached. */
-export function History({ listed, children, ...props }: Props & { listed: StoredSnapshot[]; children: (rest: StoredSnapshot[]) => ReactNode }) {
+/** Shows in which snapshots a secret changed. */
+export function History({ listed, ...props }: Props & { listed: StoredSnapshot[] }) {
   const scan = useScan(props.target, listed)
-  const scanned = new Set(scan.snapshots.slice(0, scan.done).map((s) => s.url))
-  const rest = listed.filter((s) => !scanned.has(s.url))
   return (
     <>
       <div className="card-body">
         <Controls scan={scan} target={props.target} />
+        {scan.done > 0 && !scan.running && !scan.periods.some((p) => p.secret) && (
+          <Note>No secret was found at this path. Leave out data/, and end a folder’s path with a slash.</Note>
+        )}
         {scan.error && <Problem error={scan.error} />}
       </div>
       {scan.done > 0 && <Periods {...props} periods={scan.periods} />}
-      {scan.done > 0 && rest.length > 0 && <h3 className="unchecked-head">Not checked yet</h3>}
-      {rest.length > 0 && children(rest)}
+      {scan.done > 0 && <h3 className="all-snapshots">All snapshots</h3>}
     </>
   )
 }
 
-function Controls({ scan, target: { kv, path } }: { scan: ReturnType<typeof useScan>; target: ScanTarget }) {
+function Controls({ scan, target: { kv, path, version } }: { scan: ReturnType<typeof useScan>; target: ScanTarget }) {
   const [asking, ask] = useState(false)
   const scanning = useScanning()
   const mayUnload = useMayInRoot(`${loadPath}/id`, 'delete')
@@ -57,7 +57,8 @@ function Controls({ scan, target: { kv, path } }: { scan: ReturnType<typeof useS
         {scan.done === 0 && !scan.running
           ? 'See which snapshots have a different value of '
           : `Checked ${scan.done - failed} of ${counted(scan.snapshots.length, 'snapshot')} for `}
-        <code className="break">{kv.mount + path}</code>.
+        <code className="break">{kv.mount + path}</code>
+        {kv.v2 && (version ? ` (version ${version})` : ' (its newest version in each)')}.
       </p>
       {scan.running ? (
         <Button busy={scan.stopping} onPress={scan.stop}>
@@ -111,7 +112,7 @@ function Periods({ target: { kv, path }, periods, loadButton }: Props & { period
                       View
                     </Button>
                   )}{' '}
-                  {loadButton(p.newest)}
+                  {loadButton(p.oldest)}
                 </>
               ),
           },
@@ -137,7 +138,7 @@ function Span({ oldest, newest, count }: Period) {
       )}
       {!newest.own && (
         <div>
-          <Badge kind="warn">another writer, or before a restore</Badge>
+          <Badge kind="warn">another cluster or schedule, or before a restore</Badge>
         </div>
       )}
     </div>

@@ -9,7 +9,7 @@ import { at } from '../secrets/kv'
 import { Choose } from './Choose'
 import { Banner, Unload, WithSnapshot } from './Frame'
 import { useScanning } from './scan'
-import { type LoadedSnapshot, useWanted } from './snapshot'
+import { type LoadedSnapshot, useWanted, wantedLink } from './snapshot'
 import { type Source, sourcesOf } from './sources'
 
 /** Loads a snapshot, or lists what can be recovered from the loaded one. */
@@ -48,10 +48,8 @@ function Contents({ snapshot }: { snapshot: LoadedSnapshot }) {
     <>
       {wanted && (
         <Note>
-          <Link to="/recover/$mount/show/$" params={{ mount: wanted.mount, _splat: wanted.path }}>
-            Open {wanted.mount + wanted.path} in this snapshot
-          </Link>
-          . To check or use other snapshots, unload this one first. Someone else may be using it.
+          <Link {...wantedLink(wanted)}>Open {wanted.mount + wanted.path} in this snapshot</Link>. To check or use other snapshots, unload this one first.
+          Someone else may be using it.
         </Note>
       )}
       <Card title="Browse the snapshot" flush>

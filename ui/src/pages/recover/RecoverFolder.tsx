@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useEffect, useRef, useState } from 'react'
 import { Button, CopyButton, counted, Note, Problem } from '../../kit'
 import { useGuard } from '../../kit/guard'
+import { Unsaved } from '../../kit/leaving'
 import { useAct } from '../../kit/useAct'
 import { Moment } from '../../kit/When'
 import type { Place } from './Frame'
@@ -16,6 +17,7 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
   const act = useAct()
   const [guard, dialog] = useGuard()
   const [status, report] = useState('')
+  const [writing, setWriting] = useState(false)
   const running = useRef<AbortController>(undefined)
   useEffect(() => () => running.current?.abort(), [])
 
@@ -24,7 +26,6 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
     const { signal } = running.current
     const progress = { signal, report }
     const folder = { id: snapshot.snapshot_id, source, path }
-    onDone(undefined)
     try {
       const plan = await recoverMissing(folder, await listBelow(folder, progress), progress)
       if (signal.aborted) return
@@ -45,11 +46,14 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
           </div>
         ),
       })
+      onDone(undefined)
+      setWriting(true)
       const made = await recoverMissing(folder, plan.recovered, progress, confirmed)
       onDone({ ...made, kept: plan.kept + made.kept, empty: plan.empty, failures: [...plan.failures, ...made.failures] })
     } catch (e) {
       if (!signal.aborted) throw e
     } finally {
+      setWriting(false)
       report('')
       void client.invalidateQueries({ queryKey: ['kv', source.mount] })
     }
@@ -65,6 +69,7 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
       </div>
       {act.problem !== undefined && <Problem error={act.problem} />}
       {dialog}
+      <Unsaved when={writing}>Leaving stops the recovery, and you will not see which secrets it wrote.</Unsaved>
     </div>
   )
 }
@@ -87,7 +92,7 @@ export function Outcome({ tally, mount, path }: { tally: Tally; mount: string; p
               </Link>
             </p>
             <Lines label="Recovered secrets" lines={recovered} />
-            {interrupted && (
+            {interrupted?.path && (
               <p>
                 The request for <code className="break">{interrupted.path}</code> failed, but that secret may have been written.
               </p>

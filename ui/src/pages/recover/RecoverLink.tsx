@@ -9,10 +9,10 @@ export function useMayRecover(kv: Kv, path: string) {
 }
 
 /** Leads from a missing secret to its recovery, if the token may recover it. */
-export function RecoverLink({ kv, path }: { kv: Kv; path: string }) {
+export function RecoverLink({ kv, path, version }: { kv: Kv; path: string; version?: number }) {
   if (!useMayRecover(kv, path)) return null
   return (
-    <Link className="button" to="/recover" search={{ mount: kv.mount, path }}>
+    <Link className="button" to="/recover" search={{ mount: kv.mount, path, version: version?.toString() }}>
       Recover it from a snapshot
     </Link>
   )

@@ -34,7 +34,8 @@ export function addFinding(periods: Period[], snapshot: StoredSnapshot, finding:
 export function describeChange(period: Period, before?: Period): string | undefined {
   if (!before || !comparable(period, before)) return undefined
   const [from, to] = [before.secret, period.secret]
-  if (!to?.data) return to?.destroyed ? 'Destroyed' : 'Deleted'
+  if (!to) return from?.version ? 'Removed permanently' : 'Deleted'
+  if (!to.data) return to.destroyed ? 'Destroyed' : 'Deleted'
   if (!from) return 'Created'
   if (!from.data) return from.version === to.version ? 'Restored' : 'Written again'
   const changed = changes(from.data, to.data)

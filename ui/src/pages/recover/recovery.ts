@@ -69,7 +69,7 @@ export interface Tally {
   failures: string[]
   warnings: string[]
   /** The error that ended a recovery. The secret at `path` may have been written. */
-  interrupted?: { path: string; error: unknown }
+  interrupted?: { path?: string; error: unknown }
   /** Secrets that were not attempted. */
   remaining: string[]
 }
@@ -96,8 +96,10 @@ export async function recoverMissing(folder: Target, paths: string[], { signal, 
       else tally.kept++
       tally.warnings.push(...(warnings ?? []).map((text) => `${path}: ${text}`))
     } catch (e) {
-      if (!(e instanceof ApiError) || (e.status !== 400 && e.status !== 403) || e.message.includes('no snapshot with this ID')) {
+      const unloaded = e instanceof ApiError && e.message.includes('no snapshot with this ID')
+      if (!(e instanceof ApiError) || (e.status !== 400 && e.status !== 403) || unloaded) {
         if (!confirmed) throw e
+        if (unloaded) return { ...tally, interrupted: { error: new Error('The snapshot was unloaded. Load it again.') }, remaining: paths.slice(i) }
         return { ...tally, interrupted: { path, error: e }, remaining: paths.slice(i + 1) }
       }
       if (e.message.includes('nothing to recover')) tally.empty++

@@ -18,10 +18,12 @@ export interface ScanTarget {
   schedule: string
   kv: Kv
   path: string
+  /** Undefined for the version that is current in each snapshot. */
+  version?: number
 }
 
 /** Loads a snapshot, reads the secret, and unloads the snapshot by its ID, so never one that someone else loaded. */
-async function inspect({ schedule, kv, path }: ScanTarget, url: string, signal: AbortSignal, confirmed: Confirmed): Promise<Finding> {
+async function inspect({ schedule, kv, path, version }: ScanTarget, url: string, signal: AbortSignal, confirmed: Confirmed): Promise<Finding> {
   // A cancelled load would lose the ID. With an explicit token, not even a namespace switch cancels a request.
   const uncancellable = { ...inRoot, token: session.token() }
   let { data: loaded } = await write(`${auto}/snapshot-load/${schedule}`, { url }, uncancellable)
@@ -32,7 +34,7 @@ async function inspect({ schedule, kv, path }: ScanTarget, url: string, signal: 
       loaded = (await read(`${loadPath}/${id}`, { ...inRoot, signal })).data
     }
     if (loaded.status !== 'ready') return { error: loaded.error || 'The snapshot failed to load.' }
-    return await readSecret(kv, path, undefined, signal, id).then((secret) => ({ secret }), readFailure)
+    return await readSecret(kv, path, version, signal, id).then((secret) => ({ secret }), readFailure)
   } finally {
     await remove(`${loadPath}/${id}`, confirmed, uncancellable)
       .catch(() => remove(`${loadPath}/${id}`, confirmed, inRoot)) // the token may have been replaced
@@ -49,7 +51,7 @@ function readFailure(e: unknown): Finding {
 
 /** A damaged or pruned snapshot leaves a gap. Other errors stop the scan, which can continue from there. */
 function snapshotFailure(e: unknown): Finding {
-  if (e instanceof ApiError && e.status === 400 && !e.message.includes('only one snapshot')) return { error: explain(e).what }
+  if (e instanceof ApiError && e.status === 400 && !/only one snapshot|no snapshot with this ID/.test(e.message)) return { error: explain(e).what }
   throw e
 }
 

@@ -55,3 +55,9 @@ export function useWanted(): { mount: string; path: string } | undefined {
   const { mount, path } = useSearch({ strict: false })
   return mount && path !== undefined ? { mount, path } : undefined
 }
+
+export const isFolder = (path: string) => path === '' || path.endsWith('/')
+
+/** The page of a secret or folder in the loaded snapshot. */
+export const wantedLink = ({ mount, path }: { mount: string; path: string }) =>
+  ({ to: isFolder(path) ? '/recover/$mount/list/$' : '/recover/$mount/show/$', params: { mount, _splat: path } }) as const

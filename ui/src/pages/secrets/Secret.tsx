@@ -66,7 +66,13 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
       ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?exact=true&path=${encodeURIComponent(paths.data)}` }) }]
       : []),
     ...(mayRecover
-      ? [{ label: 'Recover from a snapshot', icon: 'undo' as const, run: () => void navigate({ to: '/recover', search: { mount: kv.mount, path } }) }]
+      ? [
+          {
+            label: 'Recover from a snapshot',
+            icon: 'undo' as const,
+            run: () => void navigate({ to: '/recover', search: { mount: kv.mount, path, version: version?.toString() } }),
+          },
+        ]
       : []),
     ...((data ? data.data : meta) && kv.v2 && version === undefined && may(paths.data, 'delete')
       ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setAsk('delete') }]
@@ -154,7 +160,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                             : 'The data stays in storage until the version is destroyed.'}{' '}
                           <Badge kind={data.destroyed ? 'bad' : 'warn'}>{data.destroyed ? 'destroyed' : 'deleted'}</Badge>
                         </p>
-                        {data.destroyed && <RecoverLink kv={kv} path={path} />}
+                        {data.destroyed && <RecoverLink kv={kv} path={path} version={version} />}
                         {!data.destroyed && may(paths.undelete, 'update') && (
                           <Button
                             icon="undo"

@@ -115,7 +115,7 @@ function One({ name, plan, status }: Schedule) {
           ['Keeps', retention(plan)],
           ['Last good snapshot', status && (isSet(status.last_snapshot_end) ? <When at={status.last_snapshot_start} /> : 'none yet')],
           ['Behind by', status && (status.behind_seconds > 0 ? seconds(status.behind_seconds) : 'nothing')],
-          ['Next snapshot', status && isSet(status.next_snapshot_start) && <When at={status.next_snapshot_start} />],
+          ['Next snapshot due', status && isSet(status.next_snapshot_start) && <When at={status.next_snapshot_start} />],
         ]}
       />
       {open === 'edit' && <LocalForm name={name} plan={plan} onClose={close} onDone={changed} />}

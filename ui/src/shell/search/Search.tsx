@@ -32,8 +32,8 @@ export function Search() {
     const result = found.results[Math.max(selected - 1, 0)]
     if (!entered || (open && !result && found.searching)) return
     setEntered(false)
-    const mayMissExact = found.guessed && (found.error || found.warning)
-    if (!open || !result || (mayMissExact && selected === 0)) return
+    if (!open || !result) return
+    if (found.guessed && selected === 0) return select(1) // db-eu2 must not silently open db-eu1
     close()
     void navigate(result.link)
   })
