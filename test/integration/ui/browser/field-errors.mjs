@@ -6,14 +6,15 @@ import { each, field, openForm, submit } from './records.mjs'
 
 const role = ['/secrets/errors%2F/show/roles'], issue = ['/secrets/errors%2F/show/roles/web'], token = ['/tokens', 'tab Create a token']
 const user = ['/auth/errors/users/create'], ada = { Name: 'ada', Password: 'correct horse' }, app = { 'Common name': 'app.example.com' }
+const domain = { 'Allowed domains': 'example.com' }
 
 /** A form, its input with the bad value last, that field's API name unless the label repeats it, and the error. */
 const cases = [
   [user, { ...ada, 'Token max TTL': '1h', 'Token TTL': '2h' }, 'token_ttl', /^Token TTL cannot be greater than “Token max TTL”/],
   [user, { ...ada, 'Networks that may use the token': 'x' }, 'token_bound_cidrs', /^Networks that may use the token: "x"/],
-  [role, { Name: 'web' }, '', /taken/],
-  [role, { Name: 'a b' }, '', /only letters/],
-  [role, { Name: 'new', 'Backdate by': 'soon' }, 'not_before_duration', /^Backdate by: /],
+  [role, { ...domain, Name: 'web' }, '', /taken/],
+  [role, { ...domain, Name: 'a b' }, '', /only letters/],
+  [role, { ...domain, Name: 'new', 'Backdate by': 'soon' }, 'not_before_duration', /^Backdate by: /],
   [issue, { 'Common name': 'other.test' }, 'common_name', /other\.test/],
   [issue, { ...app, 'Alternative names': 'other.test' }, 'alt_names', /other\.test/],
   [issue, { ...app, 'IP addresses': '<b>' }, 'ip_sans', /"<b>"/],

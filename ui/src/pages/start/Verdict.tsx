@@ -112,7 +112,7 @@ function Findings({ check }: { check: DoctorCheck }) {
           <summary className="verdict-line">
             <Status of={severity} />
             <span>
-              {message} <span className="link">Show the fix</span>
+              {message} <span className="link nowrap">Show the fix</span>
             </span>
           </summary>
           <Snippet plain title="Fix" text={fix} />
