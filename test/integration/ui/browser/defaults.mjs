@@ -2,7 +2,7 @@
 // database.mjs, services.mjs, totp.mjs, oidc-provider.mjs, access.mjs and methods.mjs cover the other engines and auth methods.
 import { X509Certificate } from 'node:crypto'
 import { click, fill, look, snippet, withMount } from './forms.mjs'
-import { api, check, enter, equal, keys, setting, tokenWith } from './lib.mjs'
+import { api, check, enter, equal, keys, setting } from './lib.mjs'
 import { field, openForm } from './records.mjs'
 
 const certificate = async (page) => new X509Certificate(await snippet(page, 'Certificate'))
@@ -17,6 +17,8 @@ async function issueFrom(page, mount, ca) {
   await fill(page, { 'Common name': 'app.example.com' })
   await click(page, 'button', 'Issue')
   check((await certificate(page)).verify(ca.publicKey), `the CA of ${mount} did not sign the certificate`)
+  const issues = (common_name) => api('POST', `${mount}/issue/web`, { common_name }).then(() => true, () => false)
+  equal([await issues('example.com'), await issues('*.example.com')], [true, false], 'the domain itself, and a wildcard')
 }
 
 export const pki = () => withMount('d-root', 'pki', () => withMount('d-int', 'pki', async () => {
@@ -28,38 +30,26 @@ export const pki = () => withMount('d-root', 'pki', () => withMount('d-int', 'pk
   equal(daysLeft(root), 3650, 'days of the root')
   await issueFrom(page, 'd-root', root)
 
-  equal((await api('GET', 'sys/mounts/d-root')).data.config.max_lease_ttl, 0, 'the limit afterwards')
-  await api('POST', 'sys/mounts/d-root/tune', { max_lease_ttl: '72h' })
-  await openForm(page, ['/secrets/d-root%2F/show/root'])
-  await fill(page, { 'Common name': 'Another', 'Issuer name': 'root' })
-  await click(page, 'button', 'Create')
-  await page.getByRole('alert').filter({ hasText: 'in use' }).waitFor()
-  equal(await limitInDays('d-root'), 3, 'the limit after a failure')
-
   await openForm(page, ['/secrets/d-int%2F/show/intermediate'])
   await fill(page, { 'Common name': 'Intermediate' })
   await click(page, 'button', 'Generate CSR')
   await page.getByLabel('Sign with').selectOption({ label: 'root in d-root/' })
   await click(page, 'button', 'Sign and import')
   const intermediate = await certificate(page)
-  equal([daysLeft(intermediate), await limitInDays('d-root')], [1825, 3], 'days of the intermediate, and the limit of its signer')
+  equal([daysLeft(intermediate), await limitInDays('d-root')], [1825, 32], 'days of the intermediate, and the limit of its signer')
   await issueFrom(page, 'd-int', intermediate)
 }))
 
-/** The limit stays if the user declines or lacks the right, and the form says what follows. */
+/** The full lifetime needs no right to tune the engine. A policy that denies not_after keeps the limit, and the page says so. */
 export const pkiLimit = () => withMount('d-limit', 'pki', async () => {
-  const rules = { 'd-limit/*': ['update'] }
-  for (const [token, notice] of [
-    [keys.root, 'will expire after only 32 d'],
-    [await tokenWith({ ...rules, 'sys/mounts/d-limit/tune': ['read'] }, 'reads-limit'), 'Ask an administrator to raise'],
-    [await tokenWith(rules), 'could not be checked'],
-  ]) {
-    const page = await enter(token, '/secrets/d-limit%2F/show/root')
-    await fill(page, { 'Common name': 'Root' })
-    if (token === keys.root) await page.getByLabel('Raise the max TTL').uncheck()
-    await page.getByText(notice).waitFor()
+  for (const [restriction, days] of [['', 3650], ['denied_parameters = { not_after = [] }', 32]]) {
+    await api('POST', 'sys/policies/acl/creator', { policy: `path "d-limit/*" {\n capabilities = ["update"]\n ${restriction}\n}` })
+    const { auth } = await api('POST', 'auth/token/create', { policies: ['creator'] })
+    const page = await enter(auth.client_token, '/secrets/d-limit%2F/show/root')
+    await fill(page, { 'Common name': `Root ${days}` })
     await click(page, 'button', 'Create')
-    equal([daysLeft(await certificate(page)), await limitInDays('d-limit')], [32, 32], notice)
+    if (restriction) await page.getByText('was shortened').waitFor()
+    equal([daysLeft(await certificate(page)), await limitInDays('d-limit')], [days, 32], 'days of the root, and the limit')
   }
 })
 

@@ -13,7 +13,6 @@ export async function day() {
   await page.getByRole('link', { name: 'Create root' }).click()
   await page.getByLabel('Common name', { exact: true }).fill('Example Root')
   await page.getByLabel('Issuer name', { exact: true }).fill('main')
-  await page.getByText('This engine limits TTLs to 32 d').waitFor()
   await both(page, 'pki-root')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('heading', { name: 'main', level: 1 }).waitFor()

@@ -1,20 +1,18 @@
 import type { Formed } from '../../api/answers'
 import { writeIn } from '../../api/client'
 import { PageHead, warn } from '../../kit'
-import type { Values } from '../../kit/fields'
 import { Allowed } from '../../kit/Settings'
 import { caHints } from './hints'
+import { withFullLifetime } from './lifetime'
 import { useOpenIssuer, useProposeName } from './newIssuer'
 import { Back } from './parts'
 import { RequestForm, types } from './RequestForm'
-import { useTtlLimit } from './useTtlLimit'
 
 export function CreateRoot({ mount }: { mount: string }) {
   const propose = useProposeName(mount)
   const open = useOpenIssuer(mount)
-  const limit = useTtlLimit(mount)
-  const send = async (body: Formed, _guard: unknown, values: Values) => {
-    const { data, warnings } = await limit.raiseFor(values.ttl, () => writeIn('pki', mount, 'root/generate/internal', body))
+  const send = async (body: Formed) => {
+    const { data, warnings } = await withFullLifetime(body, (body) => writeIn('pki', mount, 'root/generate/internal', body))
     warn(warnings)
     await open(data.issuer_id)
   }
@@ -35,8 +33,6 @@ export function CreateRoot({ mount }: { mount: string }) {
             first={{ common_name: types.string, issuer_name: types.string, ttl: types.duration, key_type: types.keyType }}
             required={['common_name']}
             propose={(typed) => ({ ttl: typed.not_after ? '' : '87600h', issuer_name: propose(typed.common_name ?? '') })}
-            notes={(values) => limit.notice(values.ttl)}
-            disabled={limit.loading}
             send={send}
           />
         </div>

@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from 'react'
+import { useState } from 'react'
 import type { Formed } from '../../api/answers'
 import { type Hints, type Schema, withHints } from '../../api/schema'
 import { differing } from '../../kit/fields'
@@ -25,10 +25,7 @@ interface Props {
   required?: string[]
   /** Initial values, which may follow what the user has typed into other fields. */
   propose?: (typed: Values) => Values
-  /** Notes below the fields. */
-  notes?: (values: Values) => ReactNode
-  disabled?: boolean
-  send: (body: Formed, guard: Guard, values: Values) => Promise<unknown>
+  send: (body: Formed, guard: Guard) => Promise<unknown>
 }
 
 /** The form of a request that stores no settings, such as issuing a certificate. */
@@ -42,7 +39,7 @@ export function RequestForm(props: Props) {
   )
 }
 
-function Form({ described, action, hints, first, required, propose, notes, disabled, send }: Props & { described: Schema }) {
+function Form({ described, action, hints, first, required, propose, send }: Props & { described: Schema }) {
   const [typed, setTyped] = useState<Values>({})
   const skipped = [...alwaysSkipped, ...ignoredFields(described)]
   const fields = current(described).filter((name) => !skipped.includes(name))
@@ -51,14 +48,13 @@ function Form({ described, action, hints, first, required, propose, notes, disab
   const values = { ...initial(schema, {}), ...propose?.(typed), ...typed }
   const submit = async (guard: Guard) => {
     const sent = Object.entries(values).filter(([name]) => name === 'csr' || fields.includes(name))
-    await send(toBody(schema, Object.fromEntries(sent)), guard, values)
+    await send(toBody(schema, Object.fromEntries(sent)), guard)
     setTyped({})
   }
   return (
-    <ActForm action={action} disabled={disabled} unsaved={Object.keys(typed).length > 0} onSubmit={submit}>
+    <ActForm action={action} unsaved={Object.keys(typed).length > 0} onSubmit={submit}>
       {schema.properties.csr && <CsrInput value={values.csr ?? ''} onChange={(csr) => setTyped({ ...typed, csr })} />}
       <Fields schema={schema} values={values} onChange={(next) => setTyped({ ...typed, ...differing(next, values) })} first={shown} rest={fields} />
-      {notes?.(values)}
     </ActForm>
   )
 }

@@ -31,6 +31,7 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
         'allowed_domains',
         'allow_subdomains',
         'allow_bare_domains',
+        'allow_wildcard_certificates',
         'allow_ip_sans',
         'allow_any_name',
         'ttl',
@@ -39,7 +40,7 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
         'key_type',
         'key_bits',
       ]}
-      begin={{ allow_subdomains: true }}
+      begin={{ allow_subdomains: true, allow_bare_domains: true, allow_wildcard_certificates: false }}
       needs={needsDomains ? ['allowed_domains'] : []}
       onEdit={(values) => setNeedsDomains(values.allow_subdomains === 'true' && values.allow_any_name !== 'true')}
       skip={['name', 'backend', 'no_store_metadata']}

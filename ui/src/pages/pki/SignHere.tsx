@@ -11,7 +11,6 @@ import { joinPem } from './parts'
 import { issuers } from './pki'
 import { types } from './RequestForm'
 import { signIntermediate, signingPath, signingPaths } from './SignIntermediate'
-import { useTtlLimit } from './useTtlLimit'
 import { csrName } from './x509'
 
 const schema = { properties: { csr: types.string, use_csr_values: types.boolean, ttl: types.duration } }
@@ -41,18 +40,17 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
   const [typedName, setName] = useState<string>()
   const name = typedName ?? propose(csrName(csr))
   const signer = signers?.find((s) => s.value === chosen) ?? signers?.[0]
-  const limit = useTtlLimit(signer?.mount ?? mount)
   if (!signers) return <Loading />
   if (!signer) return <Card title="2. Sign it here">This server has no issuer that you can sign with. Have another CA sign the CSR.</Card>
   const sign = async () => {
-    const data = await limit.raiseFor(ttl, () => signIntermediate(signer.mount, signer.path, toBody(schema, { csr, use_csr_values: 'true', ttl })))
+    const data = await signIntermediate(signer.mount, signer.path, toBody(schema, { csr, use_csr_values: 'true', ttl }))
     const pem = joinPem([data.certificate, ...(data.ca_chain ?? [])])
     onSigned(pem)
     await importing.signed(pem, name)
   }
   return (
     <Card title="2. Sign it here" about="An issuer on this server signs the CSR. The signed certificate is then imported into this engine.">
-      <ActForm action="Sign and import" disabled={limit.loading} onSubmit={sign}>
+      <ActForm action="Sign and import" onSubmit={sign}>
         <Select label="Sign with" field="issuer_ref" value={signer.value} onChange={choose} options={signers} />
         <TextField
           label="TTL"
@@ -63,7 +61,6 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
           hint="Such as 43800h for five years. The intermediate cannot outlive its issuer."
         />
         {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
-        {limit.notice(ttl)}
       </ActForm>
     </Card>
   )

@@ -4,13 +4,12 @@ import { writeIn } from '../../api/client'
 import type { PkiCertificateInfo } from '../../api/generated'
 import type { May } from '../../api/useGrants'
 import { warn } from '../../kit'
-import type { Values } from '../../kit/fields'
 import type { Guard } from '../../kit/guard'
 import { intermediateHints } from './hints'
 import { Issued } from './Issued'
+import { withFullLifetime } from './lifetime'
 import { type Issuer, useRefresh } from './pki'
 import { RequestForm, types } from './RequestForm'
-import { useTtlLimit } from './useTtlLimit'
 
 export type SigningPath = `issuer/${string}/sign-intermediate` | 'root/sign-intermediate'
 
@@ -23,7 +22,9 @@ export const signingPaths = ({ id, issuer_name, is_default }: Issuer): SigningPa
 export const signingPath = (issuer: Issuer, may: May) => signingPaths(issuer).find((path) => may(path, 'update'))
 
 export async function signIntermediate(mount: string, path: SigningPath, body: Formed) {
-  const { data, warnings } = await (path === 'root/sign-intermediate' ? writeIn('pki', mount, path, body) : writeIn('pki', mount, path, body))
+  const { data, warnings } = await withFullLifetime(body, (body) =>
+    path === 'root/sign-intermediate' ? writeIn('pki', mount, path, body) : writeIn('pki', mount, path, body),
+  )
   warn(warnings)
   return data
 }
@@ -32,14 +33,13 @@ export async function signIntermediate(mount: string, path: SigningPath, body: F
 export function SignIntermediate({ mount, issuer, path }: { mount: string; issuer: Issuer; path: SigningPath }) {
   const refresh = useRefresh(mount)
   const [signed, setSigned] = useState<PkiCertificateInfo>()
-  const limit = useTtlLimit(mount)
-  const send = async (body: Formed, guard: Guard, values: Values) => {
+  const send = async (body: Formed, guard: Guard) => {
     await guard.confirm({
       title: `Sign a CA with ${issuer.label}?`,
       text: 'The owner of this CSR can then issue certificates that your clients trust. Roles do not restrict those certificates; only name constraints do.',
       action: 'Sign',
     })
-    setSigned(await limit.raiseFor(values.ttl, () => signIntermediate(mount, path, body)))
+    setSigned(await signIntermediate(mount, path, body))
     await refresh()
   }
   return (
@@ -54,8 +54,6 @@ export function SignIntermediate({ mount, issuer, path }: { mount: string; issue
           first={{ csr: types.string, ttl: types.duration, max_path_length: types.integer, permitted_dns_domains: types.list, use_csr_values: types.boolean }}
           required={['csr']}
           propose={(typed) => ({ ttl: typed.not_after ? '' : '43800h', use_csr_values: 'true', max_path_length: '0' })}
-          notes={(values) => limit.notice(values.ttl)}
-          disabled={limit.loading}
           send={send}
         />
       </div>
