@@ -28,7 +28,7 @@ session.subscribe(() => {
     client.removeQueries(own)
     if (!session.isKept()) forget() // a reload also starts signed out
   }
-  const name = session.user()
+  const name = state.kind === 'out' ? '' : `${session.user()} ${state.who.policies.join()}`
   if (state.kind === 'in' && reader && reader !== name) {
     // the page stays, with what was typed into it; what it shows is asked for again
     client.removeQueries({ ...own, type: 'inactive' })

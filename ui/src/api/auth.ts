@@ -30,6 +30,7 @@ async function identify(token: string, namespace: string): Promise<Identity> {
   return {
     token,
     accessor: data.accessor,
+    entity: data.entity_id,
     name: data.display_name || 'token',
     path: data.path,
     home: data.namespace_path.replace(/\/$/, ''),

@@ -7,6 +7,8 @@ import { listen, mayShare, tell } from './tabs'
 export interface Identity {
   token: string
   accessor: string
+  /** Empty for a token that belongs to no entity. */
+  entity: string
   name: string
   policies: string[]
   path: string
@@ -52,10 +54,10 @@ class Session {
   namespace = () => this.space
   home = () => (this.state.kind === 'out' ? '' : this.state.who.home)
 
-  /** Identifies the user across sign-ins. It is '' while signed out. */
+  /** Identifies the user across sign-ins. Tokens without an entity are one user if they have the same origin and policies. */
   user() {
     const who = this.state.kind === 'out' ? undefined : this.state.who
-    return who ? `${who.home} ${who.path} ${who.name} ${who.policies.join()}` : ''
+    return who ? who.entity || `${who.home} ${who.path} ${who.name} ${who.policies.join()}` : ''
   }
 
   private change(to: State) {
