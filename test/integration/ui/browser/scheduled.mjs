@@ -95,6 +95,8 @@ export const changes = withSchedule(async () => {
   await page.goto(`${nodes[1]}/ui/recover?schedule=hourly&mount=secret%2F&path=billing/db&version=1`)
   await scan(page)
   await eventually(async () => (await summary(page))[0], 'Version 1 destroyed: Destroyed', 'an older version')
+  await rows(page).nth(2).getByRole('button', { name: /^Load/ }).click()
+  await eventually(() => page.getByLabel('Version in the snapshot').inputValue(), '1', 'the version to recover')
 })
 
 export const interruptedScan = withSchedule(async () => {

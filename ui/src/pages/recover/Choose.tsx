@@ -114,7 +114,7 @@ function Listing({ name }: { name: string }) {
   const { data: sources } = useQuery({ ...mounts, select: sourcesOf })
   const kv = sources?.find((s) => s.kind === 'secret' && s.mount === wanted?.mount)
   const scanning = useScanning()
-  const version = Number(useSearch({ strict: false }).version) || undefined
+  const version = Number(wanted?.version) || undefined
   const session = useSession()
   const accessor = session.kind === 'out' ? '' : session.who.accessor // another token must not see the values that this one read
   const [loading, setLoading] = useState('')

@@ -23,8 +23,12 @@ export function History({ listed, ...props }: Props & { listed: StoredSnapshot[]
     <>
       <div className="card-body">
         <Controls scan={scan} target={props.target} />
-        {scan.done > 0 && !scan.running && !scan.periods.some((p) => p.secret) && (
-          <Note>No secret was found at this path. Leave out data/, and end a folder’s path with a slash.</Note>
+        {scan.periods.some((p) => !p.error) && !scan.running && !scan.periods.some((p) => p.secret) && (
+          <Note>
+            {props.target.version
+              ? 'None of the checked snapshots has this version.'
+              : 'No secret was found at this path. Leave out data/, and end a folder’s path with a slash.'}
+          </Note>
         )}
         {scan.error && <Problem error={scan.error} />}
       </div>
@@ -112,7 +116,7 @@ function Periods({ target: { kv, path }, periods, loadButton }: Props & { period
                       View
                     </Button>
                   )}{' '}
-                  {loadButton(p.oldest)}
+                  {loadButton(p.newest) /* an older one may have versions that were destroyed on purpose */}
                 </>
               ),
           },

@@ -1,6 +1,6 @@
 import '../secrets/secrets.css'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
+import { Link, useSearch } from '@tanstack/react-router'
 import { useState } from 'react'
 import { ApiError, isForbidden, isMissing } from '../../api/errors'
 import { stringify } from '../../api/json'
@@ -24,7 +24,7 @@ export default function Item() {
 
 function Shown(place: Place) {
   const { snapshot, source, path } = place
-  const [version, setVersion] = useState<number>()
+  const [version, setVersion] = useState(Number(useSearch({ strict: false }).version) || undefined)
   const paths = { data: at.data(source, path), metadata: at.metadata(source, path) }
   const { data: granted } = useQuery(capabilities(Object.values(paths)))
   const may = (p: string) => allows(granted?.[p], 'read', 'recover')

@@ -51,7 +51,8 @@ function readFailure(e: unknown): Finding {
 
 /** A damaged or pruned snapshot leaves a gap. Other errors stop the scan, which can continue from there. */
 function snapshotFailure(e: unknown): Finding {
-  if (e instanceof ApiError && e.status === 400 && !/only one snapshot|no snapshot with this ID/.test(e.message)) return { error: explain(e).what }
+  if (e instanceof ApiError && e.message.includes('no snapshot with this ID')) throw new Error('A failover or another user unloaded the snapshot. Check again.')
+  if (e instanceof ApiError && e.status === 400 && !e.message.includes('only one snapshot')) return { error: explain(e).what }
   throw e
 }
 

@@ -51,13 +51,13 @@ export function useMaySeeSnapshot() {
 }
 
 /** The secret that the user came to recover. */
-export function useWanted(): { mount: string; path: string } | undefined {
-  const { mount, path } = useSearch({ strict: false })
-  return mount && path !== undefined ? { mount, path } : undefined
+export function useWanted(): { mount: string; path: string; version?: string } | undefined {
+  const { mount, path, version } = useSearch({ strict: false })
+  return mount && path !== undefined ? { mount, path, version } : undefined
 }
 
 export const isFolder = (path: string) => path === '' || path.endsWith('/')
 
 /** The page of a secret or folder in the loaded snapshot. */
-export const wantedLink = ({ mount, path }: { mount: string; path: string }) =>
-  ({ to: isFolder(path) ? '/recover/$mount/list/$' : '/recover/$mount/show/$', params: { mount, _splat: path } }) as const
+export const wantedLink = ({ mount, path, version }: { mount: string; path: string; version?: string }) =>
+  ({ to: isFolder(path) ? '/recover/$mount/list/$' : '/recover/$mount/show/$', params: { mount, _splat: path }, search: { version } }) as const
