@@ -26,8 +26,8 @@ const units: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86400 }
 /** The seconds of a duration as one types it; undefined: it is none. */
 export function secondsOf(text: string): number | undefined {
   const typed = text.trim()
-  if (!/^(\d+[smhd]?)(\d+[smhd])*$/.test(typed)) return undefined
-  return [...typed.matchAll(/(\d+)([smhd]?)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * (units[unit || 's'] ?? 1), 0)
+  if (!/^(\d+|(\d+(\.\d+)?[smhd])+)$/.test(typed)) return undefined
+  return [...typed.matchAll(/([\d.]+)([smhd]?)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * (units[unit || 's'] ?? 1), 0)
 }
 const shown = (v: unknown) =>
   v === undefined || v === null ? '' : Array.isArray(v) ? v.join('\n') : typeof v === 'object' ? JSON.stringify(v, null, 2) : String(v)

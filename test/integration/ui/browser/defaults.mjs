@@ -46,7 +46,7 @@ export const pkiLimit = () => withMount('d-limit', 'pki', async () => {
     await api('POST', 'sys/policies/acl/creator', { policy: `path "d-limit/*" {\n capabilities = ["update"]\n ${restriction}\n}` })
     const { auth } = await api('POST', 'auth/token/create', { policies: ['creator'] })
     const page = await enter(auth.client_token, '/secrets/d-limit%2F/show/root')
-    await fill(page, { 'Common name': `Root ${days}` })
+    await fill(page, { 'Common name': `Root ${days}`, TTL: '87600.5h' })
     await click(page, 'button', 'Create')
     if (restriction) await page.getByText('was shortened').waitFor()
     equal([daysLeft(await certificate(page)), await limitInDays('d-limit')], [days, 32], 'days of the root, and the limit')

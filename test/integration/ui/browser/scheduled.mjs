@@ -97,6 +97,16 @@ export const changes = withSchedule(async () => {
   await eventually(async () => (await summary(page))[0], 'Version 1 destroyed: Destroyed', 'an older version')
   await rows(page).nth(2).getByRole('button', { name: /^Load/ }).click()
   await eventually(() => page.getByLabel('Version in the snapshot').inputValue(), '1', 'the version to recover')
+  await api('DELETE', 'secret/metadata/billing/db')
+  await page.goto(page.url().replace('version=1', 'version=9'))
+  await page.getByText('Version 9 is not in the snapshot').waitFor()
+  check((await page.getByRole('link', { name: 'load one from another time' }).getAttribute('href')).includes('version=9'), 'the link drops the version')
+  await page.goto(page.url().replace('version=9', 'version=3'))
+  await page.getByLabel('Version in the snapshot').waitFor()
+  await click(page, 'button', 'Recover this secret…')
+  await confirm(page, 'Recover')
+  await page.getByRole('link', { name: 'Open the live secret' }).waitFor()
+  equal(Object.keys((await api('GET', 'secret/metadata/billing/db')).data.versions), ['1', '2', '3'], 'the versions that return with the newest')
 })
 
 export const interruptedScan = withSchedule(async () => {

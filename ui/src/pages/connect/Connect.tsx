@@ -11,7 +11,7 @@ import { KubernetesLogin } from './KubernetesLogin'
 import { policy, roleCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
 import { type ApplicationForm, useApplication } from './useApplication'
 
-/** What the form's button does: create a new role, download it for Git, or download only the manifest for an existing role. */
+/** The submit button's label in each mode. The first two are for a new role. */
 const actions = { create: 'Create policy and role', git: 'Download the manifests', existing: 'Download the manifest', other: 'Download the manifest' }
 type Mode = keyof typeof actions
 

@@ -58,7 +58,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
           value={ttl}
           onChange={setTtl}
           code
-          hint="Such as 43800h for five years. The intermediate cannot outlive its issuer."
+          hint="Such as 43800h for five years. It is sent as not_after, so the engine’s max TTL does not apply. The intermediate cannot outlive its issuer."
         />
         {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
       </ActForm>

@@ -1,7 +1,7 @@
 import '../secrets/secrets.css'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useSearch } from '@tanstack/react-router'
-import { useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { ApiError, isForbidden, isMissing } from '../../api/errors'
 import { stringify } from '../../api/json'
 import { allows, capabilities } from '../../api/queries'
@@ -48,17 +48,19 @@ function Shown(place: Place) {
       {(granted && !may(paths.data)) || isForbidden(found.error) ? (
         <Denied path={paths.data} what="read" />
       ) : isMissing(found.error) ? (
-        <NoValue place={place} title={`This ${source.kind} is not in the snapshot`} />
+        <NoValue place={place} version={version} title={`${version ? `Version ${version}` : `This ${source.kind}`} is not in the snapshot`}>
+          {version && <Button onPress={() => setVersion(undefined)}>Show its newest version</Button>}
+        </NoValue>
       ) : (
         <Loaded of={found}>
           {({ data }) =>
             data ? (
               <div className="stack" key={version}>
-                <RecoverItem {...place} data={data} version={version} />
+                <RecoverItem {...place} data={data} version={version} newest={metadata?.current_version} />
                 <Content source={source} name={name} data={data} />
               </div>
             ) : (
-              <NoValue place={place} title="This version was deleted or destroyed before the snapshot was taken" />
+              <NoValue place={place} version={version} title="This version was deleted or destroyed before the snapshot was taken" />
             )
           }
         </Loaded>
@@ -67,17 +69,18 @@ function Shown(place: Place) {
   )
 }
 
-function NoValue({ place: { source, path }, title }: { place: Place; title: string }) {
+function NoValue({ place: { source, path }, title, version, children }: { place: Place; title: string; version?: number; children?: ReactNode }) {
   return (
     <div className="card">
       <Empty icon="camera" title={title}>
         <p>
           Unload this snapshot, and{' '}
-          <Link to="/recover" search={{ mount: source.mount, path }}>
+          <Link to="/recover" search={{ mount: source.mount, path, version: version?.toString() }}>
             load one from another time
           </Link>
           .
         </p>
+        {children}
       </Empty>
     </div>
   )
@@ -93,7 +96,7 @@ function Content({ source, name, data }: { source: Source; name: string; data: D
   )
 }
 
-function RecoverItem({ snapshot, source, path, data, version }: Place & { data: Data; version?: number }) {
+function RecoverItem({ snapshot, source, path, data, version, newest }: Place & { data: Data; version?: number; newest?: number }) {
   const client = useQueryClient()
   const act = useAct()
   const [guard, dialog] = useGuard()
@@ -101,13 +104,13 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
   const run = async () => {
     const target = { id: snapshot.snapshot_id, source, path }
     setDone(undefined)
-    const { live, conditions, result, warnings } = await preview(target, version)
+    const { live, conditions, result, warnings } = await preview(target, version, newest)
     if (!changed(result)) return setDone({ ...result, reason: warnings?.join(' ') })
     const confirmed = await guard.confirm({
       title: `Recover ${source.mount}${path}?`,
       action: 'Recover',
       look: live?.data && !source.v2 ? 'danger' : 'primary',
-      text: <Effect {...{ source, data, version, live, result }} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />,
+      text: <Effect {...{ source, data, live, result }} version={conditions.version} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />,
     })
     await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {

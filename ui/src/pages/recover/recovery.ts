@@ -38,8 +38,9 @@ async function readLive({ source, path }: Target): Promise<Secret | undefined> {
 }
 
 /** What recovering a record would do, and the conditions under which the server does no more than that. */
-export async function preview(target: Target, version?: number) {
+export async function preview(target: Target, wanted?: number, newest?: number) {
   const live = await readLive(target)
+  const version = !live && wanted === newest ? undefined : wanted // without a version, a missing secret gets its history back
   const conditions: Conditions = { version, ...(target.source.v2 && live ? { options: { cas: live.version } } : { keep_existing: !live }) }
   const { data: result, warnings } = await send(target, { ...conditions, dry_run: true })
   return { live, conditions, result, warnings }
