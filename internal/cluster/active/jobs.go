@@ -32,7 +32,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the engines' background tasks": workers.Sweep})
 		workers.Wait()
 	})
-	s.done.Go(func() { s.schedules.Run(ctx) })
+	s.schedules.Start(ctx, &s.done)
 	s.done.Go(func() { s.Stale.Run(ctx) })
 	s.done.Go(func() { s.plugins.Run(ctx) })
 }

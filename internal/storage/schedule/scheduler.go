@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,23 +46,33 @@ type Scheduler struct {
 	config  Config
 	workers atomic.Pointer[map[string]*worker] // by name; copy-on-write
 	changed atomic.Bool                        // whether any change was seen, for workers that start later
-	wake    chan struct{}                      // makes Run read the plans now
-	stopped chan struct{}                      // closed when Run returns
+	wake    chan struct{}                      // makes run read the plans now
+	stopped chan struct{}                      // closed when run returns
 }
 
-// New returns a Scheduler that does nothing until Run.
+// New returns a Scheduler that does nothing until Start.
 func New(c Config) *Scheduler {
 	s := &Scheduler{config: c, wake: make(chan struct{}, 1), stopped: make(chan struct{})}
 	s.workers.Store(&map[string]*worker{})
 	return s
 }
 
-// Run takes snapshots until ctx is done. Each plan has its own goroutine, so a bucket that hangs delays no other plan.
-func (s *Scheduler) Run(ctx context.Context) {
-	defer close(s.stopped)
+// Start takes snapshots in the background until ctx is done. It watches for changes before it returns, because the node
+// accepts writes from then on, and Flush must know of them.
+func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
+	stopWatching := func() {}
 	if s.config.Watch != nil {
-		defer s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})()
+		stopWatching = s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})
 	}
+	running.Go(func() {
+		defer stopWatching()
+		s.run(ctx)
+	})
+}
+
+// run gives each plan its own goroutine, so a bucket that hangs delays no other plan.
+func (s *Scheduler) run(ctx context.Context) {
+	defer close(s.stopped)
 	for {
 		select {
 		case <-ctx.Done():

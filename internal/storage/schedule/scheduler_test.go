@@ -103,7 +103,7 @@ func (f *fakeCluster) start(t *testing.T, store storage.Store) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
-	done.Go(func() { f.scheduler.Run(ctx) })
+	f.scheduler.Start(ctx, &done)
 	f.stop = func() { cancel(); done.Wait() }
 }
 
@@ -321,4 +321,23 @@ func (f *fakeCluster) count() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.taken
+}
+
+// A write that precedes the watcher would be missing from the snapshot at shutdown.
+func TestStartWatchesBeforeItReturns(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	synctest.Test(t, func(t *testing.T) {
+		var running sync.WaitGroup
+		defer running.Wait()
+		watching := false
+		New(Config{Host: Host{Watch: func(*storage.Watcher) func() {
+			time.Sleep(time.Millisecond) // a goroutine would lose the race
+			watching = true
+			return func() {}
+		}}}).Start(ctx, &running)
+		if !watching {
+			t.Error("Start returned before it watched for changes")
+		}
+	})
 }
