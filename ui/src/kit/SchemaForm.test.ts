@@ -11,7 +11,7 @@ test('a form begins with durations as they are typed', () => {
 })
 
 test('durations as people type them', () => {
-  expect(['1h30m', '90', '87600h', '10d', '', 'x', '1.5h'].map(secondsOf)).toEqual([5400, 90, 315360000, 864000, undefined, undefined, undefined])
+  expect(['1h30m', '90', '87600h', '10d', '', 'x', '1.5h', '1.5'].map(secondsOf)).toEqual([5400, 90, 315360000, 864000, undefined, undefined, 5400, undefined])
 })
 
 test('what is sent is what was typed', () => {
