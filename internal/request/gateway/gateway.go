@@ -56,7 +56,7 @@ type Gateway struct {
 	admission *admission
 	auditor   *auditor
 	logins    *logins
-	lender    *leaseIssuer
+	issuer    *leaseIssuer
 	recounter *recounter // nil: there are no quotas
 	bus       *events.Bus
 	locks     *pathLocks
@@ -72,12 +72,12 @@ func New(c Config) *Gateway {
 	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
-	g.lender = &leaseIssuer{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
+	g.issuer = &leaseIssuer{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
 	g.admission = &admission{places: g.places, listings: storage.NewListings(listingsKept), snapshot: c.Snapshot}
 	if c.Quotas != nil {
 		counter := &leaseCounter{store: c.Store, quotas: c.Quotas, meter: g.meter}
 		c.Root.Tokens.CountBy(counter)
-		g.lender.counter = counter
+		g.issuer.counter = counter
 		g.admission.limits = &rateLimits{store: c.Store, quotas: c.Quotas, places: g.places, meter: g.meter}
 		g.recounter = &recounter{store: c.Store, quotas: c.Quotas, places: g.places, counter: counter}
 	}
@@ -104,7 +104,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		err = nonRetryable(err)
 	}
 	if err == nil {
-		err = g.lender.createSecret(ctx, resp)
+		err = g.issuer.createSecret(ctx, resp)
 	}
 	if err == nil && resp.afterCommit != nil {
 		var warnings []string
@@ -115,7 +115,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		}
 		resp.Warnings, resp.Empty = append(resp.Warnings, warnings...), resp.Empty && len(warnings) == 0
 	}
-	if err == nil && resp.settled != nil && g.lender.revoker.wakeAndPoll(ctx, resp.settled) {
+	if err == nil && resp.settled != nil && g.issuer.revoker.wakeAndPoll(ctx, resp.settled) {
 		resp.Data, resp.Empty = nil, len(resp.Warnings) == 0
 	}
 	if err != nil {
@@ -128,7 +128,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		err = &PartialError{Err: err, Committed: true, Failover: partial.Failover}
 	}
 	if err != nil {
-		g.lender.queueRevocation(ctx, resp)
+		g.issuer.queueRevocation(ctx, resp)
 	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
 		g.reads.Record(v.engReq, start)
 	}
@@ -178,7 +178,7 @@ func (g *Gateway) serveOnce(ctx context.Context, req *Request, rec *requestAudit
 	if err := rec.flush(ctx, v.Tx); err != nil {
 		return nil, err
 	}
-	if err := g.lender.beginAct(ctx, v, resp); err != nil {
+	if err := g.issuer.beginAct(ctx, v, resp); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
@@ -256,7 +256,7 @@ func (g *Gateway) runHandler(ctx context.Context, v *visit) (*Response, error) {
 	if v.req.recovers() {
 		out.Route = nil // it describes the response to a write
 	}
-	if err := g.lender.storeLease(ctx, v, out); err != nil {
+	if err := g.issuer.storeLease(ctx, v, out); err != nil {
 		return nil, err
 	}
 	if err := v.markPersonalData(ctx); err != nil {

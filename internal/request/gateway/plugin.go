@@ -77,7 +77,7 @@ func mayCheckExistence(v *visit) bool {
 // callPlugin sends a request to a plugin, at most once (ADR 38). One commit before the call spends a use of the token.
 // Another one after it stores the lease, token or wrapped response.
 func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
-	leave, err := g.lender.gate.Enter(ctx, v.Mount.Entry.UUID)
+	leave, err := g.issuer.gate.Enter(ctx, v.Mount.Entry.UUID)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 		return err
 	})
 	if err != nil {
-		g.lender.revokeUnrecorded(ctx, v, result)
+		g.issuer.revokeUnrecorded(ctx, v, result)
 		return nil, nonRetryable(err)
 	}
 	if resp.LeaseID != "" { // with an act, the lease is withdrawn if the response cannot be audited

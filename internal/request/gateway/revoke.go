@@ -112,7 +112,7 @@ func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 }
 
 // StopRevoking releases the requests that wait for revocations. The next active node finishes those revocations.
-func (g *Gateway) StopRevoking() { g.lender.revoker.stop(errStopped) }
+func (g *Gateway) StopRevoking() { g.issuer.revoker.stop(errStopped) }
 
 // Wait cancels the revocations that requests started, and waits for them and for Sweep's. Cancel Sweep's context first.
 func (r *LeaseRevoker) Wait() {
