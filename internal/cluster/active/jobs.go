@@ -17,6 +17,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
+	s.schedules.Start(ctx, &s.done) // first, so that it sees the writes of the other jobs
 	s.done.Go(func() { s.bus.Run(ctx) })
 	s.done.Go(func() { lease.Run(ctx, c.Logger.Named("sweep"), nil, s.storageJobs(c, root, consumers)) })
 	s.done.Go(func() {
@@ -32,7 +33,6 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the engines' background tasks": workers.Sweep})
 		workers.Wait()
 	})
-	s.schedules.Start(ctx, &s.done)
 	s.done.Go(func() { s.Stale.Run(ctx) })
 	s.done.Go(func() { s.plugins.Run(ctx) })
 }
