@@ -8,7 +8,7 @@ const pageSize = 50
 type Props<Row> = ComponentProps<typeof Table<Row>> & {
   /** The singular of `label`. */
   one: string
-  /** What the filter searches, if not the ID. */
+  /** The text to filter by. The default is the row's ID. */
   text?: (row: Row) => string
   minRowsToFilter?: number
 }

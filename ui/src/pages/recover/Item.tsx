@@ -24,7 +24,8 @@ export default function Item() {
 
 function Shown(place: Place) {
   const { snapshot, source, path } = place
-  const [version, setVersion] = useState(Number(useSearch({ strict: false }).version) || undefined)
+  const wanted = Number(useSearch({ strict: false }).version) || undefined
+  const [version, setVersion] = useState(wanted)
   const paths = { data: at.data(source, path), metadata: at.metadata(source, path) }
   const { data: granted } = useQuery(capabilities(Object.values(paths)))
   const may = (p: string) => allows(granted?.[p], 'read', 'recover')
@@ -40,7 +41,7 @@ function Shown(place: Place) {
             label="Version in the snapshot"
             hideLabel
             value={String(version ?? metadata.current_version)}
-            onChange={(v) => setVersion(Number(v) === metadata.current_version ? undefined : Number(v))}
+            onChange={(v) => setVersion(Number(v) === metadata.current_version && Number(v) !== wanted ? undefined : Number(v))}
             options={versions.map((v) => ({ value: v, label: `Version ${v}` }))}
           />
         )}
@@ -48,7 +49,7 @@ function Shown(place: Place) {
       {(granted && !may(paths.data)) || isForbidden(found.error) ? (
         <Denied path={paths.data} what="read" />
       ) : isMissing(found.error) ? (
-        <NoValue place={place} version={version} title={`${version ? `Version ${version}` : `This ${source.kind}`} is not in the snapshot`}>
+        <NoValue place={place} version={version ?? wanted} title={`${version ? `Version ${version}` : `This ${source.kind}`} is not in the snapshot`}>
           {version && <Button onPress={() => setVersion(undefined)}>Show its newest version</Button>}
         </NoValue>
       ) : (

@@ -11,7 +11,7 @@ import type { UsableItem } from './usable'
 /** Items of one mount that show before "Show all". */
 const preview = 9
 
-/** What the token's own rules let it use, by mount. */
+/** Lists the items in the token's policies, by mount. */
 export function YourAccess() {
   const found = useQuery(usable)
   if (isForbidden(found.error)) return null
