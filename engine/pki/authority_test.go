@@ -90,6 +90,17 @@ func TestLessonConstraintsOfAllAboveHold(t *testing.T) {
 	accepted(t, must(t, narrow, "PUT issue/any", with("common_name", "me@example.com")))
 }
 
+func TestMalformedNameConstraintsAreInvalid(t *testing.T) {
+	t.Parallel()
+	m, csr := withRoot(t), first(request(t, named("CA")))
+	for kind, value := range map[string]string{"dns_domains": "a..example", "email_addresses": "a b@example.com", "uri_domains": "192.0.2.1"} {
+		for _, field := range []string{"permitted_" + kind, "excluded_" + kind} {
+			refused(t, m, "PUT root/generate/internal", with("common_name", "CA", "key_type", "ec", field, value), value)
+			refused(t, m, "PUT root/sign-intermediate", with("common_name", "CA", "csr", csr, field, value), value)
+		}
+	}
+}
+
 // sign-verbatim takes a request as it is, but for what says who issued it and that it is a CA's.
 func TestVerbatim(t *testing.T) {
 	t.Parallel()

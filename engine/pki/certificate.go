@@ -209,8 +209,7 @@ func keyID(public crypto.PublicKey) ([]byte, error) {
 	return sum[:], nil
 }
 
-// sign completes t, a certificate for public, and has the issuer sign it. What comes
-// out is valid under the issuer, or refused.
+// sign completes t, a certificate for public, and signs it. It fails unless the result is valid under the issuer.
 func (s *signer) sign(t *x509.Certificate, public crypto.PublicKey, how signature) (*x509.Certificate, error) {
 	var err error
 	t.SerialNumber = newSerial()
@@ -223,15 +222,23 @@ func (s *signer) sign(t *x509.Certificate, public crypto.PublicKey, how signatur
 		return nil, err
 	}
 	t.SignatureAlgorithm = how.algorithm(s.key.Public())
-	der, err := x509.CreateCertificate(rand.Reader, t, s.cert, public, s.key)
+	cert, err := createCertificate(t, s.cert, public, s.key)
+	if err != nil {
+		return nil, err
+	}
+	return cert, s.verify(cert)
+}
+
+// createCertificate signs t. A parse error is the client's too, because x509 validates name constraints only when it parses them.
+func createCertificate(t, parent *x509.Certificate, public crypto.PublicKey, key crypto.Signer) (cert *x509.Certificate, err error) {
+	der, err := x509.CreateCertificate(rand.Reader, t, parent, public, key)
+	if err == nil {
+		cert, err = x509.ParseCertificate(der)
+	}
 	if err != nil {
 		return nil, engine.Invalidf("unable to create the certificate: %v", err)
 	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		return nil, fmt.Errorf("pki: parse the new certificate: %w", err)
-	}
-	return cert, s.verify(cert)
+	return cert, nil
 }
 
 // verify refuses cert unless whoever trusts the top of the issuer's chain accepts it:

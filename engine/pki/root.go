@@ -9,7 +9,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/hex"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -216,7 +215,7 @@ func rootTemplate(req *engine.Request, c *config) (*x509.Certificate, []string, 
 	return t, warnings, at.put(t)
 }
 
-// selfSign has k sign the certificate of its own.
+// selfSign completes t as a self-signed certificate for k.
 func selfSign(t *x509.Certificate, k *key, how signature) (*x509.Certificate, error) {
 	var err error
 	if t.SubjectKeyId, err = keyID(k.Public()); err != nil {
@@ -224,13 +223,9 @@ func selfSign(t *x509.Certificate, k *key, how signature) (*x509.Certificate, er
 	}
 	t.AuthorityKeyId = t.SubjectKeyId
 	t.SerialNumber, t.SignatureAlgorithm = newSerial(), how.algorithm(k.Public())
-	der, err := x509.CreateCertificate(rand.Reader, t, t, k.Public(), k.Signer)
+	cert, err := createCertificate(t, t, k.Public(), k.Signer)
 	if err != nil {
-		return nil, engine.Invalidf("unable to create the certificate: %v", err)
-	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		return nil, fmt.Errorf("pki: parse the new certificate: %w", err)
+		return nil, err
 	}
 	return cert, cert.CheckSignatureFrom(cert)
 }
