@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
@@ -110,6 +111,9 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("importing an export file; this replaces the new cluster's data")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
+			return err
+		}
+		if err := schedule.MarkAllDue(ctx, m.Barrier); err != nil { // unlike a rollback, an import keeps each schedule's status
 			return err
 		}
 		return m.Store.Restore(ctx, open, func(key string) bool { return !exportfile.IncludesKey(key) })

@@ -55,6 +55,37 @@ func TestShutdownBacksUpTheLastRequest(t *testing.T) {
 	s.wantInBucket(bucket, "in flight")
 }
 
+func TestShutdownBacksUpAnImportedExport(t *testing.T) {
+	t.Parallel()
+	old := aloneWithKV(t)
+	old.write("imported")
+	_, _, export := old.send("POST", "sys/storage/export", old.root, strings.NewReader(`{"unencrypted":true}`))
+	s, bucket := aloneWithKV(t), s3test.New(t)
+	s.configure(bucketSchedule(bucket.Access))
+	s.awaitBackup()
+	if code, text := s.importExport(s.root, "false", export); code != 200 {
+		t.Fatalf("%d %s", code, text)
+	}
+	s.shutDown(func() {})
+	s.wantInBucket(bucket, "imported")
+}
+
+func TestShutdownBacksUpARollback(t *testing.T) {
+	t.Parallel()
+	s, bucket := aloneWithKV(t), s3test.New(t)
+	s.write("restored")
+	s.configure(bucketSchedule(bucket.Access))
+	s.awaitBackup()
+	saved := s.save(s.root)
+	s.write("mistake")
+	if err := s.node.Session().FlushBackups(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.restore(204, "", "snapshot", s.root, saved)
+	s.shutDown(func() {})
+	s.wantInBucket(bucket, "restored")
+}
+
 func TestShutdownOfAWholeCluster(t *testing.T) {
 	t.Parallel()
 	for name, stop := range map[string]func(leader *peer, standbys []*peer){

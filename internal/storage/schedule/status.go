@@ -44,6 +44,31 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 	return Status{}, nil
 }
 
+// MarkAllDue makes every plan take a snapshot as soon as it runs. Call it before changing data while no Scheduler is running.
+func MarkAllDue(ctx context.Context, store storage.Store) error {
+	return transact(ctx, store, func(tx *storage.Tx) error {
+		names, err := Names(ctx, tx)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			p, _, err := LoadPlan(ctx, tx, name)
+			if err != nil {
+				return err
+			}
+			st, err := p.loadStatus(ctx, tx, name)
+			if err != nil {
+				return err
+			}
+			st.Due = true
+			if err := storage.PutJSON(tx, p.keys().status+name, st); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
 // Cost limits. They delay snapshots after changes, but never interval snapshots.
 const (
 	// minCost allows 130,000 snapshots a month. At three requests each, that fits the million free requests of Cloudflare R2.
