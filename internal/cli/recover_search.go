@@ -175,12 +175,16 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 // because they may have been deleted on purpose, weeks ago.
 func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapshot, recovered []string) error {
 	s.options.overwrite = false
+	isRecovered := make(map[string]bool, len(recovered))
+	for _, path := range recovered {
+		isRecovered[path] = true
+	}
 	for _, snapshot := range older {
 		paths, err := s.loadAndPlan(ctx, snapshot, nil)
 		if err != nil {
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
-		if paths = slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(recovered, path) }); len(paths) > 0 {
+		if paths = slices.DeleteFunc(paths, func(path string) bool { return isRecovered[path] }); len(paths) > 0 {
 			return answerf("More paths are missing, and the older snapshot of %s has them: %s\n"+
 				"They may have been deleted on purpose, so they were not recovered. To recover one of them, run \"vault recover PATH\"",
 				formatTime(snapshot.Created), printable(strings.Join(paths, ", ")))

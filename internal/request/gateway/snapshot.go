@@ -77,7 +77,7 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 }
 
 // snapshotPrefix returns the snapshot's storage prefix for v's mount. It matches by UUID, so the mount may have moved since.
-func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Store) (string, error) {
+func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnapshot.Snapshot) (string, error) {
 	if found, err := hasKeys(ctx, snapshot, v.Mount.Prefix); err != nil || found {
 		return v.Mount.Prefix, err
 	}
@@ -110,7 +110,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	if v.system() {
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
 	}
-	return mount.DataPrefix(old.UUID), v.checkPredecessor(ctx, old)
+	return mount.DataPrefix(old.UUID), v.checkPredecessor(ctx, snapshot, old)
 }
 
 // notInSnapshot returns the error for a missing mount or namespace. For a recover, it adds the prefix that clients match.
@@ -122,17 +122,12 @@ func (v snapshotVisit) notInSnapshot(format, path string) error {
 }
 
 // checkPredecessor returns an error unless v's mount can stand in for old, which had the same path in the snapshot.
-func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) error {
-	live := v.Tx.Store()
-	stored, err := hasKeys(ctx, live, mount.DataPrefix(old.UUID)) // in any namespace
-	if err != nil {
-		return err
-	}
-	disabled, err := mount.Disabled(ctx, live, old.UUID)
+func (v snapshotVisit) checkPredecessor(ctx context.Context, snapshot *loadedsnapshot.Snapshot, old *mount.Entry) error {
+	inUse, err := hasLiveData(ctx, v.Tx.Store(), snapshot, old.UUID)
 	switch now := v.Mount.Entry; {
 	case err != nil:
 		return err
-	case v.Routing.Has(old.UUID) || stored && !disabled:
+	case v.Routing.Has(old.UUID) || inUse:
 		return engine.Invalidf("the mount %s has been moved since the snapshot was taken: use the mount's current path", old.Path)
 	case old.Type != now.Type:
 		return engine.Invalidf("the mount at %s has type %s in the snapshot, but a different type now: enable a mount of the original type at that path", old.Path, old.Type)
@@ -140,6 +135,22 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) e
 		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
 	}
 	return nil
+}
+
+// hasLiveData reports whether a mount of the snapshot is still enabled and has data, in any namespace.
+// It scans a deleted mount only once, because each scan steps over the tombstones of all its keys.
+func hasLiveData(ctx context.Context, live storage.Store, snapshot *loadedsnapshot.Snapshot, uuid string) (bool, error) {
+	if _, deleted := snapshot.DeletedMounts.Load(uuid); deleted {
+		return false, nil
+	}
+	if disabled, err := mount.Disabled(ctx, live, uuid); err != nil || disabled {
+		return false, err
+	}
+	found, err := hasKeys(ctx, live, mount.DataPrefix(uuid))
+	if err == nil && !found {
+		snapshot.DeletedMounts.Store(uuid, nil)
+	}
+	return found, err
 }
 
 func hasKeys(ctx context.Context, s storage.Store, prefix string) (bool, error) {

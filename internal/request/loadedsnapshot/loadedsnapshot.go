@@ -49,6 +49,13 @@ type Status struct {
 	Error     string `json:"error,omitempty"`
 }
 
+// Snapshot is the decrypted, read-only contents of a loaded snapshot.
+type Snapshot struct {
+	storage.Store
+	// DeletedMounts is a cache for callers: the UUIDs of the snapshot's mounts that they found to have no live data.
+	DeletedMounts sync.Map
+}
+
 // Slot holds at most one snapshot. Safe for concurrent use.
 type Slot struct {
 	config Config
@@ -62,7 +69,7 @@ type Slot struct {
 // entry is one snapshot. Slot.mu guards status and store.
 type entry struct {
 	status Status
-	store  storage.Store // once it is ready
+	store  *Snapshot // once it is ready
 	table  *table
 	ctx    context.Context //nolint:containedctx // canceled by the unload
 	cancel context.CancelFunc
@@ -137,7 +144,7 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = opened, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
+	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = &Snapshot{Store: opened}, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
 	s.logger.Info("a snapshot was loaded", "snapshot_id", e.status.ID, "taken_at", e.status.TakenAt)
 	return nil
 }
@@ -178,8 +185,8 @@ func (s *Slot) Status() (Status, bool) {
 	return s.current.status, true
 }
 
-// Open returns the decrypted, read-only contents of the snapshot with that ID.
-func (s *Slot) Open(id string) (storage.Store, error) {
+// Open returns the snapshot with that ID.
+func (s *Slot) Open(id string) (*Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch e := s.current; {
