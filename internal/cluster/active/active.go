@@ -55,7 +55,8 @@ type Config struct {
 	Loading            loadedsnapshot.Config
 	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
-	APIAddr            string // URL at which clients reach this node; "" if unknown
+	APIAddr            string      // URL at which clients reach this node; "" if unknown
+	AllowNamespaceLog  func() bool // see namespace.NewForest
 	// Standby makes the Session read-only, with no background work.
 	Standby bool
 }
@@ -124,7 +125,8 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	s.Stale = deps.Stale
 	s.Stale.Mounts, s.Stale.Events = s.mounts, s.bus
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
-		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Reads: s.Stale.Recorder, Standby: c.Standby})
+		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Reads: s.Stale.Recorder, Standby: c.Standby,
+		AllowNamespaceLog: c.AllowNamespaceLog})
 	if c.Standby {
 		return s, nil
 	}

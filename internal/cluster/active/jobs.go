@@ -25,8 +25,11 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		leases.Wait()
 	})
 	s.done.Go(func() { // in its own loop, so that a large namespace delays no revocation
-		namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases)
+		namespaces := gateway.NewNamespaceDeleter(s.Gateway, leases)
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
+	})
+	s.done.Go(func() { // in its own loop, because a stopping node waits for it
+		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"store namespaces in the format of earlier releases": s.FlattenNamespaces})
 	})
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)

@@ -30,6 +30,8 @@ type PeerState struct {
 	Version  string `json:"version"`
 	Merges   bool   `json:"merges"` // it can apply the Raft entry of a merge
 
+	NamespaceLog bool `json:"namespace_log"` // it can read a namespace tree that is stored as a log
+
 	LastContact time.Duration `json:"last_contact"` // since contact with the leader, in ns; negative: never
 	LastTerm    uint64        `json:"last_term"`
 	LastIndex   uint64        `json:"last_index"`

@@ -137,6 +137,7 @@ func New(config Config) *Node {
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files, config.Founding.Restore)
 	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
+	n.config.Session.AllowNamespaceLog = n.Membership.AllowsNamespaceLog
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.StagingStore, error) { return stage.OpenScratch(files.Path()) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
@@ -19,6 +20,8 @@ const (
 	finalBackupTimeout = 10 * time.Second
 	// activeNodeTimeout lets a node that has just taken over become active.
 	activeNodeTimeout = 2 * time.Second
+	// flattenTimeout covers the active node's next poll of the members, and its next round of background work.
+	flattenTimeout = 5 * time.Second
 )
 
 var (
@@ -39,6 +42,7 @@ func Drain(n *Node, stopServing func()) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
 	defer cancel()
 	err := finalBackup{n}.run(ctx)
+	awaitFlatNamespaces(ctx, n)
 	s := n.Session()
 	transferred := n.HandOver()
 	if s != nil {
@@ -51,6 +55,23 @@ func Drain(n *Node, stopServing func()) {
 	if err != nil {
 		n.logger.Warn("could not back up before stopping, so the latest changes may be in no snapshot; keep the data directories until "+
 			"'vault operator raft snapshot backup' succeeds", "error", err)
+	}
+}
+
+// awaitFlatNamespaces waits until an earlier release could read this node's namespaces. The active node converts them
+// when it learns that a member is stopping, and may need this node's vote to do so.
+func awaitFlatNamespaces(ctx context.Context, n *Node) {
+	m := n.Member()
+	if m == nil || n.Membership.Departure.Removed() {
+		return
+	}
+	err := wait.Until(ctx, flattenTimeout, func() (bool, error) {
+		found, err := namespace.HasLog(n.ctx, m.Store)
+		return !found, err
+	})
+	if err != nil {
+		n.logger.Warn("earlier releases may be unable to read this node's namespaces; before a downgrade, start this release again, "+
+			"and stop it while the cluster has an active node", "error", err)
 	}
 }
 

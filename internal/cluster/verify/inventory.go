@@ -101,6 +101,7 @@ type inventory struct {
 	records, damagedCount int
 	damaged               []string
 	tree                  []namespace.Namespace
+	flattener             namespace.Flattener
 	counts                map[string]*Namespace    // by namespace ID
 	mounts                map[string][]mount.Entry // by namespace ID
 	folders               map[mountFolder]int
@@ -114,6 +115,10 @@ func newInventory() *inventory {
 
 // add counts a decrypted record. It fails if the record is a table that does not parse.
 func (v *inventory) add(key string, value []byte) error {
+	value, keep, err := v.flattener.Filter(key, value)
+	if !keep {
+		return err
+	}
 	if key == namespace.Key {
 		return json.Unmarshal(value, &struct{ Namespaces *[]namespace.Namespace }{&v.tree})
 	}

@@ -1,7 +1,7 @@
 package namespace
 
 import (
-	"maps"
+	"context"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -14,23 +14,24 @@ type Adopted struct {
 }
 
 // Adopt adds imported namespaces, keeping their IDs. t must have been loaded in tx.
-func (t *Tree) Adopt(tx *storage.Tx, adopted []Adopted) error {
+func (t *Tree) Adopt(ctx context.Context, tx *storage.Tx, adopted []Adopted) error {
 	if len(adopted) == 0 {
 		return nil
 	}
-	all := maps.Clone(t.byID)
+	var change entry
+	seen := map[string]bool{}
 	for _, a := range adopted {
-		if all[a.ID] != nil || t.byPath[a.Path] != nil {
+		if seen[a.ID] || seen[a.Path] || t.ByID(a.ID) != nil || t.byPath.get(a.Path) != nil {
 			return engine.Invalidf("the namespace %q already exists: delete it first", a.Path)
 		}
-		n := a.Namespace
-		all[a.ID] = &n
+		seen[a.ID], seen[a.Path] = true, true
+		change.Namespaces = append(change.Namespaces, a.Namespace)
 		if err := storage.PutJSON(tx, recordPrefix+a.ID, a.Record); err != nil {
 			return err
 		}
 	}
-	if len(all) > MaxNumber {
-		return engine.Invalidf("there would be %d namespaces, but the limit is %d", len(all), MaxNumber)
+	if total := t.byID.count + len(adopted); total > MaxNumber {
+		return engine.Invalidf("there would be %d namespaces, but the limit is %d", total, MaxNumber)
 	}
-	return save(tx, all)
+	return t.save(ctx, tx, change)
 }

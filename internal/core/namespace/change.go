@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"iter"
-	"maps"
 	"path"
 	"strings"
 	"unicode"
@@ -75,18 +74,16 @@ func (t *Tree) Create(ctx context.Context, tx *storage.Tx, parent *Namespace, na
 		return n, false, t.SetMetadata(ctx, tx, n, metadata)
 	}
 	switch {
-	case len(t.byPath) >= MaxNumber:
+	case t.byPath.count >= MaxNumber:
 		return nil, false, engine.Invalidf("the limit of %d namespaces has been reached: delete some first", MaxNumber)
 	case strings.Count(parent.Path, "/") >= MaxDepth:
 		return nil, false, engine.Invalidf("namespaces can be nested at most %d levels deep", MaxDepth)
 	}
 	n = &Namespace{ID: newID(), Path: parent.Path + name + "/"}
-	for t.byID[n.ID] != nil {
+	for t.ByID(n.ID) != nil {
 		n.ID = newID()
 	}
-	all := maps.Clone(t.byID)
-	all[n.ID] = n
-	if err := save(tx, all); err != nil {
+	if err := t.put(ctx, tx, *n); err != nil {
 		return nil, false, err
 	}
 	return n, true, storage.PutJSON(tx, recordPrefix+n.ID, Record{UUID: uuid.NewString(), CustomMetadata: metadata})
@@ -105,16 +102,14 @@ func (t *Tree) SetMetadata(ctx context.Context, tx *storage.Tx, n *Namespace, me
 	return storage.PutJSON(tx, recordPrefix+n.ID, rec)
 }
 
-// change stores the tree with next in the place of the namespace with its id.
-func (t *Tree) change(tx *storage.Tx, next Namespace) error {
-	all := maps.Clone(t.byID)
-	all[next.ID] = &next
-	return save(tx, all)
+// put stores n, replacing any namespace with its ID.
+func (t *Tree) put(ctx context.Context, tx *storage.Tx, n Namespace) error {
+	return t.save(ctx, tx, entry{Namespaces: []Namespace{n}})
 }
 
 // Doom has n deleted with all that it holds: from the commit of tx on nothing is
 // served in it. It refuses the root and a namespace with others below it.
-func (t *Tree) Doom(tx *storage.Tx, n *Namespace) error {
+func (t *Tree) Doom(ctx context.Context, tx *storage.Tx, n *Namespace) error {
 	switch {
 	case n.Root():
 		return engine.Invalidf("the root namespace cannot be deleted")
@@ -130,7 +125,7 @@ func (t *Tree) Doom(tx *storage.Tx, n *Namespace) error {
 	next := *n
 	next.Deleting = true
 	tx.Put(doomedPrefix+n.ID, nil)
-	return t.change(tx, next)
+	return t.put(ctx, tx, next)
 }
 
 // ForceAdvice says how to finish deleting n if its leases cannot be revoked.
@@ -149,18 +144,15 @@ func Doomed(ctx context.Context, store storage.Store) iter.Seq2[string, error] {
 	}
 }
 
-// Forget takes the namespace with that id, which holds nothing any more, out of
-// the tree in tx.
-func Forget(ctx context.Context, tx *storage.Tx, id string) error {
-	t, err := Load(ctx, tx)
+// Forget removes a namespace from the tree. Its data must have been deleted.
+func (f *Forest) Forget(ctx context.Context, tx *storage.Tx, id string) error {
+	t, err := f.Load(ctx, tx)
 	if err != nil {
 		return err
 	}
-	all := maps.Clone(t.byID)
-	delete(all, id)
 	tx.Delete(recordPrefix + id)
 	tx.Delete(doomedPrefix + id)
-	return save(tx, all)
+	return t.save(ctx, tx, entry{Removed: id})
 }
 
 // Lock locks the API of n and all below it, and returns the key that unlocks it.
@@ -181,7 +173,7 @@ func (t *Tree) Lock(ctx context.Context, tx *storage.Tx, n *Namespace) (key stri
 	rec.UnlockKey = sum[:]
 	next := *n
 	next.Locked = true
-	if err := t.change(tx, next); err != nil {
+	if err := t.put(ctx, tx, next); err != nil {
 		return "", err
 	}
 	return key, storage.PutJSON(tx, recordPrefix+n.ID, rec)
@@ -208,7 +200,7 @@ func (t *Tree) Unlock(ctx context.Context, tx *storage.Tx, n *Namespace, key str
 	rec.UnlockKey = nil
 	next := *n
 	next.Locked = false
-	if err := t.change(tx, next); err != nil {
+	if err := t.put(ctx, tx, next); err != nil {
 		return err
 	}
 	return storage.PutJSON(tx, recordPrefix+n.ID, rec)

@@ -5,22 +5,17 @@
 package namespace
 
 import (
-	"context"
 	"crypto/rand"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // RootID is the id of the namespace that every server begins with. Its path is "".
 const RootID = "root"
 
-// Bounds. The tree is one stored value of about 40 bytes a namespace, which is
-// read again whenever it has changed.
+// Limits of the tree.
 const (
 	MaxDepth  = 16
 	MaxNumber = 10_000
@@ -52,97 +47,36 @@ func (n *Namespace) parent() string {
 
 // Tree is all namespaces at one moment. It never changes.
 type Tree struct {
-	root   *Namespace
-	byPath map[string]*Namespace // without the root
-	byID   map[string]*Namespace // with it
+	root         *Namespace
+	byPath, byID index // without the root
+	size         int   // estimated bytes as a single value
+
+	forest  *Forest
+	version uint64 // of Key
+	log     position
 }
 
-// stored is the form of a tree (docs/format/namespace.md).
-type stored struct {
-	Namespaces []Namespace `json:"namespaces"` // in the order of their paths; the root only if it is locked
-}
-
-// Key is where the tree is stored.
-const Key = "core/namespaces"
-
-func plant(all []Namespace) *Tree {
-	t := &Tree{root: &Namespace{ID: RootID}, byPath: make(map[string]*Namespace, len(all)), byID: make(map[string]*Namespace, len(all)+1)}
-	for i := range all {
-		n := &all[i]
-		if n.Root() {
-			t.root = n
-			continue
-		}
-		t.byPath[n.Path], t.byID[n.ID] = n, n
-	}
-	t.byID[RootID] = t.root
-	return t
-}
-
-func decode(b []byte) (*Tree, error) {
-	var s stored
-	if err := json.Unmarshal(b, &s); err != nil {
-		return nil, fmt.Errorf("namespace: decode the tree: %w", err)
-	}
-	return plant(s.Namespaces), nil
-}
-
-// Forest reads trees, the decoded one being kept as long as it is the stored one.
-// Safe for concurrent use.
-type Forest struct {
-	cache *storage.Cache[*Tree]
-	bare  *Tree
-}
-
-// NewForest makes a Forest. It reads nothing.
-func NewForest() *Forest { return &Forest{storage.NewCache[*Tree](1), plant(nil)} }
-
-// Tree is the tree as r sees it, and its version: 0 before the first namespace. It
-// costs one look at that.
-func (f *Forest) Tree(ctx context.Context, r storage.VersionReader) (*Tree, uint64, error) {
-	t, version, err := f.cache.Get(ctx, r, Key, Key, decode)
-	if err == nil && version == 0 {
-		t = f.bare
-	}
-	return t, version, err
-}
-
-// Load reads the tree in tx, which then conflicts with every change of it.
-func Load(ctx context.Context, tx *storage.Tx) (*Tree, error) {
-	e, err := tx.Get(ctx, Key)
-	if err != nil {
-		return nil, err
-	}
-	if !e.Exists() {
-		return plant(nil), nil
-	}
-	return decode(e.Value)
-}
-
-// save stores the tree with these namespaces.
-func save(tx *storage.Tx, all map[string]*Namespace) error {
-	var s stored
-	for _, n := range all {
-		if !n.Root() || n.Locked {
-			s.Namespaces = append(s.Namespaces, *n)
-		}
-	}
-	slices.SortFunc(s.Namespaces, func(a, b Namespace) int { return strings.Compare(a.Path, b.Path) })
-	return storage.PutJSON(tx, Key, s)
+func emptyTree(f *Forest) *Tree {
+	return &Tree{root: &Namespace{ID: RootID}, byPath: newIndex(), byID: newIndex(), forest: f}
 }
 
 // Root is the root.
 func (t *Tree) Root() *Namespace { return t.root }
 
 // ByID is the namespace with that id, or nil.
-func (t *Tree) ByID(id string) *Namespace { return t.byID[id] }
+func (t *Tree) ByID(id string) *Namespace {
+	if id == RootID {
+		return t.root
+	}
+	return t.byID.get(id)
+}
 
 // ByPath is the namespace at path, whose trailing slash may be left out; nil for none.
 func (t *Tree) ByPath(path string) *Namespace {
 	if path = strings.Trim(path, "/"); path == "" {
 		return t.root
 	}
-	return t.byPath[path+"/"]
+	return t.byPath.get(path + "/")
 }
 
 // Resolve says which namespace a request is in and what is left of its path:
@@ -151,11 +85,11 @@ func (t *Tree) ByPath(path string) *Namespace {
 func (t *Tree) Resolve(base, path string) (*Namespace, string) {
 	n := t.root
 	if base != "" {
-		if n = t.byPath[base+"/"]; n == nil {
+		if n = t.byPath.get(base + "/"); n == nil {
 			return nil, path
 		}
 	}
-	if len(t.byPath) == 0 {
+	if t.byPath.count == 0 {
 		return n, path
 	}
 	for {
@@ -166,9 +100,9 @@ func (t *Tree) Resolve(base, path string) (*Namespace, string) {
 		// Every namespace above another is there too, so the longest is found segment by segment.
 		var below *Namespace
 		if n.Root() {
-			below = t.byPath[path[:i+1]]
+			below = t.byPath.get(path[:i+1])
 		} else {
-			below = t.byPath[n.Path+path[:i+1]]
+			below = t.byPath.get(n.Path + path[:i+1])
 		}
 		if below == nil || i+1 == len(path) {
 			return n, path
@@ -184,7 +118,7 @@ func (t *Tree) Line(n *Namespace) []*Namespace {
 		if r != '/' {
 			continue
 		}
-		if a := t.byPath[n.Path[:i+1]]; a != nil {
+		if a := t.byPath.get(n.Path[:i+1]); a != nil {
 			line = append(line, a)
 		}
 	}
@@ -195,8 +129,8 @@ func (t *Tree) Line(n *Namespace) []*Namespace {
 // direct is set.
 func (t *Tree) Below(n *Namespace, direct bool) []*Namespace {
 	var out []*Namespace
-	for path, other := range t.byPath {
-		if other != n && n.Holds(other) && (!direct || other.parent() == n.Path && path != "") {
+	for other := range t.byPath.values {
+		if other != n && n.Holds(other) && (!direct || other.parent() == n.Path) {
 			out = append(out, other)
 		}
 	}
@@ -206,7 +140,7 @@ func (t *Tree) Below(n *Namespace, direct bool) []*Namespace {
 
 // Child is the namespace called name directly below n, or nil.
 func (t *Tree) Child(n *Namespace, name string) *Namespace {
-	return t.byPath[n.Path+strings.Trim(name, "/")+"/"]
+	return t.byPath.get(n.Path + strings.Trim(name, "/") + "/")
 }
 
 // Shadowed is the child of n in whose path a mount at path would lie; nil for none.

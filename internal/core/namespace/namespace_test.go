@@ -26,7 +26,7 @@ func grow(t testing.TB, store storage.Store, paths ...string) *Tree {
 			t.Fatal(err)
 		}
 	}
-	tree, _, err := NewForest().Tree(t.Context(), storage.Begin(store))
+	tree, _, err := NewForest(nil).Tree(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,13 +64,13 @@ func TestResolve(t *testing.T) {
 
 func TestTreeForm(t *testing.T) {
 	const form = `{"namespaces":[{"id":"root","path":"","locked":true},{"id":"A1b2C","path":"team-a/"},{"id":"zZ9yY","path":"team-a/sub/","deleting":true}]}`
-	tree, err := decode([]byte(form))
+	tree, err := emptyTree(nil).decode([]byte(form), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	store := storage.NewMem()
 	tx := storage.Begin(store)
-	if err := save(tx, tree.byID); err != nil {
+	if err := tree.save(t.Context(), tx, entry{}); err != nil {
 		t.Fatal(err)
 	}
 	e, err := tx.Get(t.Context(), "core/namespaces")

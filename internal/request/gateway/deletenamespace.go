@@ -13,13 +13,14 @@ import (
 // NamespaceDeleter deletes namespaces and their contents in the background.
 type NamespaceDeleter struct {
 	store  storage.Store
+	forest *namespace.Forest
 	tokens *token.Store // of the root
 	leases *LeaseRevoker
 }
 
-// NewNamespaceDeleter takes an unsealed barrier and the root namespace's token store.
-func NewNamespaceDeleter(store storage.Store, tokens *token.Store, leases *LeaseRevoker) *NamespaceDeleter {
-	return &NamespaceDeleter{store: store, tokens: tokens, leases: leases}
+// NewNamespaceDeleter returns a deleter for the namespaces that g serves.
+func NewNamespaceDeleter(g *Gateway, leases *LeaseRevoker) *NamespaceDeleter {
+	return &NamespaceDeleter{store: g.store, forest: g.places.forest, tokens: g.places.root.Tokens, leases: leases}
 }
 
 // Sweep continues to delete the marked namespaces, and returns how many it finished. Each step is a bounded batch whose
@@ -60,7 +61,7 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	}
 	return true, retry(ctx, func() error {
 		tx := storage.Begin(d.store)
-		if err := namespace.Forget(ctx, tx, id); err != nil {
+		if err := d.forest.Forget(ctx, tx, id); err != nil {
 			return err
 		}
 		return tx.Commit(ctx)

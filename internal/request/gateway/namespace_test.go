@@ -381,7 +381,7 @@ func doom(t *testing.T, store storage.Store, path string) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(t.Context(), tx)
 	if err == nil {
-		err = errors.Join(tree.Doom(tx, tree.ByPath(path)), tx.Commit(t.Context()))
+		err = errors.Join(tree.Doom(t.Context(), tx, tree.ByPath(path)), tx.Commit(t.Context()))
 	}
 	if err != nil {
 		t.Fatal(err)

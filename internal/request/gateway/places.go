@@ -27,8 +27,13 @@ type places struct {
 	realms *storage.Cache[*call.Realm] // of the other namespaces
 }
 
-func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm) *places {
-	return &places{store: store, mounts: mounts, forest: namespace.NewForest(), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
+func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm, allowLog func() bool) *places {
+	return &places{store: store, mounts: mounts, forest: namespace.NewForest(allowLog), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
+}
+
+// FlattenNamespaces calls namespace.Forest.Flatten. It runs on the active node.
+func (g *Gateway) FlattenNamespaces(ctx context.Context) (int, error) {
+	return g.places.forest.Flatten(ctx, g.store)
 }
 
 // locate resolves req's namespace and its path there. On error, the visit holds what is known so far, and may be nil.

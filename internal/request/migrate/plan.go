@@ -120,7 +120,7 @@ func (r *importRun) saveTables(ctx context.Context) error {
 		if dest := tree.ByID(r.dest.ID); dest == nil || dest.Deleting {
 			return storage.ErrConflict
 		}
-		return tree.Adopt(tx, adopted)
+		return tree.Adopt(ctx, tx, adopted)
 	}); err != nil {
 		return err
 	}

@@ -155,7 +155,7 @@ func createNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err != nil {
 		return nil, err
 	}
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func createNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 }
 
 func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +214,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 // deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
 // A missing namespace is not an error, so callers can retry. It gets a warning, because the caller may be in the wrong namespace.
 func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +226,7 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 		path := tree.ByID(c.Namespace).Path + strings.Trim(req.Data.String("path"), "/") + "/"
 		return &engine.Response{Warnings: []string{fmt.Sprintf("The namespace %q does not exist, so nothing was deleted.", path)}}, nil
 	}
-	if err := tree.Doom(c.Tx, n); err != nil {
+	if err := tree.Doom(ctx, c.Tx, n); err != nil {
 		return nil, err
 	}
 	store := c.Tx.Store()
@@ -279,7 +279,7 @@ func namespaceAtSubpath(ctx context.Context, c *call.Call, tree *namespace.Tree,
 }
 
 func lockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
@@ -295,7 +295,7 @@ func lockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 }
 
 func unlockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
@@ -308,7 +308,7 @@ func unlockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 
 // rejectShadowedPath refuses a mount path inside a child namespace. It reads the tree in the transaction, to conflict with any change to it.
 func rejectShadowedPath(ctx context.Context, c *call.Call, path string) error {
-	tree, err := namespace.Load(ctx, c.Tx)
+	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return err
 	}

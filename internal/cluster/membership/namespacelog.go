@@ -1,0 +1,18 @@
+package membership
+
+import "time"
+
+// maxReportAge allows for one missed poll by autopilot, which polls every two seconds.
+const maxReportAge = 5 * time.Second
+
+// AllowsNamespaceLog reports whether this active node may store the namespace tree as a log, which earlier releases cannot read.
+// A member that is stopping or unreachable prevents it too, because it may restart with an earlier release.
+func (m *Membership) AllowsNamespaceLog() bool {
+	for _, s := range m.Roster.node.Member().OtherMembers() {
+		report, _ := m.Roster.echoes.get(s.ID)
+		if !report.NamespaceLog || report.Leaving || time.Since(report.heard) > maxReportAge {
+			return false
+		}
+	}
+	return !m.Departure.leaving.Load()
+}
