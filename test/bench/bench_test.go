@@ -167,7 +167,7 @@ func TestReadAnswer(t *testing.T) {
 		{"junk\n", `not HTTP: "junk\n"`},
 		{"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", "EOF"},
 	} {
-		_, err := readAnswer(bufio.NewReader(strings.NewReader(tc.answer)))
+		_, _, err := readResponse(bufio.NewReader(strings.NewReader(tc.answer)))
 		if tc.err == "" && err != nil || tc.err != "" && (err == nil || err.Error() != tc.err) {
 			t.Errorf("%q: %v, want %q", tc.answer, err, tc.err)
 		}

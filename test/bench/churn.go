@@ -39,7 +39,7 @@ func (b *bench) measureChurn(ctx context.Context) (out []left, err error) {
 		if l.Disk, err = diskUse(t.Nodes[0].Data); err != nil {
 			return nil, err
 		}
-		if l.Memory, err = resident(t.Nodes[0].PID()); err != nil {
+		if l.Memory, err = resident(t.Nodes[0].PID(), "VmRSS"); err != nil {
 			return nil, err
 		}
 		out = append(out, l)

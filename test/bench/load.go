@@ -28,6 +28,7 @@ type load struct {
 	length   time.Duration
 	requests func(conn int) [][]byte // whole HTTP/1.1 requests
 	signed   *orders                 // nil, or makes the requests instead
+	thenRead string                  // if set, the requests are logins, and each counts only after its token has read this path
 	cpu      func() (time.Duration, error)
 }
 
@@ -137,17 +138,17 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	r := bufio.NewReaderSize(conn, 16<<10)
-	ask := func(request []byte) (nonce string, err error) {
+	ask := func(request []byte) (nonce string, body []byte, err error) {
 		if _, err := conn.Write(request); err != nil {
-			return "", err
+			return "", nil, err
 		}
-		return readAnswer(r)
+		return readResponse(r)
 	}
 	var requests [][]byte
 	nonce := ""
 	if l.signed == nil {
 		requests = l.requests(i)
-	} else if nonce, err = ask(l.signed.askNonce(l.addr)); err != nil {
+	} else if nonce, _, err = ask(l.signed.askNonce(l.addr)); err != nil {
 		return nil, 0, err
 	}
 	for ; phase.Load() != over; sent++ {
@@ -159,7 +160,11 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 		}
 		measured := phase.Load() == measuring
 		start := time.Now()
-		if nonce, err = ask(request); err != nil {
+		var body []byte
+		if nonce, body, err = ask(request); err == nil && l.thenRead != "" {
+			_, _, err = ask(rawRequest(http.MethodGet, l.addr, l.thenRead, clientToken(body), nil))
+		}
+		if err != nil {
 			return nil, sent, err
 		}
 		if measured {
@@ -170,14 +175,22 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 	return found, sent, nil
 }
 
-// readAnswer reads one HTTP/1.1 answer with a Content-Length, or none in a 204. It returns the nonce for the next signed request.
-func readAnswer(r *bufio.Reader) (nonce string, err error) {
+// clientToken finds the token in the response to a login. Decoding the JSON would take CPU time from the servers.
+func clientToken(response []byte) string {
+	_, rest, _ := bytes.Cut(response, []byte(`"client_token":"`))
+	token, _, _ := bytes.Cut(rest, []byte(`"`))
+	return string(token)
+}
+
+// readResponse reads an HTTP/1.1 response that has a Content-Length or status 204. It returns the nonce for the next signed
+// request, and the body if it fits into r's buffer. The body is valid until the next read.
+func readResponse(r *bufio.Reader) (nonce string, body []byte, err error) {
 	status, err := r.ReadSlice('\n')
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	if len(status) < 12 {
-		return "", fmt.Errorf("not HTTP: %q", status)
+		return "", nil, fmt.Errorf("not HTTP: %q", status)
 	}
 	ok, empty := status[9] == '2', string(status[9:12]) == "204"
 	code := string(status[9:12])
@@ -185,7 +198,7 @@ func readAnswer(r *bufio.Reader) (nonce string, err error) {
 	for {
 		line, err := r.ReadSlice('\n')
 		if err != nil {
-			return "", err
+			return "", nil, err
 		}
 		if line = bytes.TrimRight(line, "\r\n"); len(line) == 0 {
 			break
@@ -193,7 +206,7 @@ func readAnswer(r *bufio.Reader) (nonce string, err error) {
 		name, value, _ := bytes.Cut(line, []byte(": "))
 		if bytes.EqualFold(name, []byte("Content-Length")) {
 			if length, err = strconv.Atoi(string(value)); err != nil {
-				return "", err
+				return "", nil, err
 			}
 		}
 		if bytes.EqualFold(name, []byte("Replay-Nonce")) {
@@ -202,16 +215,19 @@ func readAnswer(r *bufio.Reader) (nonce string, err error) {
 	}
 	switch {
 	case empty:
-		return nonce, nil
+		return nonce, nil, nil
 	case length < 0:
-		return "", fmt.Errorf("status %s without a Content-Length", code)
+		return "", nil, fmt.Errorf("status %s without a Content-Length", code)
 	case !ok:
 		body := make([]byte, min(length, 500))
 		_, err := io.ReadFull(r, body)
-		return "", errors.Join(fmt.Errorf("status %s: %s", code, body), err)
+		return "", nil, errors.Join(fmt.Errorf("status %s: %s", code, body), err)
+	}
+	if length <= r.Size() {
+		body, _ = r.Peek(length) // Discard reports a short body
 	}
 	_, err = r.Discard(length)
-	return nonce, err
+	return nonce, body, err
 }
 
 // contentType is that of requests to path: ACME signs its messages.

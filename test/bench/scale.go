@@ -68,7 +68,7 @@ func (b *bench) measureScale(ctx context.Context, leases, secrets int) (s scaled
 			return s, err
 		}
 	}
-	s.Memory, err = resident(n.PID())
+	s.Memory, err = resident(n.PID(), "VmRSS")
 	return s, err
 }
 
@@ -124,7 +124,7 @@ func (t *target) fill(ctx context.Context, count int, path string, body func(i i
 					to = fmt.Sprintf(path, i)
 				}
 				if _, err = conn.Write(rawRequest(http.MethodPost, t.addr, to, t.Keys.Root, []byte(body(i)))); err == nil {
-					_, err = readAnswer(r)
+					_, _, err = readResponse(r)
 				}
 				if err != nil {
 					cancel(err)
@@ -154,19 +154,19 @@ func (t *target) get(ctx context.Context, path string) error {
 	return nil
 }
 
-// resident is the memory of a process, in bytes (VmRSS of /proc/PID/status).
-func resident(pid int) (int64, error) {
+// resident returns a size from the status of a process, such as VmRSS, in bytes.
+func resident(pid int, field string) (int64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err
 	}
 	for line := range strings.Lines(string(text)) {
 		var kib int64
-		if n, _ := fmt.Sscanf(line, "VmRSS: %d kB", &kib); n == 1 {
+		if n, _ := fmt.Sscanf(line, field+": %d kB", &kib); n == 1 {
 			return kib << 10, nil
 		}
 	}
-	return 0, fmt.Errorf("/proc/%d/status has no VmRSS", pid)
+	return 0, fmt.Errorf("/proc/%d/status has no %s", pid, field)
 }
 
 // diskUse is what the files below dir hold, in bytes.

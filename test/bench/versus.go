@@ -13,20 +13,28 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
-// versusWorkloads are the names of the requests that are compared with Vault.
-var versusWorkloads = []string{"KV v2 read", kvWrite, "AppRole login"}
+// versusWorkloads are the names of the requests that are compared with Vault. A read follows each Kubernetes login.
+var versusWorkloads = []string{"KV v2 read", kvWrite, "AppRole login", kubeLogin}
 
 // product is a server to compare, and its results.
 type product struct {
 	Name       string `json:"name"`
-	binary     string // "" runs Strongroom
-	multiplier int    // performance_multiplier; 0 is the product's default
+	binary     string
+	multiplier int // performance_multiplier; 0 is the product's default
 
 	Requests     []figures       `json:"requests"`     // in the order of versusWorkloads
 	Failovers    []time.Duration `json:"failovers_ns"` // sorted
-	IdleMemory   int64           `json:"idle_memory_bytes"`
-	LoadedMemory int64           `json:"loaded_memory_bytes"`
+	IdleMemory   memory          `json:"idle_memory_bytes"`
+	LoadedMemory memory          `json:"loaded_memory_bytes"`
 }
+
+// memory is a process's resident memory. What is not anonymous is mapped from files, and the kernel can drop it at any time.
+type memory struct {
+	Total     int64 `json:"total"`
+	Anonymous int64 `json:"anonymous"`
+}
+
+func (m memory) String() string { return fmt.Sprintf("%d MiB (%d)", m.Total>>20, m.Anonymous>>20) }
 
 // measureVersus measures Strongroom and Vault, one after the other.
 // Vault runs twice, because its default Raft timing is five times slower than its fastest.
@@ -37,9 +45,13 @@ func (b *bench) measureVersus(ctx context.Context) ([]product, error) {
 	if err != nil || len(words) < 2 {
 		return nil, fmt.Errorf("-vault must name Vault's binary, but %q does not print a version: %v", b.vault, err)
 	}
+	binDir, err := cluster.Build(ctx, b.log)
+	if err != nil {
+		return nil, err
+	}
 	vault := words[0] + " " + strings.Trim(words[1], "v,")
 	products := []product{
-		{Name: "Strongroom"},
+		{Name: "Strongroom", binary: filepath.Join(binDir, "strongroom")},
 		{Name: vault, binary: b.vault},
 		{Name: vault + ", performance_multiplier = 1", binary: b.vault, multiplier: 1},
 	}
@@ -54,7 +66,7 @@ func (b *bench) measureVersus(ctx context.Context) ([]product, error) {
 // measureProduct fills in the results of p. Failovers come before the load, so that all products have the same data then.
 func (b *bench) measureProduct(ctx context.Context, p *product, dir string, failovers int) error {
 	fmt.Fprintf(b.log, "bench: starting %s\n", p.Name)
-	c, err := startVersusCluster(ctx, p, dir, b.log)
+	c, err := startVersusCluster(ctx, p, dir, b.log, b.review)
 	if err != nil {
 		return err
 	}
@@ -81,8 +93,7 @@ func (b *bench) measureProduct(ctx context.Context, p *product, dir string, fail
 			continue
 		}
 		fmt.Fprintf(b.log, "bench: %s, %s\n", p.Name, w.name)
-		result, err := load{addr: addr, tls: c.tls, conns: b.conns, warmup: b.length / 5, length: b.length, requests: w.requests(addr, c.token),
-			cpu: func() (time.Duration, error) { return cpuTime(c.Nodes[0].PID(), c.Nodes[1].PID(), c.Nodes[2].PID()) }}.run(ctx)
+		result, err := b.versusLoad(c, addr, w).run(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
@@ -95,13 +106,26 @@ func (b *bench) measureProduct(ctx context.Context, p *product, dir string, fail
 	return err
 }
 
+func (b *bench) versusLoad(c *versusCluster, addr string, w workload) load {
+	l := load{addr: addr, tls: c.tls, conns: b.conns, warmup: b.length / 5, length: b.length, requests: w.requests(addr, c.token),
+		cpu: func() (time.Duration, error) { return cpuTime(c.Nodes[0].PID(), c.Nodes[1].PID(), c.Nodes[2].PID()) }}
+	if w.name == kubeLogin {
+		l.thenRead = "secret/data/r/0"
+	}
+	return l
+}
+
 // activeMemory returns the resident memory of the active node.
-func activeMemory(ctx context.Context, c *cluster.Cluster) (int64, error) {
+func activeMemory(ctx context.Context, c *cluster.Cluster) (m memory, err error) {
 	active, err := c.Leader(ctx)
 	if err != nil {
-		return 0, err
+		return m, err
 	}
-	return resident(active.PID())
+	if m.Total, err = resident(active.PID(), "VmRSS"); err != nil {
+		return m, err
+	}
+	m.Anonymous, err = resident(active.PID(), "RssAnon")
+	return m, err
 }
 
 func (r report) versus(w io.Writer) {
@@ -116,6 +140,9 @@ func (r report) versus(w io.Writer) {
 	printRow("measurement", func(p product) string { return p.Name })
 	fmt.Fprintln(w, "|---|"+strings.Repeat("---:|", len(r.Versus)))
 	for i, name := range versusWorkloads {
+		if name == kubeLogin {
+			name += " and read"
+		}
 		printRow(name+", per second", func(p product) string { return fmt.Sprintf("%.0f", p.Requests[i].Rate) })
 		printRow(name+", p99", func(p product) string { return short(p.Requests[i].P99) })
 	}
@@ -123,6 +150,6 @@ func (r report) versus(w io.Writer) {
 		all := p.Failovers
 		return fmt.Sprintf("%.1f s (%.1f to %.1f)", all[len(all)/2].Seconds(), all[0].Seconds(), all[len(all)-1].Seconds())
 	})
-	printRow("Memory before the load", func(p product) string { return fmt.Sprintf("%d MiB", p.IdleMemory>>20) })
-	printRow("Memory after the load", func(p product) string { return fmt.Sprintf("%d MiB", p.LoadedMemory>>20) })
+	printRow("Memory before the load (anonymous)", func(p product) string { return p.IdleMemory.String() })
+	printRow("Memory after the load (anonymous)", func(p product) string { return p.LoadedMemory.String() })
 }

@@ -9,11 +9,13 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/vault/api"
+	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -29,27 +31,40 @@ type versusCluster struct {
 	auditLog string
 }
 
-func startVersusCluster(ctx context.Context, p *product, dir string, log io.Writer) (*versusCluster, error) {
-	if err := errors.Join(os.MkdirAll(dir, 0o700), cluster.WriteCertificate(dir, "bench")); err != nil {
+func startVersusCluster(ctx context.Context, p *product, dir string, log io.Writer, r *reviewer) (*versusCluster, error) {
+	if err := errors.Join(os.MkdirAll(dir, 0o700), cluster.WriteCertificate(dir, "bench"), evictFromPageCache(p.binary)); err != nil {
 		return nil, err
 	}
 	options := cluster.Options{Nodes: 3, TLSDir: dir, Patience: p.multiplier, Stderr: log, Config: fmt.Sprintf("audit_directories = [%q]", dir)}
-	if p.binary != "" {
-		options.Wrap = func(_ int, command []string) []string { return append([]string{p.binary}, command[1:]...) }
-	}
+	options.Wrap = func(_ int, command []string) []string { return append([]string{p.binary}, command[1:]...) }
 	started, err := cluster.Start(ctx, dir, options)
 	if err != nil {
 		return nil, err
 	}
 	c := &versusCluster{Cluster: started, auditLog: filepath.Join(dir, "audit.log")}
-	if err := c.initialize(ctx); err != nil {
+	if err := c.initialize(ctx, r); err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
 	return c, nil
 }
 
+// evictFromPageCache makes a binary start as after a reboot. The kernel maps a freshly linked one in larger pieces, which adds up to 9 MiB to VmRSS.
+func evictFromPageCache(binary string) error {
+	path, err := exec.LookPath(binary)
+	if err != nil {
+		return err
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_ = f.Sync() // dirty pages would stay; a read-only file system has none
+	return unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)
+}
+
 // initialize unseals all nodes, and stores what the workloads need. It retries, because Vault finishes some steps in the background.
-func (c *versusCluster) initialize(ctx context.Context) error {
+func (c *versusCluster) initialize(ctx context.Context, r *reviewer) error {
 	if _, err := c.Init(ctx, 1, 1); err != nil {
 		return err
 	}
@@ -67,23 +82,14 @@ func (c *versusCluster) initialize(ctx context.Context) error {
 	}
 	c.tls = client.CloneConfig().TLSConfig()
 	c.tls.ServerName, c.tls.NextProtos = "127.0.0.1", nil // The load speaks HTTP/1.1.
-	type write struct {
-		path string
-		data map[string]any
-	}
 	writes := []write{
 		{"sys/audit/file", map[string]any{"type": "file", "options": map[string]any{"file_path": c.auditLog}}},
 		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
 		{"sys/auth/approle", map[string]any{"type": "approle"}},
+		{"sys/auth/kubernetes", map[string]any{"type": "kubernetes"}},
 		{"sys/policies/acl/bench", map[string]any{"policy": `path "secret/data/*" { capabilities = ["create", "read", "update"] }`}},
-		{"auth/approle/role/bench", map[string]any{"policies": "bench", "ttl": "1h"}},
-		{"auth/approle/role/bench/role-id", map[string]any{"role_id": "bench"}},
-		{"auth/approle/role/bench/custom-secret-id", map[string]any{"secret_id": "bench-secret"}},
 	}
-	for i := range keysPerConn {
-		writes = append(writes, write{fmt.Sprintf("secret/data/r/%d", i), map[string]any{"data": secretData}})
-	}
-	for _, w := range writes {
+	for _, w := range append(writes, rolesAndSecrets(r)...) {
 		if err := poll.Wait(ctx, func(ctx context.Context) error {
 			_, err := client.Logical().WriteWithContext(ctx, w.path, w.data)
 			return err

@@ -63,13 +63,14 @@ func (w workload) on(node, addr string) workload {
 func isWrite(w workload) bool { return w.name == kvWrite }
 
 const (
+	kubeLogin    = "Kubernetes login"
 	kvWrite      = "KV v2 write"
 	uncachedList = "LIST of 10,000 keys, not cached"
 	changedList  = "LIST of 10,000 keys, with the write that changed them"
 )
 
 // oneEntry are the workloads each of whose requests is one entry of Raft's log.
-var oneEntry = []string{kvWrite, "AppRole login", "Kubernetes login", "token create", "ACME order"}
+var oneEntry = []string{kvWrite, "AppRole login", kubeLogin, "token create", "ACME order"}
 
 // auditedSuffix marks servers that record what they do, in their name.
 const auditedSuffix = ", one file audit device"
@@ -128,7 +129,7 @@ func workloads(r *reviewer, t *target) []workload {
 			body: func(int) []byte { return secretBody }},
 		{name: "token create", method: http.MethodPost, prefix: "auth/token/create", path: fixed("auth/token/create"), body: func(int) []byte { return []byte(`{"policies":["bench"],"ttl":"1h"}`) }},
 		{name: "AppRole login", method: http.MethodPost, prefix: "auth/approle/login", path: fixed("auth/approle/login"), anon: true, body: func(int) []byte { return []byte(t.approle) }},
-		{name: "Kubernetes login", method: http.MethodPost, prefix: "auth/kubernetes/login", path: fixed("auth/kubernetes/login"), anon: true,
+		{name: kubeLogin, method: http.MethodPost, prefix: "auth/kubernetes/login", path: fixed("auth/kubernetes/login"), anon: true,
 			body: func(conn int) []byte {
 				return fmt.Appendf(nil, `{"role":"bench","jwt":%q}`, r.Tokens[conn%len(r.Tokens)]) // a token for each connection: no two share a review
 			}},
@@ -207,24 +208,7 @@ func (t *target) prepare(ctx context.Context, r *reviewer) error {
 		path "identity/oidc/token/*" { capabilities = ["read"] }`); err != nil {
 		return err
 	}
-	writes := []struct {
-		path string
-		data map[string]any
-	}{
-		{"auth/kubernetes/config", map[string]any{"kubernetes_host": r.URL, "kubernetes_ca_cert": r.CA, "token_reviewer_jwt": r.Tokens[0]}},
-		{"transit/keys/bench", nil},
-		{"auth/approle/role/bench", map[string]any{"policies": "bench", "ttl": "1h"}},
-		{"auth/approle/role/bench/role-id", map[string]any{"role_id": "bench"}},
-		{"auth/approle/role/bench/custom-secret-id", map[string]any{"secret_id": "bench-secret"}},
-		{"auth/kubernetes/role/bench", map[string]any{"bound_service_account_names": account, "bound_service_account_namespaces": namespace, "policies": "bench", "ttl": "1h"}},
-	}
-	for i := range keysPerConn {
-		writes = append(writes, struct {
-			path string
-			data map[string]any
-		}{fmt.Sprintf("secret/data/r/%d", i), map[string]any{"data": secretData}})
-	}
-	for _, w := range writes {
+	for _, w := range append(rolesAndSecrets(r), write{"transit/keys/bench", nil}) {
 		if _, err := client.Logical().WriteWithContext(ctx, w.path, w.data); err != nil {
 			return err
 		}
@@ -243,6 +227,26 @@ func (t *target) prepare(ctx context.Context, r *reviewer) error {
 	}
 	t.token = made.Auth.ClientToken
 	return nil
+}
+
+type write struct {
+	path string
+	data map[string]any
+}
+
+// rolesAndSecrets returns the writes that prepare the logins and the KV reads.
+func rolesAndSecrets(r *reviewer) []write {
+	writes := []write{
+		{"auth/kubernetes/config", map[string]any{"kubernetes_host": r.URL, "kubernetes_ca_cert": r.CA, "token_reviewer_jwt": r.Tokens[0]}},
+		{"auth/kubernetes/role/bench", map[string]any{"bound_service_account_names": account, "bound_service_account_namespaces": namespace, "policies": "bench", "ttl": "1h"}},
+		{"auth/approle/role/bench", map[string]any{"policies": "bench", "ttl": "1h"}},
+		{"auth/approle/role/bench/role-id", map[string]any{"role_id": "bench"}},
+		{"auth/approle/role/bench/custom-secret-id", map[string]any{"secret_id": "bench-secret"}},
+	}
+	for i := range keysPerConn {
+		writes = append(writes, write{fmt.Sprintf("secret/data/r/%d", i), map[string]any{"data": secretData}})
+	}
+	return writes
 }
 
 func mounts(ctx context.Context, client *api.Client) error {
