@@ -4,58 +4,72 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"sync/atomic"
+	"sync"
+	"time"
 )
 
-// allowance is how many bytes may be allocated between two collections at the
-// least (docs/operations/hardening.md). A server's live data is a few MB, so Go's
-// collector would run many times a second. Collections took about a fifth of a read's CPU.
-// A higher fixed percentage would let memory grow with live data, such as during a restore.
-const allowance = 32 << 20
+const (
+	// busyHeadroom is the least that a busy server allocates between two collections. Its live heap is a few MiB, so with Go's
+	// default, collections take a fifth of a read's CPU time. A high fixed GOGC would multiply a large heap, such as a restore's.
+	busyHeadroom = 32 << 20
+	// busyRate is the allocation rate of a busy server, in bytes per second: about 1,000 reads.
+	busyRate = 8 << 20
+	// quietPercent is GOGC below that rate, where collections are rare and memory matters more.
+	quietPercent = 50
+)
 
-// collector keeps the percentage with which Go's garbage collector runs at what
-// allows so many bytes, or as many as live, whichever is more.
-type collector struct {
-	allowance uint64
-	percent   int // set last; the finalizer's goroutine's
-	before    int // to be set again
-	ended     atomic.Bool
+// gcTuner adjusts GOGC after each collection.
+type gcTuner struct {
+	mu        sync.Mutex
+	percent   int // 0 once stopped
+	sampled   time.Time
+	allocated uint64  // total bytes at that time
+	rate      float64 // bytes per second, averaged over about a second
 }
 
-// marker is an unreachable object. Its finalizer runs when a collection has ended.
-type marker struct{ c *collector }
+// gcSentinel is unreachable, so its finalizer runs after each collection.
+type gcSentinel struct{ tuner *gcTuner }
 
-// allow starts a collector; stop ends it.
-func allow(bytes uint64) (stop func()) {
-	c := &collector{allowance: bytes}
-	c.percent = c.wanted()
-	c.before = debug.SetGCPercent(c.percent)
-	runtime.SetFinalizer(&marker{c}, (*marker).again)
+// tuneGC starts a gcTuner. stop restores the previous GOGC.
+func tuneGC() (stop func()) {
+	t := &gcTuner{percent: quietPercent, sampled: time.Now()}
+	_, t.allocated = readHeap()
+	previous := debug.SetGCPercent(t.percent)
+	runtime.SetFinalizer(&gcSentinel{t}, adjustGC)
 	return func() {
-		c.ended.Store(true)
-		debug.SetGCPercent(c.before)
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.percent = 0
+		debug.SetGCPercent(previous)
 	}
 }
 
-// again runs after each collection.
-func (b *marker) again() {
-	if b.c.ended.Load() {
+func adjustGC(s *gcSentinel) {
+	t := s.tuner
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.percent == 0 {
 		return
 	}
-	runtime.SetFinalizer(b, (*marker).again)
-	if p := b.c.wanted(); p < b.c.percent-b.c.percent/8 || p > b.c.percent+b.c.percent/8 { // each change stops the world for a moment
-		b.c.percent = p
+	runtime.SetFinalizer(s, adjustGC)
+	live, allocated := readHeap()
+	t.rate = (t.rate + float64(allocated-t.allocated)) / (1 + time.Since(t.sampled).Seconds())
+	t.sampled, t.allocated = time.Now(), allocated
+	if p := gcPercent(live, t.rate); max(p-t.percent, t.percent-p) > t.percent/8 { // each change briefly stops the world
+		t.percent = p
 		debug.SetGCPercent(p)
 	}
 }
 
-// wanted is the percentage for what lived after the last collection.
-func (c *collector) wanted() int {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	return percent(sample[0].Value.Uint64(), c.allowance)
+func readHeap() (live, allocated uint64) {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64(), samples[1].Value.Uint64()
 }
 
-func percent(live, allowance uint64) int {
-	return int(min(max(allowance*100/max(live, 1), 100), 1600))
+func gcPercent(live uint64, rate float64) int {
+	if rate < busyRate {
+		return quietPercent
+	}
+	return int(min(max(busyHeadroom*100/max(live, 1), 100), 1600))
 }

@@ -77,7 +77,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		logger.Warn("cannot disable core dumps, so a crash may write keys to disk", "error", err)
 	}
 	if os.Getenv("GOGC") == "" {
-		defer allow(allowance)()
+		defer tuneGC()()
 	}
 	systemd.ExtendTimeout(logger, startTimeout)
 	s, err := open(config, opts, logger)
