@@ -24,7 +24,7 @@ var (
 	errMalformed = errors.New("it must have the form " + Example)
 
 	hostName     = regexp.MustCompile(`^[A-Za-z0-9_.:%-]+$`)
-	optionName   = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,63}$`)
+	optionName   = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 	variableName = regexp.MustCompile(`^[a-z_][a-z0-9_.]*$`)
 )
 
@@ -108,7 +108,7 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 		}
 		name, escaped, ok := strings.Cut(option, "=")
 		value, err := url.QueryUnescape(escaped)
-		if !ok || err != nil || !optionName.MatchString(name) || strings.Contains(value, "{{") {
+		if !ok || err != nil || len(name) > 64 || !optionName.MatchString(name) || strings.Contains(value, "{{") {
 			return errors.New("options must have the form ?name=value&name=value, with URL-encoded values and no placeholders")
 		}
 		if err := setOption(c, name, value); err != nil {

@@ -25,7 +25,7 @@ const (
 	dialTimeout = 10 * time.Second
 )
 
-var hostName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,253}$`)
+var hostName = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 
 // Server is a Redis or Valkey server. Each operation opens its own connection, so it never uses a stale login
 // or a node that a failover has replaced. Safe for concurrent use.
@@ -43,7 +43,7 @@ func Open(s dbms.Settings) (*Server, error) {
 	switch {
 	case r.Host == "":
 		return nil, errors.New("host cannot be empty: specify the database's host name or IP address")
-	case notIP != nil && !hostName.MatchString(r.Host):
+	case notIP != nil && (len(r.Host) > 253 || !hostName.MatchString(r.Host)):
 		return nil, errors.New("host must be a host name or an IP address, without scheme or port")
 	case r.Port < 1 || r.Port > 65535:
 		return nil, errors.New("port must be between 1 and 65535; the usual port is 6379")

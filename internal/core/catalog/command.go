@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost"
 )
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 // CheckName rejects a name that cannot be used in a path or an accessor.
 func CheckName(name string) error {
-	if !validName.MatchString(name) {
+	if len(name) > 128 || !validName.MatchString(name) {
 		return engine.Invalidf("the plugin name %.140q is invalid: use up to 128 letters, digits, dots, - and _, and begin with a letter or digit", name)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -18,7 +19,9 @@ const (
 	timeLayout     = "20060102T150405.000Z"
 )
 
-var namePattern = regexp.MustCompile(`^(?:.*/)?([^/]*)-(\d{8}T\d{6}\.\d{3}Z)_([A-Za-z0-9-]{1,64})_([A-Za-z0-9-]{1,64})_([0-9a-f]{8})_(0|[1-9]\d{0,19})\.snap$`)
+var namePattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:.*/)?([^/]*)-(\d{8}T\d{6}\.\d{3}Z)_([A-Za-z0-9-]{1,64})_([A-Za-z0-9-]{1,64})_([0-9a-f]{8})_(0|[1-9]\d{0,19})\.snap$`)
+})
 
 // Writer identifies one schedule of one cluster, between two restores.
 type Writer struct {
@@ -108,7 +111,7 @@ func formatName(w Writer, filePrefix string, created time.Time, index uint64) st
 
 // parseKey parses a name from formatName, and reports false for any other.
 func parseKey(key string) (Snapshot, bool) {
-	m := namePattern.FindStringSubmatch(key)
+	m := namePattern().FindStringSubmatch(key)
 	if m == nil {
 		return Snapshot{Key: key}, false
 	}
