@@ -32,8 +32,7 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// parseClaims reads a service account's token, of the bound form (a claim
-// "kubernetes.io") or the old one of token Secrets, without trusting it.
+// parseClaims decodes a bound service account token, or the legacy token of a Secret. It verifies nothing.
 func parseClaims(text string) (*claims, error) {
 	if len(text) > maxJWT {
 		return nil, errors.New("the token is too long")
@@ -42,26 +41,30 @@ func parseClaims(text string) (*claims, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &claims{token: token, text: text}
-	var raw map[string]json.RawMessage
-	if err := token.UnsafeClaimsWithoutVerification(&c.Claims, &raw); err != nil {
+	var raw struct {
+		jwt.Claims
+		Bound     json.RawMessage `json:"kubernetes.io"`
+		Namespace any             `json:"kubernetes.io/serviceaccount/namespace"`
+		Name      any             `json:"kubernetes.io/serviceaccount/service-account.name"`
+		UID       any             `json:"kubernetes.io/serviceaccount/service-account.uid"`
+	}
+	if err := token.UnsafeClaimsWithoutVerification(&raw); err != nil {
 		return nil, err
 	}
-	if k, ok := raw["kubernetes.io"]; ok {
+	c := &claims{Claims: raw.Claims, token: token, text: text}
+	if raw.Bound != nil {
 		var bound struct {
 			Namespace      string
 			ServiceAccount struct{ Name, UID string }
 		}
-		if err := json.Unmarshal(k, &bound); err != nil {
+		if err := json.Unmarshal(raw.Bound, &bound); err != nil {
 			return nil, err
 		}
 		c.account = account{bound.Namespace, bound.ServiceAccount.Name, bound.ServiceAccount.UID}
 	} else {
-		text := func(claim string) (s string) {
-			_ = json.Unmarshal(raw["kubernetes.io/serviceaccount/"+claim], &s) // absent or not text: empty
-			return s
-		}
-		c.account = account{text("namespace"), text("service-account.name"), text("service-account.uid")}
+		c.Namespace, _ = raw.Namespace.(string)
+		c.Name, _ = raw.Name.(string)
+		c.UID, _ = raw.UID.(string)
 	}
 	if c.Namespace == "" || c.Name == "" {
 		a, err := kube.ParseUsername(c.Subject)

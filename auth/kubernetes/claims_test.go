@@ -16,7 +16,7 @@ func TestParseClaims(t *testing.T) {
 		"subject": {"sub": "system:serviceaccount:ns:sa"},
 	} {
 		c, err := parseClaims(s.sign(t, claims))
-		if err != nil || c.Namespace != "ns" || c.Name != "sa" {
+		if err != nil || c.Namespace != "ns" || c.Name != "sa" || (c.UID == "u") == (what == "subject") {
 			t.Errorf("%s: %+v %v", what, c, err)
 		}
 	}
@@ -24,6 +24,7 @@ func TestParseClaims(t *testing.T) {
 		"empty": "", "text": "abc", "two parts": "a.b", "not base64": "!.!.!",
 		"unsigned":      "eyJhbGciOiJub25lIn0.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6bnM6c2EifQ.",
 		"a user":        s.sign(t, object{"sub": "system:admin"}),
+		"wrong case":    s.sign(t, object{"Kubernetes.io": object{"namespace": "ns", "serviceaccount": object{"name": "sa"}}}),
 		"no subject":    s.sign(t, object{"iss": "x"}),
 		"half":          s.sign(t, object{"sub": "system:serviceaccount:ns"}),
 		"too much":      s.sign(t, object{"sub": "system:serviceaccount:ns:a:b"}),

@@ -37,13 +37,15 @@ type config struct {
 
 	ReviewerSet bool               `json:"-" param:"token_reviewer_jwt_set,readonly"` // whether there is a ReviewerJWT
 	keys        []crypto.PublicKey // of PEMKeys
+
+	prefersPodToken *storage.Memo[bool] // by the pod's token; saves parsing two tokens per login (BenchmarkLogin)
 }
 
 // configInfo names the configuration's answer in the OpenAPI document.
 type configInfo config
 
 func decodeConfig(b []byte) (*config, error) {
-	c := &config{}
+	c := &config{prefersPodToken: storage.NewMemo[bool](1)}
 	if err := json.Unmarshal(b, c); err != nil {
 		return nil, fmt.Errorf("kubernetes: decode config: %w", err)
 	}

@@ -406,7 +406,11 @@ func TestClientIsKept(t *testing.T) {
 func BenchmarkLogin(b *testing.B) {
 	srv := newAPIServer(b)
 	f := mountMethod(b)
-	f.must(b, engine.Update, "config", object{"kubernetes_host": srv.URL, "kubernetes_ca_cert": srv.ca(), "token_reviewer_jwt": "r"})
+	own := newSigner(b).token(b, "vault", "vault", nil) // the usual set-up configures the pod's own token
+	if err := os.WriteFile(filepath.Join(f.dir, "token"), []byte(own), 0o600); err != nil {
+		b.Fatal(err)
+	}
+	f.must(b, engine.Update, "config", object{"kubernetes_host": srv.URL, "kubernetes_ca_cert": srv.ca(), "token_reviewer_jwt": own})
 	f.must(b, engine.Create, "role/r", object{"bound_service_account_names": "default", "bound_service_account_namespaces": "longhorn-system"})
 	jwt := newSigner(b).token(b, "longhorn-system", "default", nil)
 	b.ReportAllocs()

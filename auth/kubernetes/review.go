@@ -114,13 +114,12 @@ func (w whose) blame() engine.Kind {
 	return engine.Upstream
 }
 
-// reviewer picks the token that asks: the configured one, else the pod's, else
-// the caller's own. A configured token that a pod of this account was once given
-// ends with that pod, or within the hour; the pod's own says the same and lives.
+// reviewer selects the token that creates the TokenReview: the configured one, or else the pod's, or else the caller's.
+// The pod's token replaces a configured one of the same account that expires, because Kubernetes renews only the pod's.
 func (m *Method) reviewer(conf *config, jwt string) (auth.Secret, whose, error) {
 	own, err := m.ownToken(conf)
 	switch {
-	case conf.ReviewerJWT != "" && !outlives(own, conf.ReviewerJWT):
+	case conf.ReviewerJWT != "" && !conf.prefersPodToken.Get(string(own), nil, func() bool { return outlives(own, conf.ReviewerJWT) }):
 		return conf.ReviewerJWT, configured, nil
 	case own != "":
 		return own, podsOwn, nil
@@ -173,13 +172,14 @@ func (m *Method) clientFor(conf *config, version uint64) *client {
 // it always includes the pod's CA: the configured copy is outdated after a restore to a new Kubernetes cluster.
 func (m *Method) authority(conf *config) func() ([]byte, error) {
 	own := conf.Host == m.pod.Host() || ownAPIServer.MatchString(conf.Host)
+	ca := usertext.PEM(conf.CACert)
 	return func() ([]byte, error) {
 		if conf.DisableLocal || conf.CACert != "" && !own {
-			return usertext.PEM(conf.CACert), nil
+			return ca, nil
 		}
 		b, err := os.ReadFile(m.pod.CAFile)
 		if conf.CACert != "" {
-			return slices.Concat(usertext.PEM(conf.CACert), []byte("\n"), b), nil
+			return slices.Concat(ca, []byte("\n"), b), nil
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
