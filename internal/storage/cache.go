@@ -113,7 +113,7 @@ func forget(m *sync.Map, name string) bool {
 
 func (c *Cache[T]) store(name string, v cached[T]) {
 	g := c.young.Load()
-	if _, had := g.m.Swap(name, v); had || g.n.Add(1) < int64(c.limit) {
+	if _, had := g.m.Swap(name, v); had || g.n.Add(1) <= int64(c.limit) {
 		return
 	}
 	c.mu.Lock()

@@ -289,6 +289,14 @@ func TestCacheFollowsTheStore(t *testing.T) {
 }
 
 // What is dropped is decoded anew, and makes room.
+func TestHitInAFullCacheDoesNotAllocate(t *testing.T) {
+	c := storage.NewCache[string](1)
+	c.Keep("k", 1, "v")
+	if n := testing.AllocsPerRun(10, func() { c.Peek("k", 1) }); n != 0 {
+		t.Errorf("%v allocations", n)
+	}
+}
+
 func TestCacheDrop(t *testing.T) {
 	s := seed(t, "a", "b", "c")
 	c := storage.NewCache[string](3)
