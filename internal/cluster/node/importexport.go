@@ -97,6 +97,10 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		}
 		file = withToken
 	}
+	keep, err := keysToKeep(decryptedRecords(m, file))
+	if err != nil {
+		return err
+	}
 	release, err := s.lock.Acquire(ctx)
 	if err != nil {
 		return err
@@ -116,12 +120,26 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err := schedule.MarkAllDue(ctx, m.Barrier); err != nil { // unlike a rollback, an import keeps each schedule's status
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool { return !exportfile.IncludesKey(key) })
+		return m.Store.Restore(ctx, open, keep)
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)
 	}
 	return nil
+}
+
+// keysToKeep selects the records that survive an import: those that no export has, and the snapshot schedules that this one lacks.
+func keysToKeep(records migrate.Records) (func(key string) bool, error) {
+	imported := map[string]bool{}
+	err := records(func(key string, _ []byte) error {
+		if strings.HasPrefix(key, exportfile.SchedulePrefix) {
+			imported[key] = true
+		}
+		return nil
+	})
+	return func(key string) bool {
+		return !exportfile.IncludesKey(key) || strings.HasPrefix(key, exportfile.SchedulePrefix) && !imported[key]
+	}, err
 }
 
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore

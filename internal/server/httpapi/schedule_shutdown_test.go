@@ -70,6 +70,32 @@ func TestShutdownBacksUpAnImportedExport(t *testing.T) {
 	s.wantInBucket(bucket, "imported")
 }
 
+func TestImportedExportKeepsSchedules(t *testing.T) {
+	t.Parallel()
+	const path = "sys/storage/raft/snapshot-auto/config/"
+	oldDir, newDir := t.TempDir(), t.TempDir()
+	old, s := aloneWithKV(t), aloneWithKV(t)
+	add := func(s scheduled, dir string, names ...string) {
+		for _, name := range names {
+			body := `{"storage_type":"local","interval":"1h","local_max_space":10000000,"path_prefix":"` + dir + `","file_prefix":"` + name + `"}`
+			if code, _, text := s.send("POST", path+name, s.root, strings.NewReader(body)); code/100 != 2 {
+				t.Fatalf("%d %s", code, text)
+			}
+		}
+	}
+	add(old, oldDir, "old", "both")
+	add(s, newDir, "new", "both")
+	_, _, export := old.send("POST", "sys/storage/export", old.root, strings.NewReader(`{"unencrypted":true}`))
+	if code, text := s.importExport(s.root, "false", export); code != 200 {
+		t.Fatalf("%d %s", code, text)
+	}
+	for name, dir := range map[string]string{"old": oldDir, "both": oldDir, "new": newDir} {
+		if code, _, text := s.send("GET", path+name, s.root, nil); !strings.Contains(string(text), dir) {
+			t.Errorf("schedule %s: %d %s, want the directory %s", name, code, text, dir)
+		}
+	}
+}
+
 func TestShutdownBacksUpARollback(t *testing.T) {
 	t.Parallel()
 	s, bucket := aloneWithKV(t), s3test.New(t)

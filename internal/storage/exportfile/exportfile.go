@@ -53,10 +53,13 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }
 
+// SchedulePrefix starts the keys of the snapshot schedules that an export includes.
+const SchedulePrefix = "core/snapshot-auto/config/"
+
 // IncludesKey reports whether an export includes the record at key. An export omits the records that describe the
 // cluster itself: its members, seal, keys and audit devices.
 func IncludesKey(key string) bool {
-	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", "core/snapshot-auto/config/", "lease/", "mount/"} {
+	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", SchedulePrefix, "lease/", "mount/"} {
 		if strings.HasPrefix(key, prefix) {
 			return true
 		}
