@@ -1,5 +1,5 @@
 // Package takeover defines how secrets engines and auth methods import the data that Vault or OpenBao stored for a mount of the
-// same type (docs/format/foreign.md). Most importers convert each stored record to an API request, and send that request to their
+// same type (docs/format/vault-storage.md). Most importers convert each stored record to an API request, and send that request to their
 // own engine's routes.
 package takeover
 

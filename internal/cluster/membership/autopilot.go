@@ -85,8 +85,8 @@ func (p autopilotCluster) Members() []autopilot.Member {
 	return out
 }
 
-// Ask implements autopilot.Cluster.
-func (p autopilotCluster) Ask(ctx context.Context) { p.a.echoes.pollMembers(ctx, p.m) }
+// PollMembers implements autopilot.Cluster.
+func (p autopilotCluster) PollMembers(ctx context.Context) { p.a.echoes.pollMembers(ctx, p.m) }
 
 // Remove implements autopilot.Cluster.
 func (p autopilotCluster) Remove(id string) {

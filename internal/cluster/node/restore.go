@@ -19,9 +19,9 @@ func newRestorer(n *Node, pending *restore.Pending) *restore.Restorer {
 		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.selfInitializes()})
 }
 
-// Found implements restore.Node. It creates a new membership, and the active node replaces the snapshot's CA after
+// CreateCluster implements restore.Node. It creates a new membership, and the active node replaces the snapshot's CA after
 // the first unseal. Saving the identity commits the restore.
-func (t restoreTarget) Found(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) (err error) {
+func (t restoreTarget) CreateCluster(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) (err error) {
 	made, err := t.founder.bootstrap(ctx)
 	if err != nil {
 		return err

@@ -25,8 +25,8 @@ import (
 type Node interface {
 	// Member is nil while the node belongs to no cluster.
 	Member() *member.Member
-	// Found starts a cluster of this one node with the state that open returns. It makes the node a member only if accept succeeds.
-	Found(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) error
+	// CreateCluster starts a cluster of this one node with the state that open returns. It makes the node a member only if accept succeeds.
+	CreateCluster(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) error
 	// Fail makes the process exit.
 	Fail(error)
 }
@@ -178,7 +178,7 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 	if err == nil {
 		defer unlock()
 		// From here on the restore finishes, even if the client disconnects.
-		err = c.Node.Found(r.ctx, a.state, func(m *member.Member) error {
+		err = c.Node.CreateCluster(r.ctx, a.state, func(m *member.Member) error {
 			if err := r.checkSeal(r.ctx, m, rec); err != nil {
 				return err
 			}

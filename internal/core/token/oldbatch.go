@@ -13,7 +13,7 @@ import (
 )
 
 // Vault and OpenBao encrypt batch tokens with their barrier keys. An import keeps those keys only to decrypt such tokens, until the
-// tokens are no longer in use. Deleting the keys invalidates the tokens. See docs/format/foreign.md for the formats.
+// tokens are no longer in use. Deleting the keys invalidates the tokens. See docs/format/vault-storage.md for the formats.
 
 // OldKeys decrypt the batch tokens of the server that a namespace was imported from.
 type OldKeys struct {

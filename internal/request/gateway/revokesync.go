@@ -18,9 +18,9 @@ const (
 	waitLimit = 50 * time.Second
 )
 
-// End records in tx that the lease or token id, or everything under id, is to be revoked. The revocation is then durable,
+// StartRevocation records in tx that the lease or token id, or everything under id, is to be revoked. The revocation is then durable,
 // whatever happens to the request. The returned function waits for the result, and is nil if no wait is needed.
-func (r *LeaseRevoker) End(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error) {
+func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error) {
 	book := lease.Open(ns)
 	rec, tok, err := book.Get(ctx, tx, id)
 	if err != nil {

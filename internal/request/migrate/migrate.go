@@ -1,7 +1,7 @@
 // Package migrate imports a whole cluster from Vault or OpenBao. It converts the server's own records (mount tables, policies,
 // tokens and identities), and each engine converts the data of its mounts. The result is staged and then committed atomically.
 //
-// docs/format/foreign.md describes the source formats.
+// docs/format/vault-storage.md describes the source formats.
 package migrate
 
 import (

@@ -22,8 +22,8 @@ import (
 type Leases interface {
 	// Renew extends l, a lease of the namespace in, by increment, within its limits.
 	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
-	// End revokes the lease or token id, or everything under id, once tx commits. The returned function waits for that.
-	End(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
+	// StartRevocation revokes the lease or token id, or everything under id, once tx commits. The returned function waits for that.
+	StartRevocation(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
 	// EndLater is End for a caller that does not wait.
 	EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error
 	leaseWatcher
@@ -222,7 +222,7 @@ func (r leaseRoutes) revoke(ctx context.Context, c *call.Call, req *engine.Reque
 		c.Settled = revocationCheck(c, ns, id)
 		return r.leases.EndLater(ctx, c.Tx, ns, id)
 	}
-	wait, err := r.leases.End(ctx, c.Tx, ns, id, lease.Revocation{Essential: essential})
+	wait, err := r.leases.StartRevocation(ctx, c.Tx, ns, id, lease.Revocation{Essential: essential})
 	if c.AfterCommit = wait; wait != nil && !explicit {
 		c.AfterCommit = failureAsInvalid(wait)
 	}
@@ -274,7 +274,7 @@ func (r leaseRoutes) revokePrefix(ctx context.Context, c *call.Call, req *engine
 
 func (r leaseRoutes) revokeForce(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.Response, err error) {
 	c.Tx.MarkEssential()
-	c.AfterCommit, err = r.leases.End(ctx, c.Tx, c.Namespace, req.Data.String("prefix"), lease.Revocation{Force: true, Essential: true})
+	c.AfterCommit, err = r.leases.StartRevocation(ctx, c.Tx, c.Namespace, req.Data.String("prefix"), lease.Revocation{Force: true, Essential: true})
 	return nil, err
 }
 

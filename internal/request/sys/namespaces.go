@@ -231,7 +231,7 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 	}
 	store := c.Tx.Store()
 	if req.Data.Bool("force") {
-		c.AfterCommit, err = leases.End(ctx, c.Tx, n.ID, "", lease.Revocation{Force: true, Essential: true})
+		c.AfterCommit, err = leases.StartRevocation(ctx, c.Tx, n.ID, "", lease.Revocation{Force: true, Essential: true})
 	} else {
 		c.AfterCommit, err = watchNamespace(ctx, store, n, leases)
 	}

@@ -13,8 +13,8 @@ type deadline struct {
 	parent context.Context
 	at     time.Time
 
-	mu     sync.Mutex  // guards start and end
-	ended  atomic.Bool // end was called
+	mu     sync.Mutex  // guards start and release
+	ended  atomic.Bool // release was called
 	timed  atomic.Bool // inner and cancel are set
 	inner  context.Context
 	cancel context.CancelFunc

@@ -38,8 +38,8 @@ type Cluster interface {
 	Config() Config
 	// Members are all members of the Raft configuration, as last heard.
 	Members() []Member
-	// Ask asks every member for news; ctx ends in a second or so.
-	Ask(ctx context.Context)
+	// PollMembers refreshes the members' states. ctx expires after about a second.
+	PollMembers(ctx context.Context)
 	// Remove ends the membership of a dead member. It returns at once.
 	Remove(id string)
 }
@@ -107,7 +107,7 @@ func (delegate) NotifyState(*pilot.State) {}
 
 // FetchServerStats implements pilot.ApplicationIntegration.
 func (d delegate) FetchServerStats(ctx context.Context, _ map[raft.ServerID]*pilot.Server) map[raft.ServerID]*pilot.ServerStats {
-	d.cluster.Ask(ctx)
+	d.cluster.PollMembers(ctx)
 	out := map[raft.ServerID]*pilot.ServerStats{}
 	for _, m := range d.cluster.Members() {
 		st := &pilot.ServerStats{LastContact: m.Stats.LastContact, LastTerm: m.Stats.LastTerm, LastIndex: m.Stats.LastIndex}

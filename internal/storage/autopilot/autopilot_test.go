@@ -34,7 +34,7 @@ func (f *fakeCluster) Config() Config {
 	return f.config
 }
 
-func (f *fakeCluster) Ask(context.Context) {}
+func (f *fakeCluster) PollMembers(context.Context) {}
 
 func (f *fakeCluster) Remove(id string) {
 	f.raft.RemoveServer(raft.ServerID(id), 0, 0)

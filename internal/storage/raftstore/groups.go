@@ -17,13 +17,13 @@ const briefWait = 20 * time.Millisecond
 type groups struct {
 	commit func(group []*proposal) // delivers each proposal's outcome
 
-	mu     sync.Mutex // guards what follows
-	queue  []*proposal
-	brief  <-chan struct{}    // closed when every proposal in queue has its outcome, or after briefWait
-	finish context.CancelFunc // closes brief
-	flying bool               // whether fly is running
-	gather batchDelay
-	full   chan struct{} // closed when queue has gather.wanted entries; nil unless fly waits for that
+	mu      sync.Mutex // guards what follows
+	queue   []*proposal
+	brief   <-chan struct{}    // closed when every proposal in queue has its outcome, or after briefWait
+	finish  context.CancelFunc // closes brief
+	running bool               // whether commitQueued is running
+	gather  batchDelay
+	full    chan struct{} // closed when queue has gather.wanted entries; nil unless commitQueued waits for that
 }
 
 // enqueue adds a proposal to the next group, and returns that group's brief channel.
@@ -39,8 +39,8 @@ func (g *groups) enqueue(one *proposal) <-chan struct{} {
 		close(g.full)
 		g.full = nil
 	}
-	if !g.flying {
-		g.flying = true
+	if !g.running {
+		g.running = true
 		go g.commitQueued() // exits when the queue is empty; Raft resolves every entry, at the latest on shutdown
 	}
 	return g.brief
@@ -64,12 +64,12 @@ func (g *groups) commitQueued() {
 	}
 }
 
-// dequeue returns the next group, and the function that closes its brief channel. After an empty group, fly must exit.
+// dequeue returns the next group, and the function that closes its brief channel. After an empty group, commitQueued must exit.
 func (g *groups) dequeue() ([]*proposal, context.CancelFunc) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	group := g.queue
-	g.queue, g.full, g.flying = nil, nil, len(group) > 0
+	g.queue, g.full, g.running = nil, nil, len(group) > 0
 	return group, g.finish
 }
 

@@ -47,8 +47,8 @@ func (c crowd) run(t *testing.T, seed uint64) (size, mean, longest float64) {
 		clients.Wait()
 		time.Sleep(longestGather)
 		synctest.Wait()
-		if g.flying || len(g.queue) > 0 {
-			t.Errorf("after the last write, flying is %t and %d entries wait", g.flying, len(g.queue))
+		if g.running || len(g.queue) > 0 {
+			t.Errorf("after the last write, running is %t and %d entries wait", g.running, len(g.queue))
 		}
 		all := float64(c.clients * c.writes)
 		size, mean = all/float64(commits.Load()), mean/all

@@ -88,7 +88,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	}
 	selected := r.selected.Load()
 	if selected == nil || time.Since(selected.At) >= maxAge || selected.Err != nil && selected.status.LastURL != st.LastURL {
-		selected = r.try(ctx, false)
+		selected = r.fetchSnapshot(ctx, false)
 		r.selected.Store(selected)
 	}
 	last := r.downloaded.Load()
@@ -130,7 +130,7 @@ func (r *rehearser) run(ctx context.Context) {
 		}
 		last := r.downloaded.Load()
 		if st, err := r.status(ctx); err == nil && last.due(st, done != nil) {
-			t := r.try(ctx, true)
+			t := r.fetchSnapshot(ctx, true)
 			if ctx.Err() != nil {
 				return
 			}
@@ -162,9 +162,9 @@ func (t *trial) due(st Status, requested bool) bool {
 	return age >= rehearseEvery || age >= pause && (requested || t.Err != nil && age >= rehearsalRetry)
 }
 
-// try selects the snapshot, and optionally downloads it. If a newer snapshot was stored meanwhile, retention may have caused
+// fetchSnapshot selects the snapshot, and optionally downloads it. If a newer snapshot was stored meanwhile, retention may have caused
 // a failure, so it tries again.
-func (r *rehearser) try(ctx context.Context, download bool) *trial {
+func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *trial {
 	t := new(trial)
 	for attempt := range 3 {
 		st, err := r.status(ctx)

@@ -2,7 +2,7 @@
 // and copies a snapshot's encrypted records to an indexed temporary file. Decrypting them requires the cluster's unseal keys
 // or auto seal. It never interprets a value, but tracks which records have not been read.
 //
-// docs/format/foreign.md describes the formats.
+// docs/format/vault-storage.md describes the formats.
 package vaultstorage
 
 import (

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The snapshot has the form that docs/format/foreign.md describes, with one mount.
+// The snapshot has the form that docs/format/vault-storage.md describes, with one mount.
 const (
 	versions = 10
 	mount    = "6c2ba10a-7d3f-4a44-9d3c-1b2e3f405162"
