@@ -13,6 +13,7 @@ const drainTimeout = 10 * time.Second
 
 // Gate tracks each plugin call until its result is stored. A node drains the calls before it steps down, because a secret would otherwise
 // be left without a lease. The zero Gate is open. Safe for concurrent use.
+// Renewals, revocations and rotations are not tracked: their lease or password is already stored, so they are safe to interrupt.
 type Gate struct {
 	mu       sync.Mutex
 	calls    map[string]int // by the UUID of their mount
