@@ -70,7 +70,7 @@ func maskAny(url string) string {
 	return masked.String() + url[end:]
 }
 
-// redact removes the secrets in s, and any others, from a plugin's message.
+// redact removes the secrets in s, and any others, from a plugin's message. Host names remain.
 func redact(text string, s dbms.Settings, others ...string) string {
 	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
 	for _, span := range findPasswords(s.URL) {

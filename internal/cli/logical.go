@@ -110,6 +110,7 @@ with a literal @, write "\@".
 // writeMethod is a PUT or a PATCH of the client library.
 type writeMethod func(l *api.Logical, ctx context.Context, path string, data map[string]any) (*api.Secret, error)
 
+// runWrite does not print the data of a failed response, so finding the failed item of a transit batch needs an HTTP client.
 func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error {
 	path := cleanPath(c.args[0])
 	if len(c.args) == 1 && !force {

@@ -95,6 +95,7 @@ func (s Schema) hasField(field string) bool {
 func (s Schema) isKVSecret() bool { return s.Template == "/{path}" || s.Template == "/data/{path}" }
 
 // acceptsAnyField is true for Vault's database connections, whose plugins accept settings that the help does not list.
+// The operator cannot reject a misspelled one, or reset one that is removed from the spec.
 func (s Schema) acceptsAnyField() bool {
 	return s.hasField("plugin_name") && !s.hasField("connection_url")
 }

@@ -20,7 +20,7 @@ type Settings struct {
 	Username             string
 	Password             Secret
 	CA, Certificate, Key Secret // PEM; "": none
-	// Escaped: Username and Password are as they stand in a URL (disable_escaping).
+	// Escaped: Username and Password are as they stand in a URL (disable_escaping). MySQL needs no escaping, and ignores it.
 	Escaped bool
 	// Hash: passwords that are set leave hashed, as password_authentication=scram-sha-256 has it.
 	Hash        bool

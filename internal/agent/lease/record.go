@@ -26,6 +26,7 @@ type Record struct {
 
 // Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. The client must use the
 // recorded token or, for a lease, the token that owns the lease.
+// For a non-renewable lease, it checks only the token and the recorded expiry, so it misses a revocation of the lease.
 func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
 	if s.Auth == nil && s.Renewable {

@@ -51,6 +51,7 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		return nil
 	}
+	// Unlike the agent, a volume gives no warning when an unquoted mode is read as octal.
 	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), text[0] != '"')
 	if err != nil {
 		return fmt.Errorf("filePermission: %s is not a file mode such as 0640", text)
