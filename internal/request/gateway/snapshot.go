@@ -7,7 +7,6 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -82,7 +81,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 		return v.Mount.Prefix, err
 	}
 	tx := storage.Begin(snapshot)
-	tree, err := namespace.Load(ctx, tx)
+	tree, err := snapshot.Namespaces.Load(ctx, tx)
 	if err != nil {
 		return "", err
 	}
@@ -137,7 +136,7 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, snapshot *loadedsna
 	return nil
 }
 
-// hasLiveData reports whether a mount of the snapshot is still enabled and has data, in any namespace.
+// hasLiveData reports whether a mount of the snapshot is enabled and has data in any namespace, where an import may have put it.
 // It scans a deleted mount only once, because each scan steps over the tombstones of all its keys.
 func hasLiveData(ctx context.Context, live storage.Store, snapshot *loadedsnapshot.Snapshot, uuid string) (bool, error) {
 	if _, deleted := snapshot.DeletedMounts.Load(uuid); deleted {

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -52,6 +53,7 @@ type Status struct {
 // Snapshot is the decrypted, read-only contents of a loaded snapshot.
 type Snapshot struct {
 	storage.Store
+	Namespaces *namespace.Forest
 	// DeletedMounts is a cache for callers: the UUIDs of the snapshot's mounts that they found to have no live data.
 	DeletedMounts sync.Map
 }
@@ -144,7 +146,7 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = &Snapshot{Store: opened}, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
+	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = &Snapshot{Store: opened, Namespaces: namespace.NewForest(nil)}, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
 	s.logger.Info("a snapshot was loaded", "snapshot_id", e.status.ID, "taken_at", e.status.TakenAt)
 	return nil
 }
