@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -41,6 +42,8 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
 		return nil, preventForwarding(asRequestError(err))
 	}
+	report.Note("sys/storage/raft/snapshot-auto/config", "an export has no schedules with a bucket, on_change or thinning: create them again. "+
+		"This cluster keeps its own schedules, instead of exported ones with the same names")
 	switch {
 	case o.Namespace != "":
 		report, err = session.ImportRecords(ctx, decryptedRecords(m, file), o)
@@ -80,7 +83,7 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 }
 
 // replaceData atomically replaces this new cluster's data with the records in a file that encryptExport wrote. The cluster
-// keeps its members, its seal and its keys. If callerToken is a permanent root token, that token remains valid after the import.
+// keeps its members, seal, keys and snapshot schedules. If callerToken is a permanent root token, that token remains valid after the import.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
 	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
@@ -96,10 +99,6 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 			return err
 		}
 		file = withToken
-	}
-	keep, err := keysToKeep(decryptedRecords(m, file))
-	if err != nil {
-		return err
 	}
 	release, err := s.lock.Acquire(ctx)
 	if err != nil {
@@ -120,26 +119,19 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err := schedule.MarkAllDue(ctx, m.Barrier); err != nil { // unlike a rollback, an import keeps each schedule's status
 			return err
 		}
-		return m.Store.Restore(ctx, open, keep)
+		schedules, err := schedule.Names(ctx, storage.Begin(m.Barrier))
+		if err != nil {
+			return err
+		}
+		return m.Store.Restore(ctx, open, func(key string) bool {
+			name, isSchedule := strings.CutPrefix(key, exportfile.SchedulePrefix)
+			return !exportfile.IncludesKey(key) || isSchedule && slices.Contains(schedules, name)
+		})
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)
 	}
 	return nil
-}
-
-// keysToKeep selects the records that survive an import: those that no export has, and the snapshot schedules that this one lacks.
-func keysToKeep(records migrate.Records) (func(key string) bool, error) {
-	imported := map[string]bool{}
-	err := records(func(key string, _ []byte) error {
-		if strings.HasPrefix(key, exportfile.SchedulePrefix) {
-			imported[key] = true
-		}
-		return nil
-	})
-	return func(key string) bool {
-		return !exportfile.IncludesKey(key) || strings.HasPrefix(key, exportfile.SchedulePrefix) && !imported[key]
-	}, err
 }
 
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore

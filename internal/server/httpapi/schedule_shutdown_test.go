@@ -86,10 +86,10 @@ func TestImportedExportKeepsSchedules(t *testing.T) {
 	add(old, oldDir, "old", "both")
 	add(s, newDir, "new", "both")
 	_, _, export := old.send("POST", "sys/storage/export", old.root, strings.NewReader(`{"unencrypted":true}`))
-	if code, text := s.importExport(s.root, "false", export); code != 200 {
-		t.Fatalf("%d %s", code, text)
+	if code, text := s.importExport(s.root, "false", export); code != 200 || !strings.Contains(string(text), "on_change") {
+		t.Fatalf("%d %s, want a note about the schedules that exports omit", code, text)
 	}
-	for name, dir := range map[string]string{"old": oldDir, "both": oldDir, "new": newDir} {
+	for name, dir := range map[string]string{"old": oldDir, "both": newDir, "new": newDir} {
 		if code, _, text := s.send("GET", path+name, s.root, nil); !strings.Contains(string(text), dir) {
 			t.Errorf("schedule %s: %d %s, want the directory %s", name, code, text, dir)
 		}
