@@ -86,3 +86,11 @@ func TestPeerThatIsNoDatabase(t *testing.T) {
 		failure(t, open(t, dbms.Settings{URL: "u:p@tcp(" + ln.Addr().String() + ")/" + c.options}).Run(t.Context(), nil, dbms.Values{}), c.why)
 	}
 }
+
+func TestOptionNameLength(t *testing.T) {
+	for length, valid := range map[int]bool{64: true, 65: false} {
+		if _, err := driverConfig(dbms.Settings{URL: "u:p@tcp(db)/?" + strings.Repeat("a", length) + "=1"}); (err == nil) != valid {
+			t.Errorf("%d characters: %v", length, err)
+		}
+	}
+}

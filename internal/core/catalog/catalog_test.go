@@ -65,3 +65,11 @@ func TestEnvFromTheAPI(t *testing.T) {
 		}
 	}
 }
+
+func TestNameLength(t *testing.T) {
+	for length, valid := range map[int]bool{128: true, 129: false} {
+		if err := CheckName(strings.Repeat("a", length)); (err == nil) != valid {
+			t.Errorf("%d characters: %v", length, err)
+		}
+	}
+}
