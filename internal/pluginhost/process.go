@@ -129,6 +129,7 @@ func (p *Process) run(running context.Context, protocol Protocol, connected chan
 	if p.dir == "" {
 		err = fmt.Errorf("%w: %w; set plugin_tmpdir to a writable directory", errNoSocketDir, err)
 	}
+	// With callbacks, a killed server leaves plugin-dirN in plugin_tmpdir. It is safe to delete.
 	if !protocol.Callbacks {
 		// The connection survives removing the socket file. Nobody else can then connect, and a killed server leaves no file behind.
 		os.RemoveAll(p.dir)

@@ -35,7 +35,7 @@ type VersionReader interface {
 	Version(ctx context.Context, key string) (uint64, error)
 }
 
-// NewCache makes a cache of between limit and twice limit values.
+// NewCache returns a cache that holds from limit to 2*limit+1 values.
 func NewCache[T any](limit int) *Cache[T] {
 	c := &Cache[T]{limit: limit}
 	c.young.Store(&generation{})

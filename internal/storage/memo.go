@@ -11,7 +11,7 @@ type derived[T any] struct {
 	value T
 }
 
-// NewMemo makes a memo of between limit and twice limit values.
+// NewMemo returns a memo with the capacity of NewCache(limit).
 func NewMemo[T any](limit int) *Memo[T] { return &Memo[T]{NewCache[derived[T]](limit)} }
 
 // Get returns the value called name as derived from these versions, made by

@@ -288,7 +288,6 @@ func TestCacheFollowsTheStore(t *testing.T) {
 	}
 }
 
-// What is dropped is decoded anew, and makes room.
 func TestHitInAFullCacheDoesNotAllocate(t *testing.T) {
 	c := storage.NewCache[string](1)
 	c.Keep("k", 1, "v")
@@ -297,6 +296,7 @@ func TestHitInAFullCacheDoesNotAllocate(t *testing.T) {
 	}
 }
 
+// What is dropped is decoded anew, and makes room.
 func TestCacheDrop(t *testing.T) {
 	s := seed(t, "a", "b", "c")
 	c := storage.NewCache[string](3)

@@ -150,6 +150,6 @@ func (r report) versus(w io.Writer) {
 		all := p.Failovers
 		return fmt.Sprintf("%.1f s (%.1f to %.1f)", all[len(all)/2].Seconds(), all[0].Seconds(), all[len(all)-1].Seconds())
 	})
-	printRow("Memory before the load (anonymous)", func(p product) string { return p.IdleMemory.String() })
-	printRow("Memory after the load (anonymous)", func(p product) string { return p.LoadedMemory.String() })
+	printRow("Memory before the load, total (anonymous)", func(p product) string { return p.IdleMemory.String() })
+	printRow("Memory after the load, total (anonymous)", func(p product) string { return p.LoadedMemory.String() })
 }

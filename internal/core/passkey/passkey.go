@@ -1,5 +1,5 @@
 // Package passkey implements WebAuthn. It creates challenges for passkey registration and login, and verifies the browser's
-// responses. It stores nothing.
+// responses. It stores nothing. A passkey cannot replace the password, because the auth method determines the token's policies.
 //
 // https://www.w3.org/TR/webauthn-3/
 package passkey
