@@ -28,8 +28,9 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		namespaces := gateway.NewNamespaceDeleter(s.Gateway, leases)
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
 	})
-	s.done.Go(func() { // in its own loop, because a stopping node waits for it
-		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"store namespaces in the format of earlier releases": s.FlattenNamespaces})
+	s.done.Go(func() { // in its own loop, because a member that runs an earlier release fails requests until then
+		flatten := func(ctx context.Context) (int, error) { return 0, s.Namespaces().Flatten(ctx, c.Store) }
+		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"store namespaces in the format of earlier releases": flatten})
 	})
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)

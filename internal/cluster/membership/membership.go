@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -58,6 +59,8 @@ type Membership struct {
 	config      Config
 	credentials *credentials
 	poked       chan struct{} // wakes RunMaintenance
+
+	logSuspended atomic.Pointer[time.Time] // see SuspendNamespaceLog
 }
 
 func New(node Node, c Config) *Membership {

@@ -8,11 +8,15 @@ const maxReportAge = 5 * time.Second
 // AllowsNamespaceLog reports whether this active node may store the namespace tree as a log, which earlier releases cannot read.
 // A member that is stopping or unreachable prevents it too, because it may restart with an earlier release.
 func (m *Membership) AllowsNamespaceLog() bool {
+	suspended := m.logSuspended.Load()
 	for _, s := range m.Roster.node.Member().OtherMembers() {
 		report, _ := m.Roster.echoes.get(s.ID)
-		if !report.NamespaceLog || report.Leaving || time.Since(report.heard) > maxReportAge {
+		if !report.NamespaceLog || report.Leaving || time.Since(report.heard) > maxReportAge || suspended != nil && report.heard.Before(*suspended) {
 			return false
 		}
 	}
 	return !m.Departure.leaving.Load()
 }
+
+// SuspendNamespaceLog disallows the log until all members have reported again. A stopping member can exit before the next poll.
+func (m *Membership) SuspendNamespaceLog() { m.logSuspended.Store(new(time.Now())) }

@@ -295,7 +295,9 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		mux.Handle("POST "+auditScanPath, auditScan{n})
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
 		mux.Handle("POST "+emergencyPath, emergencyToken{n})
-		mux.Handle("POST "+finalBackupPath, finalBackup{n})
+		for _, step := range []shutdownStep{flattenStep(n), backupStep(n)} {
+			mux.Handle("POST "+step.path, step)
+		}
 		if n.config.History != nil {
 			clusterHistory{n}.serve(mux)
 		}

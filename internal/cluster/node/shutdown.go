@@ -15,13 +15,12 @@ import (
 )
 
 const (
-	finalBackupPath = "/cluster/v1/final-backup"
 	// finalBackupTimeout bounds how long a bucket can delay a shutdown.
 	finalBackupTimeout = 10 * time.Second
 	// activeNodeTimeout lets a node that has just taken over become active.
 	activeNodeTimeout = 2 * time.Second
-	// flattenTimeout covers the active node's next poll of the members, and its next round of background work.
-	flattenTimeout = 5 * time.Second
+	// flattenTimeout leaves most of finalBackupTimeout for the backup.
+	flattenTimeout = 3 * time.Second
 )
 
 var (
@@ -41,8 +40,11 @@ func Drain(n *Node, stopServing func()) {
 	n.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
 	defer cancel()
-	err := finalBackup{n}.run(ctx)
-	awaitFlatNamespaces(ctx, n)
+	var err error
+	if m := n.Member(); m != nil && !n.Membership.Departure.Removed() {
+		flattenNamespaces(ctx, n, m) // first, so that earlier releases can restore the backup too
+		err = backUpBeforeStopping(ctx, n, m)
+	}
 	s := n.Session()
 	transferred := n.HandOver()
 	if s != nil {
@@ -58,58 +60,75 @@ func Drain(n *Node, stopServing func()) {
 	}
 }
 
-// awaitFlatNamespaces waits until an earlier release could read this node's namespaces. The active node converts them
-// when it learns that a member is stopping, and may need this node's vote to do so.
-func awaitFlatNamespaces(ctx context.Context, n *Node) {
-	m := n.Member()
-	if m == nil || n.Membership.Departure.Removed() {
+// flattenNamespaces converts a large tree to the format of earlier releases, because this node may restart with one.
+func flattenNamespaces(ctx context.Context, n *Node, m *member.Member) {
+	if !namespace.MayGetLog(ctx, m.Store) {
 		return
 	}
-	err := wait.Until(ctx, flattenTimeout, func() (bool, error) {
-		found, err := namespace.HasLog(n.ctx, m.Store)
-		return !found, err
-	})
-	if err != nil {
-		n.logger.Warn("earlier releases may be unable to read this node's namespaces; before a downgrade, start this release again, "+
+	err := errNoActiveNode
+	if !sealedAndAlone(m) {
+		brief, cancel := context.WithTimeout(ctx, flattenTimeout)
+		defer cancel()
+		err = flattenStep(n).run(brief, m)
+	}
+	if found, readErr := namespace.HasLog(ctx, m.Store); err != nil && (found || readErr != nil) {
+		n.logger.Warn("earlier releases may be unable to read this node's namespaces; before a downgrade, start and unseal this release, "+
 			"and stop it while the cluster has an active node", "error", err)
 	}
 }
 
-// finalBackup asks the active node to back up pending changes for a node that is stopping.
-type finalBackup struct{ node *Node }
-
-func (b finalBackup) run(ctx context.Context) error {
-	m := b.node.Member()
-	if m == nil || b.node.Membership.Departure.Removed() {
-		return nil
-	}
+func backUpBeforeStopping(ctx context.Context, n *Node, m *member.Member) error {
 	// Storage keys are not encrypted, so this works on a sealed node too.
 	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
 		return err
 	}
-	if m.Barrier.Sealed() && len(m.OtherMembers()) == 0 { // there is nobody to ask
-		if b.node.sealedWithPending.Load() {
-			return errNoActiveNode
-		}
-		return nil
+	if !sealedAndAlone(m) {
+		return backupStep(n).run(ctx, m)
 	}
+	if n.sealedWithPending.Load() {
+		return errNoActiveNode
+	}
+	return nil
+}
+
+func sealedAndAlone(m *member.Member) bool { return m.Barrier.Sealed() && len(m.OtherMembers()) == 0 }
+
+// shutdownStep is work that the active node does for a node that is stopping, which may be itself.
+type shutdownStep struct {
+	node    *Node
+	path    string // on the cluster port
+	perform func(context.Context, Session) error
+}
+
+func backupStep(n *Node) shutdownStep {
+	return shutdownStep{n, "/cluster/v1/final-backup", func(ctx context.Context, s Session) error { return s.FlushBackups(ctx) }}
+}
+
+func flattenStep(n *Node) shutdownStep {
+	return shutdownStep{n, "/cluster/v1/flatten-namespaces", func(ctx context.Context, s Session) error {
+		n.Membership.SuspendNamespaceLog()
+		return s.Namespaces().FlattenNow(ctx, n.Member().Barrier)
+	}}
+}
+
+func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
 	for deadline := time.Now().Add(activeNodeTimeout); ; {
-		err := b.attempt(ctx, m)
+		err := step.attempt(ctx, m)
 		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) || !wait.Pause(ctx, 50*time.Millisecond, nil) {
 			return err
 		}
 	}
 }
 
-func (b finalBackup) attempt(ctx context.Context, m *member.Member) error {
-	if s := b.node.Session(); s != nil {
-		return s.FlushBackups(ctx)
+func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
+	if s := step.node.Session(); s != nil {
+		return step.perform(ctx, s)
 	}
 	leader, ok := m.Leader()
 	if !ok || leader.Self {
 		return errNoActiveNode
 	}
-	err := m.CallPeer(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, finalBackupPath, nil, nil)
+	err := m.CallPeer(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, step.path, nil, nil)
 	if refused, ok := errors.AsType[*member.StatusError](err); err == nil || ok && refused.Code != http.StatusServiceUnavailable {
 		return err
 	}
@@ -119,12 +138,12 @@ func (b finalBackup) attempt(ctx context.Context, m *member.Member) error {
 	return fmt.Errorf("%w: %w", errNoActiveNode, err)
 }
 
-// ServeHTTP responds to a stopping standby once the backup has finished.
-func (b finalBackup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	s := b.node.Session()
+// ServeHTTP responds to a stopping standby once the step has finished.
+func (step shutdownStep) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s := step.node.Session()
 	if s == nil {
 		http.Error(w, storage.ErrNotLeader.Error(), http.StatusServiceUnavailable)
-	} else if err := s.FlushBackups(r.Context()); err != nil {
+	} else if err := step.perform(r.Context(), s); err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 	}
 }

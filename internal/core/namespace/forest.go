@@ -87,19 +87,32 @@ func (t *Tree) Reload(ctx context.Context, tx *storage.Tx) (*Tree, error) {
 	return t.forest.Load(ctx, tx)
 }
 
-// Flatten replaces a log that is no longer allowed with a single value. It returns the number of namespaces written.
-func (f *Forest) Flatten(ctx context.Context, store storage.Store) (int, error) {
-	tx := storage.Begin(store)
-	t, err := f.Load(ctx, tx)
+// Flatten replaces a log that is no longer allowed with a single value.
+func (f *Forest) Flatten(ctx context.Context, store storage.Store) error {
+	t, _, err := f.Tree(ctx, store)
 	if err != nil || t.log.Length == 0 || t.wantsLog() {
-		return 0, err
+		return err
 	}
-	tx.MarkRoutine()
-	if err = t.save(ctx, tx, entry{}); err == nil {
-		err = tx.Commit(ctx)
+	return f.FlattenNow(ctx, store)
+}
+
+// FlattenNow stores the tree as a single value. Disallow the log first. It writes even if there is no log,
+// so that a change in flight conflicts instead of starting one.
+func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
+	for retry := false; ; retry = true {
+		tx := storage.Begin(store)
+		t, err := f.Load(ctx, tx)
+		if err != nil || retry && t.log.Length == 0 { // the write that won has the same effect
+			return err
+		}
+		if t.log.Length == 0 {
+			tx.MarkRoutine()
+		}
+		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.whole())); err != nil {
+			return err
+		}
+		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
+			return err
+		}
 	}
-	if errors.Is(err, storage.ErrConflict) { // the concurrent change has flattened it, or the next call will
-		return 0, nil
-	}
-	return t.byID.count, err
 }

@@ -162,3 +162,9 @@ func HasLog(ctx context.Context, store storage.Store) (bool, error) {
 	}
 	return false, nil
 }
+
+// MayGetLog reports whether the tree has a log or may get one soon, even if store lags behind the leader. It decrypts nothing.
+func MayGetLog(ctx context.Context, store storage.Store) bool {
+	records, err := storage.Begin(store).View(recordPrefix).List(ctx, "", "", logThreshold/2)
+	return err != nil || len(records) == logThreshold/2
+}

@@ -175,7 +175,7 @@ func TestFlattenDuringRead(t *testing.T) {
 	f.create("a")
 	f.create("b")
 	flatten := func() {
-		_, err := f.active.Flatten(t.Context(), f.store)
+		err := f.active.Flatten(t.Context(), f.store)
 		f.check(err)
 	}
 	flatten()
@@ -234,5 +234,19 @@ func TestLogForm(t *testing.T) {
 		if got, _, err := f.Filter(Key, value); err == nil {
 			t.Errorf("%s decodes to %s", value, got)
 		}
+	}
+}
+
+func TestChangeInFlightCannotStartALogAfterFlattenNow(t *testing.T) {
+	f := newFixture(t, "n", 300)
+	tx := storage.Begin(f.store)
+	tree, err := f.active.Load(t.Context(), tx)
+	f.check(err)
+	_, _, err = tree.Create(t.Context(), tx, tree.Root(), "late", nil)
+	f.check(err)
+	f.allowLog = false
+	f.check(f.active.FlattenNow(t.Context(), f.store))
+	if err := tx.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
+		t.Errorf("got %v, want a conflict", err)
 	}
 }

@@ -31,10 +31,8 @@ func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm, allo
 	return &places{store: store, mounts: mounts, forest: namespace.NewForest(allowLog), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
 }
 
-// FlattenNamespaces calls namespace.Forest.Flatten. It runs on the active node.
-func (g *Gateway) FlattenNamespaces(ctx context.Context) (int, error) {
-	return g.places.forest.Flatten(ctx, g.store)
-}
+// Namespaces returns the gateway's cache of the namespace tree.
+func (g *Gateway) Namespaces() *namespace.Forest { return g.places.forest }
 
 // locate resolves req's namespace and its path there. On error, the visit holds what is known so far, and may be nil.
 func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {

@@ -123,6 +123,10 @@ func (c *namespaceCluster) snapshot(wantLog bool) (file string) {
 
 func (c *namespaceCluster) saveSnapshot(file string, wantLog bool) error {
 	c.vault("operator raft snapshot save", file)
+	return c.checkSnapshot(file, wantLog)
+}
+
+func (c *namespaceCluster) checkSnapshot(file string, wantLog bool) error {
 	data, err := os.ReadFile(file)
 	c.must(err)
 	r, err := gzip.NewReader(bytes.NewReader(data))
@@ -181,6 +185,43 @@ func TestNamespacesInMixedCluster(t *testing.T) {
 	c.snapshot(false)
 	c.start(standby, true)
 	c.must(c.check())
+}
+
+// The standbys stop first, so the active node cannot convert a log at its own shutdown.
+func TestNamespacesWhenAllNodesStop(t *testing.T) {
+	for name, stoppedBefore := range map[string]int{"right after a change": 0, "around a change": 1} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newNamespaceCluster(t, false, false, false)
+			c.change(255)
+			client := c.client(c.active())
+			for i, n := range []int{2, 1, 0} {
+				for ; i == stoppedBefore && c.count < 258; c.count++ { // only the last starts a log, and standbys apply it late
+					_, err := client.Logical().Write(fmt.Sprint("sys/namespaces/n", c.count), nil)
+					c.must(err)
+				}
+				c.must(c.Nodes[n].Terminate())
+			}
+			for i := range c.Nodes {
+				c.start(i, true)
+			}
+			c.change(1)
+			c.must(c.check())
+		})
+	}
+}
+
+func TestFinalBackupHasNoNamespaceLog(t *testing.T) {
+	c, dir := newNamespaceCluster(t, false), t.TempDir()
+	c.change(300)
+	c.vault("write sys/storage/raft/snapshot-auto/config/local storage_type=local interval=1h retain=1 local_max_space=100000000", "path_prefix="+dir)
+	c.vault("operator raft snapshot backup")
+	c.must(c.Nodes[0].Terminate())
+	files, _ := filepath.Glob(filepath.Join(dir, "*.snap"))
+	if len(files) == 0 {
+		t.Fatal("there is no snapshot")
+	}
+	c.must(c.checkSnapshot(files[len(files)-1], false))
 }
 
 func TestNamespacesOnSingleNode(t *testing.T) {
