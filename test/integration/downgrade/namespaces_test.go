@@ -202,9 +202,10 @@ func TestNamespacesWhenAllNodesStop(t *testing.T) {
 				}
 				c.must(c.Nodes[n].Terminate())
 			}
-			for i := range c.Nodes {
-				c.start(i, true)
-			}
+			c.start(1, true)
+			c.start(2, true)
+			c.active() // not node 0, which may have an uncommitted conversion
+			c.start(0, true)
 			c.change(1)
 			c.must(c.check())
 		})
