@@ -42,7 +42,7 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
 		return nil, preventForwarding(asRequestError(err))
 	}
-	report.Note("sys/storage/raft/snapshot-auto/config", "an export has no schedules with a bucket, on_change or thinning: create them again. "+
+	report.Note("sys/storage/raft/snapshot-auto/config", "an export has no schedules with a bucket, on_change or retain_*: create them again. "+
 		"This cluster keeps its own schedules, instead of exported ones with the same names")
 	switch {
 	case o.Namespace != "":
