@@ -275,7 +275,7 @@ func trimmed(keys iter.Seq2[string, error], prefix string) iter.Seq2[string, err
 	}
 }
 
-// EndedAll takes back EndLater.
+// EndedAll takes back QueueRevocation.
 func (b *Book) EndedAll(tx *storage.Tx, prefix string) {
 	tx.Delete(laterPrefix + b.ns + "/" + prefix)
 	if b.ns == Root {
@@ -290,7 +290,7 @@ const (
 	olderPrefix = "ns/root/lease/later/"
 )
 
-// Later yields what EndLater was told, with the namespace.
+// Later yields what QueueRevocation was told, with the namespace.
 func Later(ctx context.Context, store storage.Store) iter.Seq2[[2]string, error] {
 	return func(yield func([2]string, error) bool) {
 		for k, err := range store.Keys(ctx, laterPrefix, "") {

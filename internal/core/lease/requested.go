@@ -39,14 +39,14 @@ type PrefixRequest struct {
 	Time    time.Time // zero if an earlier release wrote the record
 }
 
-// EndLater records a PrefixRequest. It replaces an earlier one for the same prefix.
-func (r Requests) EndLater(tx *storage.Tx, prefix string) {
+// QueueRevocation records a PrefixRequest. It replaces an earlier one for the same prefix.
+func (r Requests) QueueRevocation(tx *storage.Tx, prefix string) {
 	tx.Put(r.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
 }
 
 func (r Requests) laterKey(prefix string) string { return laterPrefix + r.book.ns + "/" + prefix }
 
-// PrefixRequest returns what EndLater has recorded for prefix.
+// PrefixRequest returns what QueueRevocation has recorded for prefix.
 func (r Requests) PrefixRequest(ctx context.Context, store storage.Reader, prefix string) (PrefixRequest, error) {
 	e, err := store.Get(ctx, r.laterKey(prefix))
 	p := PrefixRequest{Version: e.Version}

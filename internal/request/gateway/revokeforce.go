@@ -116,7 +116,7 @@ func (f *forcedRevocation) revokeToken(ctx context.Context, id string) error {
 	}
 	return retry(ctx, func() error {
 		tx := storage.Begin(f.revoker.store)
-		if err := f.revoker.EndLater(ctx, tx, f.ns, id); err != nil {
+		if err := f.revoker.QueueRevocation(ctx, tx, f.ns, id); err != nil {
 			return err
 		}
 		return tx.Commit(ctx)

@@ -21,9 +21,9 @@ type selection struct {
 	request *lease.PrefixRequest
 }
 
-// EndLater revokes the token with that ID, or queues the lease with that ID, or does both for everything under id. It
+// QueueRevocation revokes the token with that ID, or queues the lease with that ID, or does both for everything under id. It
 // does so in tx as far as one transaction allows, and leaves the rest to SweepLater.
-func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error {
+func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, id string) error {
 	rec, tok, err := lease.Open(ns).Get(ctx, tx, id)
 	if err != nil {
 		return err
@@ -33,12 +33,12 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 	}
 	last, err := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
 	if err == nil && last != "" {
-		lease.OpenRequests(ns).EndLater(tx, withTrailingSlash(id))
+		lease.OpenRequests(ns).QueueRevocation(tx, withTrailingSlash(id))
 	}
 	return err
 }
 
-// SweepLater finishes what EndLater left over.
+// SweepLater finishes what QueueRevocation left over.
 func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 	for later, err := range lease.Later(ctx, r.store) {
 		if err != nil {

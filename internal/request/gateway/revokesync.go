@@ -27,7 +27,7 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		return nil, err
 	}
 	if tok != "" {
-		return nil, r.EndLater(ctx, tx, ns, id)
+		return nil, r.QueueRevocation(ctx, tx, ns, id)
 	}
 	p := &progress{revoker: r, ns: ns, forced: how.Force}
 	if rec != nil {
@@ -42,7 +42,7 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		}
 		p.add(id)
 	}
-	return func(ctx context.Context) ([]string, error) { return p.awaitPrefix(ctx) }, r.EndLater(ctx, tx, ns, id)
+	return func(ctx context.Context) ([]string, error) { return p.awaitPrefix(ctx) }, r.QueueRevocation(ctx, tx, ns, id)
 }
 
 // revokeOne revokes the only lease of p.

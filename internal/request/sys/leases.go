@@ -24,8 +24,8 @@ type Leases interface {
 	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
 	// StartRevocation revokes the lease or token id, or everything under id, once tx commits. The returned function waits for that.
 	StartRevocation(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
-	// EndLater is End for a caller that does not wait.
-	EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error
+	// QueueRevocation is StartRevocation for a caller that does not wait.
+	QueueRevocation(ctx context.Context, tx *storage.Tx, ns, id string) error
 	leaseWatcher
 }
 
@@ -220,7 +220,7 @@ func (r leaseRoutes) revoke(ctx context.Context, c *call.Call, req *engine.Reque
 	explicit := req.Data.Has("sync")
 	if explicit && !req.Data.Bool("sync") {
 		c.Settled = revocationCheck(c, ns, id)
-		return r.leases.EndLater(ctx, c.Tx, ns, id)
+		return r.leases.QueueRevocation(ctx, c.Tx, ns, id)
 	}
 	wait, err := r.leases.StartRevocation(ctx, c.Tx, ns, id, lease.Revocation{Essential: essential})
 	if c.AfterCommit = wait; wait != nil && !explicit {
