@@ -28,7 +28,7 @@ type product struct {
 	LoadedMemory memory          `json:"loaded_memory_bytes"`
 }
 
-// memory is a process's resident memory. What is not anonymous is mapped from files, and the kernel can drop it at any time.
+// memory is a process's resident memory. Total includes mapped files, which the kernel can reclaim.
 type memory struct {
 	Total     int64 `json:"total"`
 	Anonymous int64 `json:"anonymous"`
