@@ -227,24 +227,32 @@ func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, e
 	return deliver[*raft.RequestVoteResponse](in, raft.RPC{Command: &req})
 }
 
-// asVoter gives a nonvoter with a newer log the ID of a voter, because that log may have its promotion. Raft would reject it,
-// although nobody else may be able to win. Raft uses the ID only for that check, which no election needs for safety.
+// asVoter gives a candidate with a newer log the ID of a voter, because that log may have a membership change that this node lacks.
+// Raft would reject it, although nobody else may be able to win.
+//
+// Raft uses the ID only for that check, and compares the logs again itself. No election needs the check for safety, except after
+// a quorum recovery: a node that was left out would bring the old cluster back.
 func (in *inbox) asVoter(candidate *raft.RPCHeader, theirs position) error {
-	members := in.raft.GetConfiguration().Configuration().Servers
-	isNonvoter := slices.ContainsFunc(members, func(s raft.Server) bool {
-		return s.ID == raft.ServerID(candidate.ID) && s.Suffrage != raft.Voter
-	})
-	if !isNonvoter {
+	var voters []raft.ServerID
+	for _, s := range in.raft.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
+
+	raftAccepts := len(voters) == 0 || slices.Contains(voters, raft.ServerID(candidate.ID))
+	if raftAccepts || predatesRecovery(theirs.term, in.raft.CurrentTerm()) {
 		return nil
 	}
 
 	ours, err := in.lastEntry()
-	if err != nil || !theirs.isAfter(ours) {
+	if err != nil {
 		return err
 	}
 
-	voter := slices.IndexFunc(members, func(s raft.Server) bool { return s.Suffrage == raft.Voter }) // Raft keeps at least one
-	candidate.ID = []byte(members[voter].ID)
+	if theirs.isAfter(ours) {
+		candidate.ID = []byte(voters[0])
+	}
 	return nil
 }
 

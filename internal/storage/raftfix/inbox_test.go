@@ -112,31 +112,44 @@ func TestRestartedNodeDelaysItsVote(t *testing.T) {
 	})
 }
 
-func TestVoteForAPromotedMember(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t)
-		n.mustAccept(leader{"a", 1, []uint64{1, 1}}.append(0, 2, 0), nil)
-		n.restart() // forgets the leader
+func TestVoteForAnUnknownVoter(t *testing.T) {
+	for name, c := range map[string]struct {
+		recovered bool
+		last      position // the candidate's; the voter's is {3, 2}
+		want      bool
+	}{
+		"the same log":                {last: position{3, 2}},
+		"a longer log of an old term": {last: position{9, 1}},
+		"a longer log":                {last: position{4, 2}, want: true},
+		"a shorter log of a new term": {last: position{2, 3}, want: true},
+		"left out of a recovery":      {recovered: true, last: position{9, 500}},
+		"added after a recovery":      {recovered: true, last: position{9, recoveryTermGap + 1}, want: true},
+	} {
+		for _, candidate := range []string{"nonvoter", "stranger"} {
+			t.Run(candidate+"/"+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					n := newNode(t)
+					n.mustAccept(leader{"a", 2, []uint64{1, 2, 2}}.append(0, 3, 0), nil)
 
-		for i, c := range []struct {
-			candidate string
-			last      position
-			want      bool
-		}{
-			{"nonvoter", position{2, 1}, false},
-			{"stranger", position{3, 1}, false}, // perhaps from before a quorum recovery
-			{"nonvoter", position{3, 1}, true},
-		} {
-			vote := voteRequest(c.candidate, uint64(2+i), c.last)
-			preVote := &raft.RequestPreVoteRequest{RPCHeader: vote.RPCHeader, Term: vote.Term, LastLogIndex: c.last.index, LastLogTerm: c.last.term}
+					n.stop() // forgets the leader
+					if c.recovered {
+						if err := SkipTerms(n.log); err != nil {
+							t.Fatal(err)
+						}
+					}
+					n.start()
 
-			for _, req := range []any{preVote, vote} {
-				if got := n.accepts(req, nil); got != c.want {
-					t.Errorf("%T of %s with the last entry %v: granted is %t", req, c.candidate, c.last, got)
-				}
-			}
+					vote := voteRequest(candidate, n.CurrentTerm()+2, c.last)
+					preVote := &raft.RequestPreVoteRequest{RPCHeader: vote.RPCHeader, Term: vote.Term, LastLogIndex: c.last.index, LastLogTerm: c.last.term}
+					for _, req := range []any{preVote, vote} {
+						if got := n.accepts(req, nil); got != c.want {
+							t.Errorf("%T: granted is %t", req, got)
+						}
+					}
+				})
+			})
 		}
-	})
+	}
 }
 
 func TestCrashDuringAVote(t *testing.T) {

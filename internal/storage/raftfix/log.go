@@ -123,8 +123,13 @@ func DropStaleLog(log Log, snapshots raft.SnapshotStore) error {
 	return nil
 }
 
-// recoveryTermGap is more terms than a survivor can have missed.
+// recoveryTermGap is over twice as many terms as a survivor can have missed.
 const recoveryTermGap = 100_000
+
+// predatesRecovery reports whether SkipTerms ran between an entry's term and the current one.
+func predatesRecovery(entryTerm, currentTerm uint64) bool {
+	return entryTerm+recoveryTermGap/2 < currentTerm
+}
 
 // SkipTerms raises the stored term for a quorum recovery. The survivors may have missed the last terms, and would use them again.
 // Raft and the inbox would then take one history's entries for the other's.

@@ -89,6 +89,79 @@ func TestTransferDuringReads(t *testing.T) {
 	})
 }
 
+// Two leaders in turn are cut off while they remove a node. Only the second can win, and it needs the vote of the one that removed it.
+func TestElectionAfterTwoUncommittedRemovals(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, first *simProcess) {
+		followers := s.followers(first)
+		second := s.nodes[followers[0]].running.Load()
+
+		defer s.removeInIsolation(t, first, second.id)()
+
+		if leader := s.awaitLeader(t); leader != second {
+			if err := leader.guard.TransferLeadership(t.Context(), string(second.id)); err != nil {
+				t.Fatal(err)
+			}
+			s.awaitLeader(t)
+		}
+
+		defer s.removeInIsolation(t, second, followers[1])()
+	})
+}
+
+// removeInIsolation cuts a leader off, and lets it append a removal that cannot commit.
+func (s *simulation) removeInIsolation(t *testing.T, leader *simProcess, id raft.ServerID) (reconnect func()) {
+	t.Helper()
+	reconnect = s.network.disturb(&disturbance{links: s.linksOf(s.nodes[leader.id]), kind: refused, percent: 100})
+
+	err := leader.store.RemoveServer(t.Context(), string(id))
+	if members := leader.store.Servers(); err == nil || len(members) != 2 {
+		t.Fatalf("%s has the members %v after it removed %s: %v", leader.id, members, id, err)
+	}
+	return reconnect
+}
+
+// A voter is down while another is replaced, and returns when the leader is lost. It has never heard of the only node that can win.
+func TestElectionOfAVoterThatJoinedMeanwhile(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		followers := s.followers(leader)
+		absent, replaced := s.nodes[followers[0]], s.nodes[followers[1]]
+
+		absent.stop()
+		if err := leader.store.AddVoter(t.Context(), "d", "d"); err != nil {
+			t.Fatal(err)
+		}
+		if err := leader.store.RemoveServer(t.Context(), string(replaced.id)); err != nil {
+			t.Fatal(err)
+		}
+		replaced.stop()
+
+		s.nodes[leader.id].stop()
+		absent.mustStart(t)
+		s.awaitLeader(t)
+
+		s.nodes[leader.id].mustStart(t)
+	})
+}
+
+// A lost node returns with the newest log, while the first survivor still waits for the second.
+func TestRecoveryElectsNoLostNode(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, lost *simProcess) {
+		survivors := s.followers(lost)
+		s.nodes[survivors[0]].stop()
+		s.awaitLeader(t) // writes
+		s.nodes[survivors[1]].stop()
+
+		peers := fmt.Sprintf(`[{"id": %q, "address": "x:1"}, {"id": %q, "address": "y:1"}]`, survivors[0], survivors[1])
+		s.nodes[survivors[0]].recover(t, peers)
+		time.Sleep(time.Minute)
+		if leader := s.leader(); leader != nil {
+			t.Fatalf("%s leads", leader.id)
+		}
+
+		s.nodes[survivors[1]].recover(t, peers)
+	})
+}
+
 // A voter misses the last term, and survives with a nonvoter that has entries of that term.
 func TestRecoveryUsesNoTermTwice(t *testing.T) {
 	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
@@ -133,6 +206,11 @@ func (n *simNode) recover(t *testing.T, peers string) {
 	if _, err := file.Write([]byte(peers)); err != nil {
 		t.Fatal(err)
 	}
+	n.mustStart(t)
+}
+
+func (n *simNode) mustStart(t *testing.T) {
+	t.Helper()
 	if err := n.start(); err != nil {
 		t.Fatal(err)
 	}
