@@ -62,6 +62,10 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	if err := p.transport.check(req.Term); err != nil {
 		return nil, err
 	}
+	if err := p.transport.holdRemoval(p.follower, req); err != nil {
+		return nil, err
+	}
+
 	return p.AppendPipeline.AppendEntries(req, resp)
 }
 

@@ -15,6 +15,7 @@
 //	none      TimeoutNow has no term                                         inbox.timeoutNow  TestLateTimeoutNowIsRefused
 //	none      a restarted follower forgets that its leader has a lease       inbox.vote        TestRestartedNodeDelaysItsVote
 //	none      a voter with an old member list rejects the only candidate     inbox.asVoter     TestVoteForAnUnknownVoter
+//	none      a node that stores its uncommitted removal blocks elections    holdRemoval       raftstore's TestElectionAfterALostRemoval
 //	#661      a crash pairs a vote's term with the previous candidate        logStore.Set      TestCrashDuringAVote
 //	none      a deposed leader sends a mixture of two logs                   transport.check   TestDeposedLeaderSendsNothing
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice

@@ -27,7 +27,7 @@ func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
 	}
 
 	caughtUp := func() bool { return deposed() || n.transport.matchIndex(to.ID, term) >= n.LastIndex() }
-	if err := n.await(ctx, caughtUp, nil); err != nil {
+	if err := await(ctx, n.Raft, caughtUp, nil); err != nil {
 		return fmt.Errorf("wait for %s to catch up: %w", to.ID, err)
 	}
 	if deposed() {
@@ -46,7 +46,7 @@ func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
 		}
 	}()
 
-	if err := n.await(ctx, deposed, failed); err != nil {
+	if err := await(ctx, n.Raft, deposed, failed); err != nil {
 		return fmt.Errorf("wait for %s to start an election: %w", to.ID, err)
 	}
 	return nil
@@ -58,8 +58,8 @@ func (n *Node) MatchIndex(id raft.ServerID) uint64 {
 }
 
 // await polls done for at most one election timeout, or until failed delivers an error.
-func (n *Node) await(ctx context.Context, done func() bool, failed <-chan error) error {
-	ctx, cancel := context.WithTimeout(ctx, n.ReloadableConfig().ElectionTimeout)
+func await(ctx context.Context, r *raft.Raft, done func() bool, failed <-chan error) error {
+	ctx, cancel := context.WithTimeout(ctx, r.ReloadableConfig().ElectionTimeout)
 	defer cancel()
 
 	for !done() {

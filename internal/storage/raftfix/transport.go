@@ -78,6 +78,9 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	if err := t.check(req.Term); err != nil {
 		return err
 	}
+	if err := t.holdRemoval(id, req); err != nil {
+		return err
+	}
 
 	if err := t.Transport.AppendEntries(id, addr, req, resp); err != nil {
 		return err

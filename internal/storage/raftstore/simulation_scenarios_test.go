@@ -105,6 +105,7 @@ func TestElectionAfterTwoUncommittedRemovals(t *testing.T) {
 		}
 
 		defer s.removeInIsolation(t, second, followers[1])()
+		s.nodes[followers[1]].stop()
 	})
 }
 
@@ -140,6 +141,64 @@ func TestElectionOfAVoterThatJoinedMeanwhile(t *testing.T) {
 		s.awaitLeader(t)
 
 		s.nodes[leader.id].mustStart(t)
+	})
+}
+
+// The leader of four voters is lost while it removes the only one that it can reach. The other two need that node's vote.
+func TestElectionAfterALostRemoval(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		followers := s.followers(leader)
+		if err := leader.store.AddVoter(t.Context(), "d", "d"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+
+		links := []simLink{{leader.id, followers[0]}, {leader.id, followers[1]}}
+		reconnect := s.network.disturb(&disturbance{links: links, kind: refused, percent: 100})
+		if err := leader.store.RemoveServer(t.Context(), "d"); err == nil {
+			t.Fatal("the removal committed")
+		}
+
+		s.nodes[leader.id].stop()
+		reconnect()
+		s.awaitLeader(t)
+
+		s.nodes[leader.id].mustStart(t)
+	})
+}
+
+// After a restart, the leader knows of no commit. It must still send a new voter the member lists from before it joined.
+func TestNewVoterGetsEarlierMemberLists(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		followers := s.followers(leader)
+		s.nodes["d"].stop()
+		if err := leader.store.AddVoter(t.Context(), "d", "d"); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, n := range s.nodes {
+			n.stop()
+		}
+		for _, id := range []raft.ServerID{leader.id, followers[0], "d"} {
+			s.nodes[id].mustStart(t)
+		}
+		s.awaitLeader(t)
+
+		s.nodes[followers[1]].mustStart(t)
+	})
+}
+
+func TestRemovedNodeLearnsOfItsRemoval(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		removed := s.nodes[s.followers(leader)[0]].running.Load()
+		if err := leader.store.RemoveServer(t.Context(), string(removed.id)); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Second)
+		if members := removed.store.Servers(); len(members) != 2 {
+			t.Errorf("%s still has the members %v", removed.id, members)
+		}
 	})
 }
 
