@@ -128,6 +128,22 @@ func (s *simulation) crash() {
 	}
 }
 
+// loseNode sometimes cuts a node's power, and leaves it off. It returns that node, or nil.
+func (s *simulation) loseNode() *simNode {
+	n := s.victim()
+	p := n.running.Load()
+	hasElected := s.history.newestVersion() > 0 // until then, only one founder may know the members
+	if p == nil || !hasElected || s.oneIn(2) {
+		return nil
+	}
+
+	if crashed := n.crash(p); !crashed {
+		return nil
+	}
+	s.tasks.Go(p.close)
+	return n
+}
+
 func (s *simulation) transfer() {
 	leader := s.leader()
 	if leader == nil {

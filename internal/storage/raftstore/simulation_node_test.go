@@ -3,6 +3,7 @@ package raftstore_test
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -94,6 +95,17 @@ func (p *simProcess) close() {
 }
 
 func (p *simProcess) leads() bool { return p.store.Raft().State() == raft.Leader }
+
+// needsVoteOf reports whether the voters that p knows have no majority without id.
+func (p *simProcess) needsVoteOf(id raft.ServerID) bool {
+	var voters []raft.ServerID
+	for _, server := range p.store.Servers() {
+		if server.Voter {
+			voters = append(voters, raft.ServerID(server.ID))
+		}
+	}
+	return len(voters) < 3 && slices.Contains(voters, id)
+}
 
 // pause sometimes stops the calling goroutine, as a busy machine does.
 func (p *simProcess) pause() {

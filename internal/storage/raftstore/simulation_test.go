@@ -169,11 +169,25 @@ func (s *simulation) run() {
 		s.tasks.Go(fault)
 	}
 
+	time.Sleep(s.upTo(s.faultInterval))
+	lost := s.loseNode()
+
 	s.faulty.Store(false)
 	s.tasks.Wait()
 	s.history.trace("the faults have ended")
 
 	time.Sleep(longestDelay) // for late messages
+	if lost != nil {
+		if err := s.progressWithout(lost.id); err != nil {
+			s.history.fail("no progress without %s: %v", lost.id, err)
+		}
+
+		if err := lost.start(); err != nil {
+			s.history.fail("%s does not start again: %v", lost.id, err)
+			return
+		}
+	}
+
 	if err := s.converge(); err != nil {
 		s.history.fail("no progress after the faults: %v", err)
 	}
@@ -278,6 +292,21 @@ func (s *simulation) readOnce(p *simProcess) {
 	if isCurrent && entry.Version < newest {
 		s.history.fail("stale read: %s served version %d after a client had seen %d", p.id, entry.Version, newest)
 	}
+}
+
+// progressWithout checks that the other nodes accept a write, unless one of them needs the lost node for a majority.
+func (s *simulation) progressWithout(lost raft.ServerID) error {
+	for _, n := range s.nodes {
+		if p := n.running.Load(); p != nil && p.needsVoteOf(lost) {
+			return nil
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+
+	_, err := s.writeToLeader(ctx)
+	return err
 }
 
 // converge checks that a healthy network brings a write to all members, and that they then have the right data.
