@@ -6,20 +6,20 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/vault/api"
-
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/markdown"
 )
 
 // certManager is a folder with cert-manager's controllers and, in crds, its resource types: see the module certmanager.
@@ -45,111 +45,150 @@ func certManager(t *testing.T) string {
 	})
 }
 
-// certificates are what a team gives to cert-manager: %[1]s is the server's address, %[2]s that of a name to prove.
-const certificates = `
+// controllerAccount sets up the controllers' service account in the file "kubeconfig". It cannot create tokens, so the guide must allow that.
+const controllerAccount = `
+kubectl create namespace cert-manager
+kubectl create serviceaccount cert-manager -n cert-manager
+kubectl create -f - <<EOF
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: cert-manager}
+rules:
+- {apiGroups: [cert-manager.io, acme.cert-manager.io, networking.k8s.io], resources: ["*"], verbs: ["*"]}
+- {apiGroups: [""], resources: [secrets, events, pods, services], verbs: ["*"]}
+EOF
+kubectl create clusterrolebinding cert-manager --clusterrole=cert-manager --serviceaccount=cert-manager:cert-manager
+
+kubectl config view --flatten > kubeconfig
+kubectl --kubeconfig=kubeconfig config set-credentials cert-manager --token="$(kubectl create token cert-manager -n cert-manager)"
+kubectl --kubeconfig=kubeconfig config set-context --current --user=cert-manager
+`
+
+// guidePrerequisites stands in for the installation, because the server is not in a pod.
+const guidePrerequisites = `
+kubectl create namespace shop
+kubectl create namespace vault
+kubectl create secret generic vault-tls -n vault --from-file=ca.crt="$VAULT_CACERT"
+kubectl create serviceaccount vault -n vault
+kubectl create clusterrolebinding vault --clusterrole=system:auth-delegator --serviceaccount=vault:vault
+
+vault auth enable kubernetes
+vault write auth/kubernetes/config kubernetes_host="$KUBE_URL" kubernetes_ca_cert="$KUBE_CA" \
+    token_reviewer_jwt="$(kubectl create token vault -n vault)"
+`
+
+// acmeCertificate saves a certificate for $IP from the server $VAULT_ADDR in acme.pem.
+const acmeCertificate = `
+kubectl create -f - <<EOF
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: {name: acme}
 spec:
   acme:
-    server: %[1]s/v1/pki/acme/directory
+    server: $VAULT_ADDR/v1/pki/acme/directory
     profile: shortlived
     privateKeySecretRef: {name: account}
     solvers: [{http01: {ingress: {}}}]
----
-apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata: {name: vault}
-spec:
-  vault:
-    server: %[1]s
-    path: pki/sign/cert-manager
-    auth: {kubernetes: {role: issuer, mountPath: /v1/auth/kubernetes, serviceAccountRef: {name: issuer}}}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: {name: by-acme}
 spec:
   secretName: by-acme
-  ipAddresses: ["%[2]s"]
+  ipAddresses: ["$IP"]
   duration: 24h
   renewBefore: 8h
   privateKey: {algorithm: ECDSA}
   issuerRef: {name: acme}
----
-apiVersion: cert-manager.io/v1
-kind: Certificate
-metadata: {name: by-vault}
-spec:
-  secretName: by-vault
-  dnsNames: [vault.example.com]
-  duration: 24h
-  renewBefore: 8h
-  privateKey: {algorithm: ECDSA}
-  issuerRef: {name: vault}
+EOF
+kubectl wait --for=condition=Ready --timeout=2m certificate/by-acme
+kubectl get secret by-acme -o jsonpath='{.data.tls\.crt}' | base64 -d > acme.pem
 `
 
-// cert-manager gets a certificate by ACME, and one by its issuer for Vault, for which it signs in as a service account. There are no pods: the
-// test stands in for the ingress, and shows what cert-manager has told its pod to show.
 func TestCertManager(t *testing.T) {
 	dir := certManager(t)
 	kube := must[*kubetest.ControlPlane](t)(kubetest.Start(t.Context(), filepath.Join(t.TempDir(), "kube")))
 	t.Cleanup(kube.Stop)
-	kubectl := func(input string, args ...string) string {
-		cmd := kube.Kubectl(t.Context(), args...)
-		cmd.Stdin = strings.NewReader(input)
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Errorf("kubectl %v: %v\n%s", args, err, out)
-		}
-		return string(out)
-	}
-	kubectl("", "create", "-f", filepath.Join(dir, "crds"))
-	kubectl("", "create", "serviceaccount", "issuer")
-	kubectl("", "create", "clusterrolebinding", "issuer", "--clusterrole=system:auth-delegator", "--serviceaccount=default:issuer")
 
+	sh := kubeShell{kube, t.TempDir()}
+	sh.run(t, `kubectl create -f "$CRDS"`+controllerAccount, "CRDS="+filepath.Join(dir, "crds"))
+	run(t, exec.Command(filepath.Join(dir, "certmanager"), "-kubeconfig", filepath.Join(sh.dir, "kubeconfig")))
+
+	t.Run("guide", func(t *testing.T) { followCertManagerGuide(t, sh) })
+	t.Run("ACME", func(t *testing.T) { issueWithACME(t, sh) })
+
+	if t.Failed() {
+		t.Log(sh.run(t, "kubectl describe -A issuers,certificates,certificaterequests,orders,challenges"))
+	}
+}
+
+// followCertManagerGuide runs the guide's commands, and changes only the server's address.
+func followCertManagerGuide(t *testing.T, sh kubeShell) {
+	certs := t.TempDir()
+	addr := strings.Replace(startDev(t, "-dev-tls", "-dev-tls-cert-dir="+certs).addr, "http:", "https:", 1)
+	env := []string{"VAULT_ADDR=" + addr, "VAULT_TOKEN=root", "VAULT_CACERT=" + filepath.Join(certs, "vault-ca.pem")}
+	sh.run(t, guidePrerequisites, env...)
+
+	page := must[[]byte](t)(os.ReadFile("../../../docs/guides/pki.md"))
+	sections := []string{"Create a root and an intermediate CA", "Use cert-manager"}
+	for _, block := range must[[]*markdown.Block](t)(markdown.Parse(string(page))) {
+		if block.IsShell() && slices.Contains(sections, block.Section) {
+			sh.run(t, strings.ReplaceAll(block.Text, "https://vault.vault:8200", addr), env...)
+		}
+	}
+
+	sh.run(t, `kubectl get secret www-tls -n shop -o jsonpath='{.data.tls\.crt}' | base64 -d > www.pem
+		openssl verify -CAfile root.pem -untrusted www.pem -verify_hostname www.shop.example.com www.pem`)
+}
+
+// issueWithACME responds to the challenge itself, because there are no pods and no ingress.
+func issueWithACME(t *testing.T, sh kubeShell) {
 	ip := ownIP()
 	s := startDev(t)
 	root := withACME(t, s, ip)
-	client := s.client(t, "root")
-	if err := client.Sys().EnableAuthWithOptions("kubernetes", &api.EnableAuthOptions{Type: "kubernetes"}); err != nil {
-		t.Fatal(err)
-	}
-	reviewer := strings.TrimSpace(kubectl("", "create", "token", "issuer")) // what cert-manager shows is for this server alone, and cannot ask Kubernetes
-	for path, data := range map[string]map[string]any{
-		"auth/kubernetes/config":      {"kubernetes_host": kube.URL, "kubernetes_ca_cert": string(kube.CA), "token_reviewer_jwt": reviewer},
-		"auth/kubernetes/role/issuer": {"bound_service_account_names": "issuer", "bound_service_account_namespaces": "default", "audience": "vault://default/vault", "policies": "issuer"},
-		"sys/policies/acl/issuer":     {"policy": `path "pki/sign/cert-manager" { capabilities = ["update"] }`},
-		"pki/roles/cert-manager":      {"allowed_domains": "example.com", "allow_subdomains": true, "require_cn": false, "key_type": "any", "max_ttl": "24h"},
-	} {
-		if _, err := client.Logical().Write(path, data); err != nil {
-			t.Fatal(err)
-		}
-	}
+
 	web := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		for line := range strings.Lines(kubectl("", "get", "challenges", "-o", `jsonpath={range .items[*]}{.spec.token} {.spec.key}{"\n"}{end}`)) {
-			if token, key, _ := strings.Cut(strings.TrimSpace(line), " "); r.URL.Path == "/.well-known/acme-challenge/"+token {
-				io.WriteString(w, key)
-			}
+		query := fmt.Sprintf(`jsonpath={.items[?(@.spec.token==%q)].spec.key}`, path.Base(r.URL.Path))
+		key, err := sh.kube.Kubectl(r.Context(), "get", "challenges", "-o", query).Output()
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadGateway)
+			return
 		}
+		w.Write(key)
 	})}
 	go web.Serve(must[net.Listener](t)(net.Listen("tcp", ip+":80")))
 	defer web.Close()
 
-	run(t, exec.Command(filepath.Join(dir, "certmanager"), "-kubeconfig", kube.Kubeconfig))
-	kubectl(fmt.Sprintf(certificates, s.addr, ip), "create", "-f", "-")
-	for name, host := range map[string]string{"by-acme": ip, "by-vault": "vault.example.com"} {
-		kubectl("", "wait", "--for=condition=Ready", "--timeout=2m", "certificate/"+name)
-		if t.Failed() {
-			t.Fatalf("%s", kubectl("", "describe", "issuers,certificates,certificaterequests,orders,challenges"))
-		}
-		file := filepath.Join(t.TempDir(), "tls.crt")
-		text := kubectl("", "get", "secret", name, "-o", `go-template={{index .data "tls.crt" | base64decode}}`)
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if leaf := checkChain(t, root, file, host); leaf.NotAfter.Sub(leaf.NotBefore) > 25*time.Hour {
-			t.Errorf("%s lives from %s to %s", name, leaf.NotBefore, leaf.NotAfter)
-		}
+	sh.run(t, acmeCertificate, "VAULT_ADDR="+s.addr, "IP="+ip)
+
+	leaf := checkChain(t, root, filepath.Join(sh.dir, "acme.pem"), ip)
+	if leaf.NotAfter.Sub(leaf.NotBefore) > 25*time.Hour {
+		t.Errorf("the certificate is valid from %s to %s", leaf.NotBefore, leaf.NotAfter)
 	}
+}
+
+// kubeShell runs scripts in dir, with vault and kubectl on the PATH.
+type kubeShell struct {
+	kube *kubetest.ControlPlane
+	dir  string
+}
+
+func (sh kubeShell) run(t *testing.T, script string, env ...string) string {
+	t.Helper()
+
+	cmd := exec.CommandContext(t.Context(), "bash", "-e", "-o", "pipefail", "-c", script)
+	cmd.Dir = sh.dir
+	cmd.Env = append([]string{
+		"HOME=" + sh.dir,
+		"PATH=" + binDir + ":" + sh.kube.BinDir + ":" + os.Getenv("PATH"),
+		"KUBECONFIG=" + sh.kube.Kubeconfig,
+		"KUBE_URL=" + sh.kube.URL,
+		"KUBE_CA=" + string(sh.kube.CA),
+	}, env...)
+
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s\n%v\n%s", script, err, out)
+	}
+	return string(out)
 }
