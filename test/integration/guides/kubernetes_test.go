@@ -31,7 +31,21 @@ timeout 30 sh -c "until kubectl get secret db -n shop -o jsonpath={.data.passwor
 	s.before["The kubectl plugin"] = func() {
 		s.run(t, inSync+"\nvault kv patch secret/shop/db password=rotated\n"+inSync)
 	}
+	s.before["Templates"] = func() { runReadmeExample(t, s) }
 	kubeAfterPage(t, s, kubeValidate(t, s, "guides/operator"))
+}
+
+// runReadmeExample runs the README's first two blocks, which need the role of the operator's guide.
+func runReadmeExample(t *testing.T, s *session) {
+	blocks := readPage(t, "../README")
+	commands, manifest := blocks[0].Text, blocks[1].Text
+
+	s.run(t, "(\n"+commands+"\n) | grep -x correct-horse")
+	s.run(t, "kubectl apply -f - <<EOF\n"+manifest+"\nEOF")
+	s.run(t, `kubectl wait vaultsecret/mail -n shop --for=condition=Ready
+kubectl get secret mail -n shop -o jsonpath={.data.password} | base64 -d | grep -x correct-horse
+kubectl delete vaultsecret/mail -n shop
+vault kv metadata delete secret/shop/mail`)
 }
 
 // kubeConfigResourcesSetup installs the operator's chart for the page to upgrade. No pod can run, so the CRD job is disabled.
