@@ -63,7 +63,7 @@ func (n *node) start() {
 		Snapshots: n.snapshots,
 		Transport: n.wire,
 		Lease:     lease,
-		Stalled:   func() error { return nil },
+		Unfit:     func() error { return nil },
 	})
 	if err != nil {
 		n.t.Fatal(err)

@@ -47,8 +47,8 @@ type Config struct {
 
 	// Lease is the longest time for which a leader serves reads after a follower has accepted an entry.
 	Lease time.Duration
-	// Stalled returns an error while this node's disk is stalled.
-	Stalled func() error
+	// Unfit returns an error while this node must neither lead nor stand for election, such as with a stalled disk.
+	Unfit func() error
 }
 
 // Log stores the entries, the term and the vote. It has no gaps, so Raft empties it when it installs a snapshot.

@@ -145,7 +145,7 @@ func startCluster(t *testing.T, servers []raft.Server, wrap func(*raft.InmemTran
 			Log:       raft.NewInmemStore(),
 			Snapshots: &testSnapshots{InmemSnapshotStore: raft.NewInmemSnapshotStore()},
 			Transport: wrap(transport),
-			Stalled:   func() error { return nil },
+			Unfit:     func() error { return nil },
 		})
 		if err != nil {
 			t.Fatal(err)

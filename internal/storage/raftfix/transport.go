@@ -14,7 +14,7 @@ var errDeposed = errors.New("raftfix: this node no longer leads the term of the 
 type transport struct {
 	raft.Transport
 	inbox   *inbox
-	stalled func() error
+	unfit   func() error
 	started chan struct{} // closed once inbox.raft is set
 	stop    func()
 
@@ -29,7 +29,7 @@ func newTransport(c Config, in *inbox) *transport {
 	return &transport{
 		Transport: c.Transport,
 		inbox:     in,
-		stalled:   c.Stalled,
+		unfit:     c.Unfit,
 		started:   make(chan struct{}),
 		stop:      sync.OnceFunc(func() { close(in.stopped) }),
 		matched:   map[raft.ServerID]match{},
@@ -71,7 +71,7 @@ func (t *transport) check(term uint64) error {
 	}
 
 	// Heartbeats do not touch the disk. Without them, the others elect a leader that can write.
-	return t.stalled()
+	return t.unfit()
 }
 
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
@@ -146,6 +146,10 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if err := t.unfit(); err != nil {
+		return err
+	}
+
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok {
 		return errors.New("raftfix: the transport does not support pre-vote")

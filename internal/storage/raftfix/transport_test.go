@@ -31,6 +31,19 @@ func TestDeposedLeaderSendsNothing(t *testing.T) {
 	})
 }
 
+func TestUnfitNodeDoesNotStandForElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		errUnfit := errors.New("unfit")
+		n.transport.unfit = func() error { return errUnfit }
+
+		err := n.transport.RequestPreVote("a", "a", &raft.RequestPreVoteRequest{Term: 1}, new(raft.RequestPreVoteResponse))
+		if !errors.Is(err, errUnfit) {
+			t.Errorf("got %v, want %v", err, errUnfit)
+		}
+	})
+}
+
 func TestFailedPipelineCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)

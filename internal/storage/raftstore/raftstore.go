@@ -92,7 +92,7 @@ type Store struct {
 	transport  raft.Transport
 	logger     hclog.Logger
 	stop       context.CancelFunc // ends what waits to write
-	running    sync.WaitGroup     // leadership.watch, flushes and the watch on the disk
+	running    sync.WaitGroup     // the goroutines that start runs
 	settled    atomic.Uint64      // all batches up to this index are in the state
 	watcher    atomic.Pointer[storage.Watcher]
 }
@@ -180,6 +180,7 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Store, error) {
 	rc := raftConfig(cfg)
 	disk, watch := newStallDetector(ctx, log)
+	abstention := new(abstention)
 	r, err := raftfix.Start(raftfix.Config{
 		Raft:      rc,
 		FSM:       f,
@@ -187,7 +188,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 		Snapshots: snapshots{h},
 		Transport: cfg.Transport,
 		Lease:     Lease(cfg.Heartbeat),
-		Stalled:   disk.check,
+		Unfit:     func() error { return cmp.Or(disk.check(), abstention.check()) },
 	})
 	if err != nil {
 		return nil, fmt.Errorf("raftstore: start Raft: %w", err)
@@ -209,6 +210,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 	s.running.Go(s.leadership.watch)
 	s.running.Go(s.flushes)
 	s.running.Go(watch)
+	s.running.Go(func() { abstention.watch(ctx, s) })
 	return s, nil
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // These tests arrange their own events on the simulation's nodes. Like it, they must not run beside other tests.
@@ -218,6 +220,36 @@ func TestRecoveryElectsNoLostNode(t *testing.T) {
 		}
 
 		s.nodes[survivors[1]].recover(t, peers)
+	})
+}
+
+// A recovery empties the logs. The diverged node wins, and the others need a snapshot that it will not send.
+func TestDivergedLeaderThatCannotCommitGivesWay(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, diverged *simProcess) {
+		followers := s.followers(diverged)
+		s.nodes[followers[0]].stop()
+		s.awaitLeader(t) // writes
+		s.nodes[followers[1]].stop()
+		if err := s.put(diverged, "uncommitted"); err == nil {
+			t.Fatal("a write committed without a quorum")
+		}
+
+		if err := diverged.store.SetVerdict(raftstore.Verdict{Diverged: true, SuspectSince: 1}); err != nil {
+			t.Fatal(err)
+		}
+		s.nodes[diverged.id].stop()
+
+		const peers = `[{"id": "a", "address": "a:1"}, {"id": "b", "address": "b:1"}, {"id": "c", "address": "c:1"}]`
+		s.nodes[diverged.id].recover(t, peers)
+		s.nodes[followers[0]].recover(t, peers)
+		for s.leader() == nil {
+			time.Sleep(100 * ms)
+		}
+
+		s.nodes[followers[1]].recover(t, peers)
+		if leader := s.awaitLeader(t); leader.id != followers[1] {
+			t.Errorf("%s leads, want %s", leader.id, followers[1])
+		}
 	})
 }
 
