@@ -86,9 +86,14 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
+	if err := r.checkQuorumWithout(ctx, m, id); err != nil {
+		return err
+	}
 	if err := m.Store.RemoveServer(ctx, id); err != nil {
 		return err
 	}
+
 	// Revoke the certificates even if the client disconnects. If this node crashes first, the next one does it in dropStrays.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
@@ -97,6 +102,35 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 	}
 	r.logger.Info("a node was removed from the cluster", "node_id", id)
 	return nil
+}
+
+// checkQuorumWithout returns an error if id is a voter, and no majority of the others responds. Its removal would take effect,
+// but could be neither committed nor undone.
+func (r *Roster) checkQuorumWithout(ctx context.Context, m *member.Member, id string) error {
+	if leaver, _ := m.FindMember(id); !leaver.Voter {
+		return nil
+	}
+
+	states := r.echoes.pollMembers(ctx, m)
+	var up, down []string
+	for _, s := range m.Store.Servers() {
+		if !s.Voter || s.ID == id {
+			continue
+		}
+
+		if _, responds := states[s.ID]; responds {
+			up = append(up, s.ID)
+		} else {
+			down = append(down, s.ID)
+		}
+	}
+
+	if len(up) > len(down) {
+		return nil
+	}
+	return engine.Errorf(engine.Unavailable,
+		"the cluster would lose quorum without %q, so it was not removed: first start or remove the voters that do not respond (%s)",
+		id, strings.Join(down, ", "))
 }
 
 // dropRecord revokes the certificates of a former member, and deletes its record.
@@ -148,30 +182,14 @@ func (r *Roster) serveLeave(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// removeOnRequest removes id at its own request, unless the others would lack a responding majority. Such a removal would
-// take effect, but could be neither committed nor undone.
+// removeOnRequest removes id at its own request.
 func (r *Roster) removeOnRequest(ctx context.Context, id string) error {
 	m := r.node.Member()
 	if m == nil || m.Term() == 0 { // a sealed leader will do: none of this is behind the barrier
 		return storage.ErrNotLeader
 	}
-	leaver, ok := m.FindMember(id)
-	if !ok { // already removed, but its certificate may still be valid
+	if _, ok := m.FindMember(id); !ok { // already removed, but its certificate may still be valid
 		return r.dropStrays(ctx, m)
-	}
-	told := r.echoes.pollMembers(ctx, m)
-	voters, well := 0, 0
-	for _, s := range m.Store.Servers() {
-		if !s.Voter || s.ID == id {
-			continue
-		}
-		voters++
-		if _, answers := told[s.ID]; answers {
-			well++
-		}
-	}
-	if leaver.Voter && 2*well <= voters {
-		return fmt.Errorf("there are %d other voters and only %d respond, which is not a majority: the cluster would lose quorum without %q", voters, well, id)
 	}
 	return r.remove(ctx, m, id)
 }

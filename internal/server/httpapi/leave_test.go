@@ -144,7 +144,7 @@ func TestNobodyLeavesAMinorityBehind(t *testing.T) {
 	p.node.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	if err := p.node.Membership.Departure.Leave(ctx); err == nil || !strings.Contains(err.Error(), "only 1 respond, which is not a majority") {
+	if err := p.node.Membership.Departure.Leave(ctx); err == nil || !strings.Contains(err.Error(), "would lose quorum without") {
 		t.Fatalf("%v", err)
 	}
 	p.stop()

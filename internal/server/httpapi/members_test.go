@@ -54,6 +54,22 @@ func TestRemovePeer(t *testing.T) {
 	gone.want(429, "", "GET", "sys/health", "", "")
 }
 
+func TestRemovePeerKeepsTheQuorum(t *testing.T) {
+	t.Parallel()
+	peers, _, root := three(t)
+	leader, down := standby(t, peers)
+	down.stop()
+
+	for _, p := range peers {
+		if p != down {
+			leader.want(503, "("+down.config.NodeID+")", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+p.config.NodeID+`"}`)
+		}
+	}
+
+	leader.want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+down.config.NodeID+`"}`)
+	leader.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
+}
+
 // The active node can be removed: it hands over first.
 func TestRemoveActiveNode(t *testing.T) {
 	t.Parallel()
