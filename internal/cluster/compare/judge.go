@@ -39,7 +39,12 @@ func (j *judge) dropRemovedMembers(v raftstore.Verdict, servers []raftstore.Serv
 func (j *judge) update(v raftstore.Verdict, servers []raftstore.Server, own []raftstore.Digest, reports map[string]*member.DataState, applied uint64) raftstore.Verdict {
 	var differs []string
 	for _, s := range servers {
-		equal, compared := Equal(own, reports[s.ID])
+		report := reports[s.ID]
+		if report != nil && report.Empty { // a new disk, which may need this node's snapshot
+			continue
+		}
+
+		equal, compared := Equal(own, report)
 		if !compared {
 			equal = !slices.Contains(v.Differs, s.ID)
 		}

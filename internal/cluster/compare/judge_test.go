@@ -27,7 +27,7 @@ func round(nodes string) (servers []raftstore.Server, own []raftstore.Digest, re
 		case '<': // an earlier release
 			reports[id] = nil
 			continue
-		case '.', '_': // still hashing, or behind the marker
+		case '.', '_', '0': // still hashing, behind the marker, or empty
 			digests = nil
 		case '!': // a read error
 			digests[0].Hash = ""
@@ -38,7 +38,7 @@ func round(nodes string) (servers []raftstore.Server, own []raftstore.Digest, re
 		if i == 0 {
 			own = digests
 		} else {
-			reports[id] = &member.DataState{Digests: digests, Hashing: c == '.', Diverged: c == 'x'}
+			reports[id] = &member.DataState{Digests: digests, Hashing: c == '.', Diverged: c == 'x', Empty: c == '0'}
 		}
 	}
 	return servers, own, reports
@@ -73,6 +73,9 @@ func TestVerdicts(t *testing.T) {
 		{nodes: "a--", before: diverged, want: diverged},
 		{nodes: "ab-", before: diverged, want: diverged},
 		{nodes: "aa-", before: diverged, want: verdict{Differs: []string{"n2"}}},
+		{nodes: "a__", before: diverged, want: diverged},
+		{nodes: "a0<", before: verdict{Differs: []string{"n1"}, SuspectSince: 3}},
+		{nodes: "a00", before: diverged, want: verdict{Diverged: true, SuspectSince: 3}},
 		{nodes: "aaa", before: diverged},
 		{nodes: "a", before: diverged},
 		{nodes: "aa", before: verdict{Differs: []string{"n2"}}},

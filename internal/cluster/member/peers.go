@@ -48,12 +48,13 @@ type DataState struct {
 	Digests  []raftstore.Digest `json:"digests"` // newest first
 	Hashing  bool               `json:"hashing"` // it is computing another
 	Diverged bool               `json:"diverged"`
+	Empty    bool               `json:"empty"` // it has joined, but received no data yet
 }
 
 // DataState returns this node's DataState.
 func (m *Member) DataState() *DataState {
 	digests, hashing := m.Store.Digests()
-	return &DataState{Digests: digests, Hashing: hashing, Diverged: m.Diverged()}
+	return &DataState{Digests: digests, Hashing: hashing, Diverged: m.Diverged(), Empty: m.Store.Applied() == 0}
 }
 
 // Stats returns the fields that autopilot needs.
