@@ -23,12 +23,11 @@ func (f Facts) checkData(c *Check) {
 		case m.Data.Diverged:
 			c.add(Critical, "data_mismatch", f.adviseDiverged(m),
 				"Node %s holds different data than the majority, so it only forwards requests, and no backup is pruned", m.ID)
+		case m.Data.Differs && f.majorityAgrees():
+			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
+				"Node %s differed from the majority at its last comparison, so it may serve wrong data, and no backup is pruned", m.ID)
 		case m.Data.Differs:
-			fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.saveCopies(active, m)
-			if m.Responds && !m.Data.Compares {
-				fix += cmd.upgrade(m) + "\n"
-			}
-			c.add(Critical, "data_mismatch", fix+rerun,
+			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
 				"Node %s holds different data than node %s, so either may serve wrong data, and no backup is pruned", m.ID, active.ID)
 		case m.Data.Unreadable:
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)
@@ -37,6 +36,38 @@ func (f Facts) checkData(c *Check) {
 				"Node %s has a copy of its data from an earlier mismatch, which may have writes that the cluster lacks", m.ID)
 		}
 	}
+}
+
+// majorityAgrees reports whether most voters have the active node's data.
+func (f Facts) majorityAgrees() bool {
+	voters, agreeing := 0, 0
+	for _, m := range f.Members {
+		if !m.Voter {
+			continue
+		}
+
+		voters++
+		if m.Active || m.Data.Equal {
+			agreeing++
+		}
+	}
+	return 2*agreeing > voters
+}
+
+// adviseDiffers saves what it can, and brings one more member into the comparison. It restarts no node while another is down.
+func (f Facts) adviseDiffers(m Member) string {
+	cmd := f.commands()
+	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.saveCopies(f.active(), m)
+
+	down := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Responds })
+	old := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })
+	switch {
+	case down >= 0:
+		fix += cmd.logs(f.Members[down]) + "  # then start that node with its data, so that it is compared\n"
+	case old >= 0:
+		fix += cmd.upgrade(f.Members[old]) + "\n"
+	}
+	return fix + rerun
 }
 
 // adviseDiverged deletes nothing unless the download has succeeded, and the other voters have a quorum by themselves.

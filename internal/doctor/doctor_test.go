@@ -126,8 +126,33 @@ func TestAdviceDeletesOnlyDataThatWasOutvotedAndSaved(t *testing.T) {
 		}
 
 		odd.Data = Data{Differs: true, Compares: true}
+		f.Members[2].Data.Compares = true
 		if !strings.Contains(fix(), "raft/mismatch-7") || strings.Contains(fix(), "delete") {
 			t.Errorf("without a majority, the advice is %q", fix())
+		}
+	}
+}
+
+func TestMismatchWithAMissingMember(t *testing.T) {
+	for name, c := range map[string]struct {
+		oddResponds  bool
+		third        Data
+		message, fix string
+	}{
+		"the third node is old":      {true, Data{}, "either may serve", "ssh n2.internal sudo systemctl restart"},
+		"and the second one is down": {false, Data{}, "either may serve", "ssh n1.internal sudo journalctl"},
+		"an outvoted node is down":   {false, Data{Compares: true, Equal: true}, "n1 differed from the majority", "ssh n1.internal sudo journalctl"},
+	} {
+		f := healthy(3)
+		f.Members[1].Responds = c.oddResponds
+		f.Members[1].Data = Data{Differs: true, Compares: c.oddResponds}
+		f.Members[2].Data = c.third
+
+		var check Check
+		f.checkData(&check)
+		got := check.Findings[0]
+		if !strings.Contains(got.Message, c.message) || !strings.Contains(got.Fix, c.fix) || strings.Count(got.Fix, "ssh") != 1 {
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
