@@ -3,7 +3,6 @@ package raftfix
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -207,53 +206,6 @@ func (in *inbox) continuesSnapshot(req *raft.AppendEntriesRequest, snapshot posi
 	default:
 		return req.Term == in.verifiedTerm
 	}
-}
-
-func (in *inbox) preVote(req raft.RequestPreVoteRequest) (*raft.RequestPreVoteResponse, error) {
-	if err := in.asVoter(&req.RPCHeader, position{req.LastLogIndex, req.LastLogTerm}); err != nil {
-		return nil, err
-	}
-	return deliver[*raft.RequestPreVoteResponse](in, raft.RPC{Command: &req})
-}
-
-// vote waits until a lease that this node granted before its restart has expired. A follower refuses votes while it has a leader,
-// but a restart forgets the leader.
-func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, error) {
-	time.Sleep(time.Until(in.votesFrom))
-
-	if err := in.asVoter(&req.RPCHeader, position{req.LastLogIndex, req.LastLogTerm}); err != nil {
-		return nil, err
-	}
-	return deliver[*raft.RequestVoteResponse](in, raft.RPC{Command: &req})
-}
-
-// asVoter gives a candidate with a newer log the ID of a voter, because that log may have a membership change that this node lacks.
-// Raft would reject it, although nobody else may be able to win.
-//
-// Raft uses the ID only for that check, and compares the logs again itself. No election needs the check for safety, except after
-// a quorum recovery: a node that was left out would bring the old cluster back.
-func (in *inbox) asVoter(candidate *raft.RPCHeader, theirs position) error {
-	var voters []raft.ServerID
-	for _, s := range in.raft.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter {
-			voters = append(voters, s.ID)
-		}
-	}
-
-	raftAccepts := len(voters) == 0 || slices.Contains(voters, raft.ServerID(candidate.ID))
-	if raftAccepts || predatesRecovery(theirs.term, in.raft.CurrentTerm()) {
-		return nil
-	}
-
-	ours, err := in.lastEntry()
-	if err != nil {
-		return err
-	}
-
-	if theirs.isAfter(ours) {
-		candidate.ID = []byte(voters[0])
-	}
-	return nil
 }
 
 // lastEntry returns the last entry of the log, or of the snapshot if the log is empty.

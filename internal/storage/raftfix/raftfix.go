@@ -16,6 +16,7 @@
 //	none      a restarted follower forgets that its leader has a lease       inbox.vote        TestRestartedNodeDelaysItsVote
 //	none      a voter with an old member list rejects the only candidate     inbox.asVoter     TestVoteForAnUnknownVoter
 //	none      a node that stores its uncommitted removal blocks elections    holdRemoval       raftstore's TestElectionAfterALostRemoval
+//	none      a candidate never forgets a lost leader, and refuses votes     expireLeader      TestCandidateForgetsALostLeader
 //	#661      a crash pairs a vote's term with the previous candidate        logStore.Set      TestCrashDuringAVote
 //	none      a deposed leader sends a mixture of two logs                   transport.check   TestDeposedLeaderSendsNothing
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice

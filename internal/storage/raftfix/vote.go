@@ -1,0 +1,79 @@
+package raftfix
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+func (in *inbox) preVote(req raft.RequestPreVoteRequest) (*raft.RequestPreVoteResponse, error) {
+	if err := in.expireLeader(); err != nil {
+		return nil, err
+	}
+	if err := in.asVoter(&req.RPCHeader, position{req.LastLogIndex, req.LastLogTerm}); err != nil {
+		return nil, err
+	}
+
+	return deliver[*raft.RequestPreVoteResponse](in, raft.RPC{Command: &req})
+}
+
+// vote waits until a lease that this node granted before its restart has expired. A follower refuses votes while it has a leader,
+// but a restart forgets the leader.
+func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, error) {
+	time.Sleep(time.Until(in.votesFrom))
+
+	if err := in.expireLeader(); err != nil {
+		return nil, err
+	}
+	if err := in.asVoter(&req.RPCHeader, position{req.LastLogIndex, req.LastLogTerm}); err != nil {
+		return nil, err
+	}
+
+	return deliver[*raft.RequestVoteResponse](in, raft.RPC{Command: &req})
+}
+
+// expireLeader makes a candidate that has a leader a follower again. Raft refuses votes while it has a leader, and only a follower
+// forgets one. A candidate gets a leader from a snapshot, or from any leader's request during a transfer.
+//
+// This repeats that leader's heartbeat, so its lease stays safe. If this node wins before Raft acts, that costs an election.
+func (in *inbox) expireLeader() error {
+	term := in.raft.CurrentTerm()
+	addr, id := in.raft.LeaderWithID()
+	if addr == "" || in.raft.State() != raft.Candidate {
+		return nil
+	}
+
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)}
+	_, err := deliver[*raft.AppendEntriesResponse](in, raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: header, Term: term}})
+	return err
+}
+
+// asVoter gives a candidate with a newer log the ID of a voter, because that log may have a membership change that this node lacks.
+// Raft would reject it, although nobody else may be able to win.
+//
+// Raft uses the ID only for that check, and compares the logs again itself. No election needs the check for safety, except after
+// a quorum recovery: a node that was left out would bring the old cluster back.
+func (in *inbox) asVoter(candidate *raft.RPCHeader, theirs position) error {
+	var voters []raft.ServerID
+	for _, s := range in.raft.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
+
+	raftAccepts := len(voters) == 0 || slices.Contains(voters, raft.ServerID(candidate.ID))
+	if raftAccepts || predatesRecovery(theirs.term, in.raft.CurrentTerm()) {
+		return nil
+	}
+
+	ours, err := in.lastEntry()
+	if err != nil {
+		return err
+	}
+
+	if theirs.isAfter(ours) {
+		candidate.ID = []byte(voters[0])
+	}
+	return nil
+}
