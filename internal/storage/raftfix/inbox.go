@@ -10,7 +10,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-var errStopped = errors.New("raftfix: this node is stopping")
+var (
+	errStopped      = errors.New("raftfix: this node is stopping")
+	errNotFollowing = errors.New("raftfix: this node stored the entries, but does not follow their leader")
+)
 
 // inbox checks the requests of other nodes, and passes them to Raft's main loop.
 //
@@ -148,8 +151,14 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 		return nil, err
 	}
 
-	if resp.Success && verified > 0 {
-		in.verifiedTerm = req.Term
+	if !resp.Success || verified == 0 {
+		return resp, nil
+	}
+	in.verifiedTerm = req.Term
+
+	// The response renews the leader's lease, which relies on a follower's timer. During a transfer, Raft stays a candidate.
+	if in.raft.State() != raft.Follower || in.raft.CurrentTerm() != req.Term {
+		return nil, errNotFollowing
 	}
 	return resp, nil
 }

@@ -3,6 +3,7 @@ package raftfix
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -93,5 +94,22 @@ func TestAnotherHistoryIsNotTakenForAnOverlap(t *testing.T) {
 		n.mustAccept(b.snapshot(2))
 		n.mustAccept(b.append(2, 5, 5), nil)
 		n.wantApplied("2@1 3@2 4@2 5@2")
+	})
+}
+
+// A node gets a transfer, but another wins that term. The first may start its next election at any moment.
+func TestCandidateRenewsNoLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.mustAccept(leader{"a", 1, []uint64{1, 1}}.append(0, 2, 0), nil)
+		n.mustAccept(&raft.TimeoutNowRequest{RPCHeader: header("a")}, nil)
+
+		entries := leader{"b", 2, []uint64{1, 1, 2}}.append(2, 3, 0)
+		if n.accepts(entries, nil) {
+			t.Errorf("acknowledged entries as a %s", n.State())
+		}
+
+		time.Sleep(2 * time.Hour) // the transfer expires
+		n.mustAccept(entries, nil)
 	})
 }

@@ -17,6 +17,7 @@
 //	none      a voter with an old member list rejects the only candidate     inbox.asVoter     TestVoteForAnUnknownVoter
 //	none      a node that stores its uncommitted removal blocks elections    holdRemoval       raftstore's TestElectionAfterALostRemoval
 //	none      a candidate never forgets a lost leader, and refuses votes     expireLeader      TestCandidateForgetsALostLeader
+//	none      a candidate renews a lease, and can win before it expires      inbox.append      TestCandidateRenewsNoLease
 //	#661      a crash pairs a vote's term with the previous candidate        logStore.Set      TestCrashDuringAVote
 //	none      a deposed leader sends a mixture of two logs                   transport.check   TestDeposedLeaderSendsNothing
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice
