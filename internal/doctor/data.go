@@ -16,7 +16,7 @@ const (
 // because that is normal after a start and during an upgrade. describeComparison names it instead.
 func (f Facts) checkData(c *Check) {
 	cmd, active := f.commands(), f.active()
-	hasMismatch := slices.ContainsFunc(f.Members, func(m Member) bool { return m.Data.Diverged || m.Data.Differs })
+	hasMismatch := slices.ContainsFunc(f.Members, func(m Member) bool { return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed })
 
 	for _, m := range f.Members {
 		switch {
@@ -24,11 +24,14 @@ func (f Facts) checkData(c *Check) {
 			c.add(Critical, "data_mismatch", f.adviseDiverged(m),
 				"Node %s holds different data than the majority, so it only forwards requests, and no backup is pruned", m.ID)
 		case m.Data.Differs && f.majorityAgrees():
-			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
+			c.add(Critical, "data_mismatch", f.adviseDiffers(active, m),
 				"Node %s differed from the majority at its last comparison, so it may serve wrong data, and no backup is pruned", m.ID)
 		case m.Data.Differs:
-			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
+			c.add(Critical, "data_mismatch", f.adviseDiffers(active, m),
 				"Node %s holds different data than node %s, so either may serve wrong data, and no backup is pruned", m.ID, active.ID)
+		case m.Data.Unconfirmed:
+			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
+				"No majority has confirmed the data of node %s since a mismatch, so it sends no snapshot to new nodes, and no backup is pruned", m.ID)
 		case m.Data.Unreadable:
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)
 		case m.savedData() != nil && !hasMismatch:
@@ -55,9 +58,9 @@ func (f Facts) majorityAgrees() bool {
 }
 
 // adviseDiffers saves what it can, and brings one more member into the comparison. It restarts no node while another is down.
-func (f Facts) adviseDiffers(m Member) string {
+func (f Facts) adviseDiffers(differing ...Member) string {
 	cmd := f.commands()
-	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.saveCopies(f.active(), m)
+	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.saveCopies(differing...)
 
 	down := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Responds })
 	old := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })

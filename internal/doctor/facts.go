@@ -38,6 +38,9 @@ type Data struct {
 	Differs    bool // from the active node's
 	Diverged   bool // it knows that a majority holds other data
 	Unreadable bool // it could not compute its digest
+
+	// Unconfirmed is set only for the active node. A node that differed from it is gone, and no majority has decided between them.
+	Unconfirmed bool
 }
 
 // SavedData lists the copies that a node keeps of its data after mismatches.

@@ -55,12 +55,13 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 	servers := m.Store.Servers()
 	pilot, _ := c.Membership.AutopilotState(ctx) // without it, every standby's health is unknown
 	all := make([]doctor.Member, len(servers))
-	differs := m.Store.Verdict().Differs
+	verdict := m.Store.Verdict()
 	var asked sync.WaitGroup
 	for i, s := range servers {
 		d := &all[i]
 		*d = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
-		d.Data.Differs = slices.Contains(differs, s.ID)
+		d.Data.Differs = slices.Contains(verdict.Differs, s.ID)
+		d.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
 		if m.Port != nil {
 			d.Address = s.Address
 		}

@@ -174,7 +174,7 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 	servers, before := m.Store.Servers(), m.Store.Verdict()
 	after := c.judge.dropRemovedMembers(before, servers)
 
-	if own, _ := m.Store.Digests(); c.polling.isDue(own) {
+	if own, _ := m.Store.Digests(); c.polling.isDue(own, after) {
 		reports := fetchReports(ctx, m)
 		after = c.judge.update(after, servers, own, reports, m.Store.Applied())
 		c.polling.record(own[0], reports, len(servers)-1)
@@ -200,8 +200,10 @@ func (c *Comparer) logVerdict(before, v raftstore.Verdict) {
 	switch {
 	case v.Diverged:
 		c.logger.Error("this node holds different data than the majority, so it forwards all requests and will not be active; run 'vault operator doctor'")
-	case v.Mismatch():
+	case len(v.Differs) > 0:
 		c.logger.Error("other nodes hold different data than this node; run 'vault operator doctor'", "nodes", v.Differs)
+	case v.Disputed():
+		c.logger.Error("no majority has confirmed this node's data since a mismatch; run 'vault operator doctor'")
 	case before.Diverged:
 		c.logger.Warn("this node serves its data again, because a majority has the same, or no other voter is left; run 'vault operator doctor'")
 	default:
@@ -209,15 +211,17 @@ func (c *Comparer) logVerdict(before, v raftstore.Verdict) {
 	}
 }
 
-// isDue reports whether to poll the members now, given this node's digests.
-func (p *polling) isDue(own []raftstore.Digest) bool {
+// isDue reports whether to poll the members now, given this node's digests and verdict.
+func (p *polling) isDue(own []raftstore.Digest, v raftstore.Verdict) bool {
 	if len(own) == 0 {
 		return false
 	}
 	if own[0].Marker != p.marker {
 		return true
 	}
-	return !p.done && !time.Now().Before(p.next)
+
+	mayChange := !p.done || v.Disputed() // a change of members can settle a dispute without a new marker
+	return mayChange && !time.Now().Before(p.next)
 }
 
 // record schedules the next poll, unless all other members have reported all that they will about own.

@@ -3,6 +3,8 @@ package compare
 import (
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 func TestWhenMarkersAreDue(t *testing.T) {
@@ -25,6 +27,19 @@ func TestWhenMarkersAreDue(t *testing.T) {
 		if due := l.advance(c.term, c.applied, c.requested); due != c.want {
 			t.Errorf("%s: due is %v", name, due)
 		}
+	}
+}
+
+func TestPollingContinuesDuringADispute(t *testing.T) {
+	var p polling
+	servers, own, reports := round("ab<")
+	p.record(own[0], reports, len(servers)-1)
+
+	if p.isDue(own, raftstore.Verdict{}) {
+		t.Error("a poll is due without a dispute")
+	}
+	if !p.isDue(own, raftstore.Verdict{SuspectSince: 7}) {
+		t.Error("no poll is due during a dispute")
 	}
 }
 

@@ -14,7 +14,7 @@ type judge struct {
 	decided uint64 // index of the last marker at which a majority agreed; earlier markers no longer matter
 }
 
-// dropRemovedMembers drops what v says about nodes that were removed.
+// dropRemovedMembers drops what v says about nodes that were removed. Suspect data stays suspect, because such a node may have been right.
 func (j *judge) dropRemovedMembers(v raftstore.Verdict, servers []raftstore.Server) raftstore.Verdict {
 	var differs []string
 	for _, id := range v.Differs {
@@ -29,9 +29,6 @@ func (j *judge) dropRemovedMembers(v raftstore.Verdict, servers []raftstore.Serv
 		v.Diverged = false
 		v.SuspectSince = 0
 	}
-	if !v.Mismatch() {
-		v.SuspectSince = 0
-	}
 	return v
 }
 
@@ -40,7 +37,7 @@ func (j *judge) update(v raftstore.Verdict, servers []raftstore.Server, own []ra
 	var differs []string
 	for _, s := range servers {
 		report := reports[s.ID]
-		if report != nil && report.Empty { // a new disk, which may need this node's snapshot
+		if report != nil && report.Empty { // a new disk
 			continue
 		}
 
@@ -75,11 +72,7 @@ func (j *judge) update(v raftstore.Verdict, servers []raftstore.Server, own []ra
 
 	// Without a majority, any node's data may be the wrong one. A member that is hashing may still decide.
 	undecided := j.decided < own[0].Index && !anyHashing(reports)
-	disputed := undecided && anyDiffers(own[0], reports)
-	switch {
-	case !v.Mismatch():
-		v.SuspectSince = 0
-	case disputed:
+	if undecided && anyDiffers(own[0], reports) {
 		v.SuspectSince = cmp.Or(v.SuspectSince, applied)
 	}
 	return v
@@ -128,6 +121,10 @@ func hashAt(own raftstore.Digest, other *member.DataState) string {
 
 // anyDiffers reports whether a member has another hash at the marker of own. It ignores those that know that they have diverged.
 func anyDiffers(own raftstore.Digest, reports map[string]*member.DataState) bool {
+	if own.Hash == "" {
+		return false
+	}
+
 	for _, other := range reports {
 		if other == nil || other.Diverged {
 			continue

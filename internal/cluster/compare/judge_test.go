@@ -47,6 +47,7 @@ func round(nodes string) (servers []raftstore.Server, own []raftstore.Digest, re
 func TestVerdicts(t *testing.T) {
 	type verdict = raftstore.Verdict
 	diverged := verdict{Differs: []string{"n1", "n2"}, Diverged: true, SuspectSince: 3}
+	disputed := verdict{Differs: []string{"n2"}, SuspectSince: 3}
 	for _, c := range []struct {
 		nodes        string
 		before, want verdict
@@ -74,7 +75,11 @@ func TestVerdicts(t *testing.T) {
 		{nodes: "ab-", before: diverged, want: diverged},
 		{nodes: "aa-", before: diverged, want: verdict{Differs: []string{"n2"}}},
 		{nodes: "a__", before: diverged, want: diverged},
-		{nodes: "a0<", before: verdict{Differs: []string{"n1"}, SuspectSince: 3}},
+		{nodes: "a<0", before: disputed, want: verdict{SuspectSince: 3}},
+		{nodes: "a<", before: disputed, want: verdict{SuspectSince: 3}},
+		{nodes: "aa0", before: disputed},
+		{nodes: "aa", before: disputed},
+		{nodes: "a", before: disputed},
 		{nodes: "a00", before: diverged, want: verdict{Diverged: true, SuspectSince: 3}},
 		{nodes: "aaa", before: diverged},
 		{nodes: "a", before: diverged},

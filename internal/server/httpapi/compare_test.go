@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/compare"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
@@ -227,6 +228,24 @@ func TestDoctorNamesNodeWithDifferentData(t *testing.T) {
 	scheduled{odd, shares, root}.unsealActive()
 	odd.want(200, `"keys":["k"]`, "LIST", "secret/metadata/", root, "")
 	odd.want(500, "", "GET", "secret/data/k", root, "") // the changed value
+}
+
+// The node that disputed the leader's data is gone.
+func TestDoctorReportsUnconfirmedData(t *testing.T) {
+	t.Parallel()
+	peers, _, root := three(t)
+	leader, _ := standby(t, peers)
+
+	poll.Until(t, "the finding", func() bool { // a comparison in flight may confirm the data first
+		if err := leader.node.Member().Store.SetVerdict(raftstore.Verdict{SuspectSince: 1}); err != nil {
+			return false
+		}
+
+		_, report := leader.call("GET", "sys/doctor", root, "")
+		return strings.Contains(report, "No majority has confirmed the data of node "+leader.config.NodeID)
+	})
+
+	wantEqualData(t, peers)
 }
 
 func TestDataIsEqualAfterAnImport(t *testing.T) {

@@ -38,8 +38,11 @@ func (v Verdict) Equal(other Verdict) bool {
 	return v.Diverged == other.Diverged && v.SuspectSince == other.SuspectSince && slices.Equal(v.Differs, other.Differs)
 }
 
-// Mismatch reports whether any two members are known to hold different data.
-func (v Verdict) Mismatch() bool { return v.Diverged || len(v.Differs) > 0 }
+// Disputed reports whether a node had other data than this one, and no majority has decided between them.
+func (v Verdict) Disputed() bool { return v.SuspectSince != 0 && !v.Diverged }
+
+// Mismatch reports whether any member may hold wrong data.
+func (v Verdict) Mismatch() bool { return v.Diverged || v.Disputed() || len(v.Differs) > 0 }
 
 // SavedStates returns the names of the subdirectories with a saved state, oldest first. They outlast the Verdict.
 func (s *Store) SavedStates() ([]string, error) {
