@@ -68,7 +68,9 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 	case down >= 0:
 		fix += cmd.logs(f.Members[down]) + "  # then start that node with its data, so that it is compared\n"
 	case old >= 0:
-		fix += cmd.upgrade(f.Members[old]) + "\n"
+		fix += "# With fewer than three healthy voters, the cluster is unavailable during this restart.\n" + cmd.upgrade(f.Members[old]) + "\n"
+	case !f.majorityAgrees():
+		fix += "# If this finding stays, no majority can decide: choose the node to keep, as that page describes.\n"
 	}
 	return fix + rerun
 }

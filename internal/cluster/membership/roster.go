@@ -87,7 +87,7 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if err := r.checkQuorumWithout(ctx, m, id); err != nil {
+	if err := r.checkRemoval(ctx, m, id); err != nil {
 		return err
 	}
 	if err := m.Store.RemoveServer(ctx, id); err != nil {
@@ -104,9 +104,8 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 	return nil
 }
 
-// checkQuorumWithout returns an error if id is a voter, and no majority of the others responds. Its removal would take effect,
-// but could be neither committed nor undone.
-func (r *Roster) checkQuorumWithout(ctx context.Context, m *member.Member, id string) error {
+// checkRemoval returns an error if the cluster cannot do without the vote of id.
+func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
 	if leaver, _ := m.FindMember(id); !leaver.Voter {
 		return nil
 	}
@@ -125,12 +124,16 @@ func (r *Roster) checkQuorumWithout(ctx context.Context, m *member.Member, id st
 		}
 	}
 
-	if len(up) > len(down) {
-		return nil
+	if len(up) <= len(down) { // the removal would take effect, but could be neither committed nor undone
+		return engine.Errorf(engine.Unavailable,
+			"the cluster would lose quorum without %q, so it was not removed: first start or remove the voters that do not respond (%s)",
+			id, strings.Join(down, ", "))
 	}
-	return engine.Errorf(engine.Unavailable,
-		"the cluster would lose quorum without %q, so it was not removed: first start or remove the voters that do not respond (%s)",
-		id, strings.Join(down, ", "))
+
+	if len(up) == 1 && m.Store.Verdict().Disputed() { // a sole voter would confirm its own data
+		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: see docs/operations/data-mismatch.md", id)
+	}
+	return nil
 }
 
 // dropRecord revokes the certificates of a former member, and deletes its record.

@@ -248,6 +248,26 @@ func TestDoctorReportsUnconfirmedData(t *testing.T) {
 	wantEqualData(t, peers)
 }
 
+func TestRemovalSettlesNoDispute(t *testing.T) {
+	t.Parallel()
+	peers, shares, root := three(t)
+	leader, odd := standby(t, peers)
+	version := leader.node.State().AppliedIndex + 1
+	scheduled{leader, shares, root}.write(strings.Repeat("s", 4000))
+	wantEqualData(t, peers)
+
+	third := peers[slices.IndexFunc(peers, func(p *peer) bool { return p != leader && p != odd })]
+	leader.want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+third.config.NodeID+`"}`)
+
+	odd.stop()
+	odd.corruptSecret(version)
+	odd.start()
+	leader.awaitNodesCheck(root, "choose the node to keep")
+	poll.Until(t, "the dispute", func() bool { return leader.node.Member().Store.Verdict().Disputed() })
+
+	leader.want(400, "may hold wrong data", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+odd.config.NodeID+`"}`)
+}
+
 func TestDataIsEqualAfterAnImport(t *testing.T) {
 	t.Parallel()
 	source := aloneWithKV(t)
