@@ -43,6 +43,18 @@ func TestPollingContinuesDuringADispute(t *testing.T) {
 	}
 }
 
+// A member publishes its digest just before it stops hashing. The judge waits for that, so it needs another poll.
+func TestPollingContinuesWhileAMemberHashes(t *testing.T) {
+	var p polling
+	servers, own, reports := round("ab")
+	reports["n1"].Hashing = true
+
+	p.record(own[0], reports, len(servers)-1)
+	if p.done {
+		t.Error("polling is done")
+	}
+}
+
 func TestPollingStopsWhenNothingMoreWillArrive(t *testing.T) {
 	for nodes, want := range map[string]bool{"aab": true, "a<!": true, "aa.": false, "aa-": false} {
 		var p polling
