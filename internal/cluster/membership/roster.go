@@ -74,6 +74,12 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 		return engine.Invalidf("%q is not a member of this cluster: \"operator raft list-peers\" lists the node IDs", id)
 	}
 	if id == r.id {
+		if m.Store.Verdict().Disputed() { // a refusal after the transfer would still change the data that clients see
+			if err := r.checkRemoval(ctx, m, id); err != nil {
+				return err
+			}
+		}
+
 		if err := m.HandOver(ctx, member.CanServe); err != nil {
 			return fmt.Errorf("node: the active node must transfer leadership before it can be removed: %w", err)
 		}
@@ -130,7 +136,7 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 			id, strings.Join(down, ", "))
 	}
 
-	if len(up) == 1 && m.Store.Verdict().Disputed() { // a sole voter would confirm its own data
+	if len(up) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
 		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: see docs/operations/data-mismatch.md", id)
 	}
 	return nil

@@ -265,7 +265,9 @@ func TestRemovalSettlesNoDispute(t *testing.T) {
 	leader.awaitNodesCheck(root, "choose the node to keep")
 	poll.Until(t, "the dispute", func() bool { return leader.node.Member().Store.Verdict().Disputed() })
 
-	leader.want(400, "may hold wrong data", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+odd.config.NodeID+`"}`)
+	for _, p := range []*peer{odd, leader} {
+		leader.want(400, "may hold wrong data", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+p.config.NodeID+`"}`)
+	}
 }
 
 func TestDataIsEqualAfterAnImport(t *testing.T) {
