@@ -64,13 +64,20 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 
 	down := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Responds })
 	old := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })
+	pending := slices.IndexFunc(f.Members, func(other Member) bool {
+		isCompared := other.Active || other.Data.Equal || other.Data.Differs
+		return other.Voter && !isCompared
+	})
+
 	switch {
 	case down >= 0:
 		fix += cmd.logs(f.Members[down]) + "  # then start that node with its data, so that it is compared\n"
 	case old >= 0:
-		fix += "# With fewer than three healthy voters, the cluster is unavailable during this restart.\n" + cmd.upgrade(f.Members[old]) + "\n"
+		fix += "# If the quorum needs this node, the cluster is unavailable during its restart.\n" + cmd.upgrade(f.Members[old]) + "\n"
+	case pending >= 0:
+		fix += cmd.logs(f.Members[pending]) + "  # not compared yet: wait, unless it needs a snapshot or cannot read its data\n"
 	case !f.majorityAgrees():
-		fix += "# If this finding stays, no majority can decide: choose the node to keep, as that page describes.\n"
+		fix += "# No majority can decide: choose the node to keep, as that page describes.\n"
 	}
 	return fix + rerun
 }
@@ -94,7 +101,7 @@ func (f Facts) adviseDiverged(m Member) string {
 
 	download := keepArchive + f.commands().download(m)
 	if 2*othersUp <= voters {
-		return download + "\n" + rerun + "  # once the other voters run and have caught up: until then, the quorum needs this node"
+		return download + "\n" + rerun + "  # once you have started or added other voters, and they have caught up: until then, the quorum needs this node"
 	}
 	return download + " &&\n" + f.commands().replace(m)
 }

@@ -141,6 +141,7 @@ func TestMismatchWithAMissingMember(t *testing.T) {
 	}{
 		"the third node is old":      {true, Data{}, "either may serve", "ssh n2.internal sudo systemctl restart"},
 		"and the second one is down": {false, Data{}, "either may serve", "ssh n1.internal sudo journalctl"},
+		"the third node is hashing":  {true, Data{Compares: true}, "either may serve", "ssh n2.internal sudo journalctl"},
 		"an outvoted node is down":   {false, Data{Compares: true, Equal: true}, "n1 differed from the majority", "ssh n1.internal sudo journalctl"},
 	} {
 		f := healthy(3)
