@@ -16,11 +16,19 @@ import (
 )
 
 // createUser makes four storage calls, and acts on the outside world between the second and the third.
-func (b *backend) createUser(ctx context.Context, req *logical.Request, d *framework.FieldData) (*logical.Response, error) {
+func (b *backend) createUser(ctx context.Context, req *logical.Request, d *framework.FieldData) (_ *logical.Response, err error) {
 	if _, err := get(ctx, req.Storage, "config"); err != nil {
 		return nil, err
 	}
+
 	name := rand.Text()
+	b.inUse.Store(name, true)
+	defer func() {
+		if err != nil {
+			b.inUse.Delete(name)
+		}
+	}()
+
 	wal, err := framework.PutWAL(ctx, req.Storage, "user", name)
 	if err != nil {
 		return nil, err
@@ -62,6 +70,9 @@ func (b *backend) revokeUser(ctx context.Context, req *logical.Request, _ *frame
 }
 
 func (b *backend) rollBackUser(ctx context.Context, req *logical.Request, _ string, name any) error {
+	if _, inUse := b.inUse.Load(name); inUse {
+		return errors.New("the user's request has not failed")
+	}
 	return dropUser(ctx, req.Storage, name.(string))
 }
 

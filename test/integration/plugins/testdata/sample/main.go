@@ -46,6 +46,9 @@ type backend struct {
 
 	mu     sync.Mutex
 	config *string // cached, as most plugins cache their client
+
+	// inUse has the users whose request is in flight or has succeeded. A real plugin relies on the age of its WAL entries instead.
+	inUse sync.Map
 }
 
 func newBackend(ctx context.Context, conf *logical.BackendConfig) (logical.Backend, error) {
