@@ -143,3 +143,6 @@ func (s *Store) flushes() {
 		}
 	}
 }
+
+// Fault returns why another node should lead if one can, or nil. It does not touch the disk.
+func (s *Store) Fault() error { return s.disk.check() }
