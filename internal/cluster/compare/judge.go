@@ -52,6 +52,10 @@ func (j *judge) update(v raftstore.Verdict, servers []raftstore.Server, own []ra
 	slices.Sort(differs)
 	v.Differs = differs
 
+	if own[0].Index < j.decided { // this node has taken a shorter history
+		j.decided = 0
+	}
+
 	for _, d := range own {
 		if d.Hash == "" || d.Index <= j.decided {
 			continue

@@ -23,7 +23,7 @@ type Name struct {
 
 // Name returns the cluster's name, or an error if this node has not received it yet.
 func (m *Member) Name(ctx context.Context) (Name, error) {
-	name, version, err := record(ctx, m, m.known.names, NamePath)
+	name, version, err := record(ctx, m, m.known.Load().names, NamePath)
 	if err == nil && version == 0 {
 		err = errors.New("it is not stored")
 	}
@@ -63,7 +63,7 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 
 // LeaderTrackedReads reports whether the last node that recorded its leadership tracked the reads of KV secrets.
 func LeaderTrackedReads(ctx context.Context, m *Member) (bool, error) {
-	rec, _, err := record(ctx, m, m.known.leaders, LeaderPath)
+	rec, _, err := record(ctx, m, m.known.Load().leaders, LeaderPath)
 	return rec.TracksReads, err
 }
 
@@ -77,7 +77,7 @@ func (m *Member) Leader() (Leader, bool) {
 		return Leader{}, false
 	}
 	info := Leader{leaderRecord{NodeID: id, ClusterAddr: addr}, id == m.id}
-	if rec, _, err := record(context.Background(), m, m.known.leaders, LeaderPath); err == nil && rec.NodeID == id {
+	if rec, _, err := record(context.Background(), m, m.known.Load().leaders, LeaderPath); err == nil && rec.NodeID == id {
 		info.APIAddr, info.Since = rec.APIAddr, rec.Since
 	}
 	return info, true

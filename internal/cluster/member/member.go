@@ -53,12 +53,13 @@ type Member struct {
 	replaced atomic.Uint64 // Store.Replaced at the last call of StateReplaced
 
 	clusterID atomic.Pointer[knownID]
-	known     *recordCache
+	known     atomic.Pointer[recordCache]
 }
 
 // Open starts the cluster port, Raft and a sealed barrier. ctx is done when the node stops.
 func Open(ctx context.Context, c Config) (*Member, error) {
-	m := &Member{known: newRecordCache(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
+	m := &Member{id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
+	m.known.Store(newRecordCache())
 	cfg := c.Raft
 	cfg.NodeID, cfg.Logger = m.id, c.Logger.Named("raft")
 	if c.Files.Dir != "" {
@@ -118,10 +119,17 @@ func (m *Member) Term() uint64 { return m.term.Load() }
 // SetTerm records a value from Store.Leadership, and reports whether it changed.
 func (m *Member) SetTerm(term uint64) (changed bool) { return m.term.Swap(term) != term }
 
-// StateReplaced reports whether a restore has replaced the state since the last call.
+// StateReplaced reports whether the state was replaced as a whole since the last call. It then drops what is cached by version,
+// because the new state may be of another history, which uses the same versions.
 func (m *Member) StateReplaced() bool {
 	at := m.Store.Replaced()
-	return m.replaced.Swap(at) != at
+	if before := m.replaced.Swap(at); before == at {
+		return false
+	}
+
+	m.known.Store(newRecordCache())
+	m.Barrier.Invalidate()
+	return true
 }
 
 // Diverged reports whether a majority of the voters holds other data than this node, which must then serve none of its own.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/wait"
 )
 
 // A standby serves linearizable reads with a read index: it gets the index from the leader, and waits until it has
@@ -17,6 +19,9 @@ import (
 // lagLimit is how long a read waits for this node to catch up before it is forwarded. Under load, the next entry
 // carries the commit index. When idle, Raft sends it only after CommitTimeout, so forwarding is faster.
 const lagLimit = time.Millisecond
+
+// followPoll is how often CaughtUp checks whether the leader's first entry has arrived.
+const followPoll = 10 * time.Millisecond
 
 // ErrBehind means that this node could not confirm that its state is current.
 var ErrBehind = errors.New("node: this node's state may be stale")
@@ -69,6 +74,8 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	if g.Port == nil {
 		return ErrBehind
 	}
+
+	before := g.Store.Applied()
 	q := g.index.joinNextRequest(g.askLeader)
 	select {
 	case <-q.answered:
@@ -78,9 +85,15 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	if q.err != nil {
 		return q.err
 	}
+
+	// An index means nothing in another history. This node may not have heard yet that its leader was reverted.
+	if q.index < before || !g.Store.Follows() {
+		return ErrBehind
+	}
 	if g.Store.Applied() >= q.index {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, lagLimit)
 	defer cancel()
 	return g.Store.WaitApplied(ctx, q.index)
@@ -94,6 +107,12 @@ func (g *Guard) CaughtUp() bool {
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, 5*time.Second)
 	defer cancel()
+
+	for !g.Store.Follows() {
+		if !wait.Pause(ctx, followPoll, nil) {
+			return false
+		}
+	}
 	return g.Store.WaitApplied(ctx, index) == nil
 }
 

@@ -16,6 +16,8 @@ type Store interface {
 	Confirm(ctx context.Context) error
 	// Settled waits until all committed entries are applied, and returns the index.
 	Settled(ctx context.Context) (uint64, error)
+	// Follows reports whether the state is known to be a prefix of the leader's history.
+	Follows() bool
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -14,6 +15,15 @@ import (
 func (b *Barrier) Refresh(ctx context.Context) error {
 	_, err := b.refresh(ctx)
 	return err
+}
+
+// Invalidate makes the next Refresh or write reload the keyring. In another history, the same version may be another keyring.
+func (b *Barrier) Invalidate() {
+	if r := b.ring.Load(); r != nil {
+		stale := *r
+		stale.version = math.MaxUint64
+		b.ring.CompareAndSwap(r, &stale) // fails after a concurrent seal or reload
+	}
 }
 
 // refresh is like Refresh, but also returns the ring, which is nil only with an error.

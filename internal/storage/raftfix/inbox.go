@@ -25,6 +25,8 @@ type inbox struct {
 	raft      *raft.Raft
 	log       *logStore
 	fsm       *stateMachine
+	state     State
+	history   *history
 	snapshots Snapshots
 
 	mainLoop chan raft.RPC // unbuffered
@@ -35,12 +37,15 @@ type inbox struct {
 	verifiedTerm uint64        // the leader of this term has verified this node's log and snapshot
 	votesFrom    time.Time     // no vote is granted before this
 	transferTerm atomic.Uint64 // the term of the last leader that handed over to this node
+	replacing    atomic.Bool   // see replaceFork
 }
 
 func newInbox(c Config, log *logStore, fsm *stateMachine) (*inbox, error) {
 	in := &inbox{
 		log:       log,
 		fsm:       fsm,
+		state:     c.State,
+		history:   log.history,
 		snapshots: c.Snapshots,
 		mainLoop:  make(chan raft.RPC),
 		installs:  make(chan func()),
@@ -116,13 +121,16 @@ func deliver[Response any](in *inbox, rpc raft.RPC) (resp Response, err error) {
 // The fast path exists so that a follower's slow disk does not cost the leader its quorum. So if the main loop is busy, a follower
 // responds to its own term's heartbeat here. That changes nothing, and promises nothing: only entries commit or renew a lease.
 func (in *inbox) heartbeat(rpc raft.RPC) {
+	// A node that knows a leader may serve reads, so it must know of a fork first.
+	req := rpc.Command.(*raft.AppendEntriesRequest)
+	in.history.checkLeader(req.Term, decodeTimeline(req.Leader))
+
 	select {
 	case in.mainLoop <- rpc:
 		return
 	default:
 	}
 
-	req := rpc.Command.(*raft.AppendEntriesRequest)
 	if in.raft.State() == raft.Follower && in.raft.CurrentTerm() == req.Term {
 		rpc.Respond(&raft.AppendEntriesResponse{Term: req.Term, LastLog: in.raft.LastIndex(), Success: true}, nil)
 		return
@@ -134,7 +142,32 @@ func (in *inbox) heartbeat(rpc raft.RPC) {
 	}
 }
 
+// confirmLeader passes a heartbeat to Raft in place of a leader's request, so that Raft still checks the term.
+func (in *inbox) confirmLeader(header raft.RPCHeader, term uint64) (*raft.AppendEntriesResponse, error) {
+	return deliver[*raft.AppendEntriesResponse](in, raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: header, Term: term}})
+}
+
+// rejectFork asks the leader for its state. It claims an empty log, so that an earlier release sends a snapshot if it has one.
+func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntriesResponse, error) {
+	resp, err := in.confirmLeader(req.RPCHeader, req.Term)
+	if err != nil {
+		return nil, err
+	}
+
+	report := in.state.Report()
+	report.NeedsState = true
+
+	rejection := &raft.AppendEntriesResponse{Term: resp.Term}
+	report.addTo(rejection)
+	return rejection, nil
+}
+
 func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesResponse, error) {
+	shown := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no more
+	if forked := in.history.checkLeader(req.Term, decodeTimeline(req.Leader), shown); forked {
+		return in.rejectFork(&req)
+	}
+
 	// The request verifies this node's log only up to its last entry (figure 2). Raft would commit up to the end of the log.
 	verified := lastIndex(&req)
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, verified)
@@ -151,6 +184,7 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 		return nil, err
 	}
 
+	in.state.Report().addTo(resp)
 	if !resp.Success || verified == 0 {
 		return resp, nil
 	}

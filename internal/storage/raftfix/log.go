@@ -18,11 +18,14 @@ const (
 // logStore is the Log as Raft sees it.
 type logStore struct {
 	Log
+	history *history
 
 	voteTerm uint64 // not stored yet; only Raft's main loop uses it
 
 	// phantom is an index beyond the log that Raft may still count as stored. It is 0, except while Raft handles the first entries after a snapshot.
 	phantom atomic.Uint64
+	// rewinding is set while Raft handles the entry of inbox.rewind.
+	rewinding atomic.Bool
 }
 
 // IsMonotonic implements raft.MonotonicLogStore.
@@ -68,13 +71,28 @@ func (l *logStore) DeleteRange(from, to uint64) error {
 		l.phantom.Store(0)
 		return nil
 	}
-	return l.Log.DeleteRange(from, to)
+
+	if err := l.Log.DeleteRange(from, to); err != nil {
+		return err
+	}
+	l.history.deleted(from, to)
+	return nil
 }
+
+func (l *logStore) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs ends the phantom, which Raft did not read if it remembered a shorter log.
 func (l *logStore) StoreLogs(entries []*raft.Log) error {
 	l.phantom.Store(0)
-	return l.Log.StoreLogs(entries)
+	if l.rewinding.Load() {
+		return nil
+	}
+
+	if err := l.Log.StoreLogs(entries); err != nil {
+		return err
+	}
+	l.history.stored(entries)
+	return nil
 }
 
 func (l *logStore) isPhantom(index uint64) bool { return index != 0 && index == l.phantom.Load() }
@@ -92,6 +110,17 @@ func termAt(log Log, index uint64) (uint64, error) {
 	return entry.Term, nil
 }
 
+// bounds returns the indexes of the first and last entry, or zeros.
+func bounds(log Log) (first, last uint64, err error) {
+	first, err = log.FirstIndex()
+	if err != nil {
+		return 0, 0, err
+	}
+
+	last, err = log.LastIndex()
+	return first, last, err
+}
+
 // DropStaleLog empties a log that ends before the snapshot, or contradicts it. Raft does that after it installs a snapshot,
 // but a crash can come between the two. Start calls it, and so must whoever reads the log before that.
 func DropStaleLog(log Log, snapshots raft.SnapshotStore) error {
@@ -100,11 +129,7 @@ func DropStaleLog(log Log, snapshots raft.SnapshotStore) error {
 		return err
 	}
 
-	first, err := log.FirstIndex()
-	if err != nil {
-		return err
-	}
-	last, err := log.LastIndex()
+	first, last, err := bounds(log)
 	if err != nil {
 		return err
 	}

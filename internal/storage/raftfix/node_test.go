@@ -59,6 +59,7 @@ func (n *node) start() {
 	n.Node, err = Start(Config{
 		Raft:      raftConfig("n"),
 		FSM:       n.fsm,
+		State:     emptyState{},
 		Log:       n.log,
 		Snapshots: n.snapshots,
 		Transport: n.wire,
@@ -283,13 +284,23 @@ func (s *testSnapshots) Create(version raft.SnapshotVersion, index, term uint64,
 	return sink, err
 }
 
+func (s *testSnapshots) SetPeers(raft.SnapshotSink, []byte) {}
+
+// emptyState is a State that starts empty, and is never damaged. The tests in raftstore have real ones.
+type emptyState struct{ State }
+
+func (emptyState) Applied() uint64 { return 0 }
+func (emptyState) Save() error     { return nil }
+func (emptyState) Report() Report  { return Report{} }
+
 type testReceived struct {
 	store *testSnapshots
 	data  []byte
 }
 
-func (r testReceived) Offer()   { r.store.offered = r.data }
-func (r testReceived) Discard() { r.store.offered = nil }
+func (r testReceived) Applied() uint64 { return 0 }
+func (r testReceived) Offer()          { r.store.offered = r.data }
+func (r testReceived) Discard()        { r.store.offered = nil }
 
 // testFSM is the list of its commands.
 type testFSM struct {

@@ -7,7 +7,7 @@ import (
 )
 
 // pipeline closes itself after a response that makes Raft stop reading: an error, a rejection or a later term.
-// Raft would wait forever to send the next request, and could not shut down.
+// Raft would wait forever to send the next request, and could not shut down. It also closes if the follower needs a repair.
 type pipeline struct {
 	raft.AppendPipeline
 	transport *transport
@@ -43,7 +43,7 @@ func (p *pipeline) forward() {
 		// Error is not safe for concurrent use, so call it before Raft has the future.
 		accepted := f.Error() == nil && f.Response().Success && f.Response().Term <= f.Request().Term
 		if accepted {
-			p.transport.recordMatch(p.follower, f.Request(), f.Response())
+			p.transport.recordResponse(p.follower, f.Request(), f.Response())
 		}
 
 		select {
@@ -52,16 +52,19 @@ func (p *pipeline) forward() {
 			return
 		}
 
-		if !accepted {
+		if !accepted || reportIn(f.Response()).NeedsState {
 			return
 		}
 	}
 }
 
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if err := p.transport.check(req.Term); err != nil {
+	own, err := p.transport.check(req.Term)
+	if err != nil {
 		return nil, err
 	}
+	req.Leader = own.since(req.PrevLogEntry).encode()
+
 	if err := p.transport.holdRemoval(p.follower, req); err != nil {
 		return nil, err
 	}

@@ -23,6 +23,9 @@
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice
 //	#503      a leader with a stalled disk keeps sending heartbeats          transport.check   raftstore's TestADiskThatHangsMovesTheLead
 //	#612      a leader waits forever to write to a failed pipeline           pipeline          TestFailedPipelineCloses
+//	#614      a leader whose writes fail is elected again                    Config.Unfit      raftstore's TestFailingLogWinsNoElection
+//	none      reverted disks use an index and a term twice                   history           raftstore's TestRevertedDisks
+//	none      a follower cannot ask for a snapshot                           transport.repair  raftstore's TestDamageIsRepaired
 //
 // "Figure" refers to Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014.
 package raftfix
@@ -43,6 +46,7 @@ const MinTrailingLogs = 1024
 type Config struct {
 	Raft      *raft.Config
 	FSM       raft.BatchingFSM
+	State     State
 	Log       Log
 	Snapshots Snapshots
 	Transport raft.Transport
@@ -51,6 +55,18 @@ type Config struct {
 	Lease time.Duration
 	// Unfit returns an error while this node must neither lead nor stand for election, such as with a stalled disk.
 	Unfit func() error
+}
+
+// State is the data of the state machine, which outlasts a restart.
+type State interface {
+	// Applied returns the index of the last command in the state.
+	Applied() uint64
+	// Export returns the state as the content of a snapshot.
+	Export() (stream io.ReadCloser, size int64, err error)
+	// Save keeps a copy of the state and the log, before a snapshot of another history replaces them.
+	Save() error
+	// Report must not touch the disk.
+	Report() Report
 }
 
 // Log stores the entries, the term and the vote. It has no gaps, so Raft empties it when it installs a snapshot.
@@ -64,10 +80,14 @@ type Snapshots interface {
 	raft.SnapshotStore
 	// Receive stores a snapshot without using it. Calls may overlap.
 	Receive(io.Reader) (Received, error)
+	// SetPeers sets that field in the SnapshotMeta of a new sink. Raft no longer reads it, so it holds the timeline.
+	SetPeers(raft.SnapshotSink, []byte)
 }
 
 // Received is a snapshot that has arrived whole.
 type Received interface {
+	// Applied is like State.Applied. It may exceed the snapshot's index.
+	Applied() uint64
 	// Offer makes it the content of the next sink that Raft closes without writing to it.
 	Offer()
 	// Discard deletes it, unless Raft has installed it.
@@ -87,15 +107,21 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 
-	log := &logStore{Log: c.Log}
-	fsm := newStateMachine(c.FSM)
+	timeline, err := readTimeline(c.Log, c.Snapshots)
+	if err != nil {
+		return nil, err
+	}
+
+	history := &history{state: c.State, timeline: timeline}
+	log := &logStore{Log: c.Log, history: history}
+	fsm := newStateMachine(c.FSM, history)
 	in, err := newInbox(c, log, fsm)
 	if err != nil {
 		return nil, err
 	}
 
 	t := newTransport(c, in)
-	r, err := newRaft(c.Raft, fsm, log, c.Snapshots, t)
+	r, err := newRaft(c.Raft, fsm, log, snapshotStore{c.Snapshots, history}, t)
 	if err != nil {
 		return nil, err
 	}
@@ -132,9 +158,14 @@ func (p position) isAfter(other position) bool {
 
 // latestSnapshot returns the last entry that the snapshot includes, or zeros if there is no snapshot.
 func latestSnapshot(snapshots raft.SnapshotStore) (position, error) {
+	meta, err := latestMeta(snapshots)
+	return position{meta.Index, meta.Term}, err
+}
+
+func latestMeta(snapshots raft.SnapshotStore) (raft.SnapshotMeta, error) {
 	list, err := snapshots.List()
 	if err != nil || len(list) == 0 {
-		return position{}, err
+		return raft.SnapshotMeta{}, err
 	}
-	return position{list[0].Index, list[0].Term}, nil
+	return *list[0], nil
 }

@@ -58,18 +58,18 @@ func (in *inbox) receive(rpc raft.RPC, req raft.InstallSnapshotRequest) {
 // install installs a snapshot, unless this node has its last entry already (figure 13). Raft would delete the entries after it,
 // which the leader may have counted.
 func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*raft.InstallSnapshotResponse, error) {
-	known, err := in.hasEntry(position{req.LastLogIndex, req.LastLogTerm}, req.Term)
-	if err != nil {
-		return nil, err
-	}
+	end := position{req.LastLogIndex, req.LastLogTerm}
+	theirs := snapshotTimeline(req.Peers, end)
+	forked := in.history.checkLeader(req.Term, theirs)
 
-	if known { // Raft still checks the term
-		heartbeat := &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term}
-		resp, err := deliver[*raft.AppendEntriesResponse](in, raft.RPC{Command: heartbeat})
+	if !forked && !in.repairsState(end) {
+		known, err := in.hasEntry(end, req.Term)
 		if err != nil {
 			return nil, err
 		}
-		return &raft.InstallSnapshotResponse{Term: resp.Term, Success: resp.Success}, nil
+		if known {
+			return in.skipInstall(req)
+		}
 	}
 
 	select {
@@ -78,6 +78,33 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 	case <-in.stopped:
 		return nil, errStopped
 	}
+
+	included := theirs.upTo(max(end.index, received.Applied()))
+	included.committed = included.last
+	if forked {
+		return in.replaceFork(req, received, included)
+	}
+	return in.restore(req, received, included)
+}
+
+// repairsState reports whether this node's state is damaged, and a snapshot that ends at end costs it no acknowledged entry.
+func (in *inbox) repairsState(end position) bool {
+	own := in.history.current()
+	return in.state.Report().NeedsState && !position{own.last, own.newest().term}.isAfter(end)
+}
+
+func (in *inbox) skipInstall(req raft.InstallSnapshotRequest) (*raft.InstallSnapshotResponse, error) {
+	resp, err := in.confirmLeader(req.RPCHeader, req.Term)
+	if err != nil {
+		return nil, err
+	}
+	return &raft.InstallSnapshotResponse{Term: resp.Term, Success: resp.Success}, nil
+}
+
+// restore has Raft replace the state and the log. The caller holds fsm.busy.
+func (in *inbox) restore(req raft.InstallSnapshotRequest, received Received, t timeline) (*raft.InstallSnapshotResponse, error) {
+	in.history.expect(&t)
+	defer in.history.expect(nil)
 
 	received.Offer()
 	req.Size = 0
@@ -142,11 +169,22 @@ func (r stallReader) Read(b []byte) (n int, err error) {
 // even if it is the older one.
 type stateMachine struct {
 	raft.BatchingFSM
-	busy chan struct{} // full during either
+	history *history
+	busy    chan struct{} // full during either
 }
 
-func newStateMachine(fsm raft.BatchingFSM) *stateMachine {
-	return &stateMachine{BatchingFSM: fsm, busy: make(chan struct{}, 1)}
+func newStateMachine(fsm raft.BatchingFSM, h *history) *stateMachine {
+	return &stateMachine{BatchingFSM: fsm, history: h, busy: make(chan struct{}, 1)}
+}
+
+// Restore switches the timeline too, before Raft stores another entry.
+func (m *stateMachine) Restore(snapshot io.ReadCloser) error {
+	if err := m.BatchingFSM.Restore(snapshot); err != nil {
+		return err
+	}
+
+	m.history.restored()
+	return nil
 }
 
 // Snapshot must not wait, because an installation needs its goroutine.

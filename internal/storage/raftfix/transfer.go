@@ -26,7 +26,7 @@ func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
 		return raft.ErrNotLeader
 	}
 
-	caughtUp := func() bool { return deposed() || n.transport.matchIndex(to.ID, term) >= n.LastIndex() }
+	caughtUp := func() bool { return deposed() || n.transport.follower(to.ID, term).matched >= n.LastIndex() }
 	if err := await(ctx, n.Raft, caughtUp, nil); err != nil {
 		return fmt.Errorf("wait for %s to catch up: %w", to.ID, err)
 	}
@@ -54,7 +54,7 @@ func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
 
 // MatchIndex returns the last index that a follower has accepted in the current term.
 func (n *Node) MatchIndex(id raft.ServerID) uint64 {
-	return n.transport.matchIndex(id, n.CurrentTerm())
+	return n.transport.follower(id, n.CurrentTerm()).matched
 }
 
 // await polls done for at most one election timeout, or until failed delivers an error.

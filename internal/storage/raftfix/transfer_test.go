@@ -142,6 +142,7 @@ func startCluster(t *testing.T, servers []raft.Server, wrap func(*raft.InmemTran
 		n, err := Start(Config{
 			Raft:      c,
 			FSM:       &testFSM{},
+			State:     emptyState{},
 			Log:       raft.NewInmemStore(),
 			Snapshots: &testSnapshots{InmemSnapshotStore: raft.NewInmemSnapshotStore()},
 			Transport: wrap(transport),

@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -14,30 +15,30 @@ var errDeposed = errors.New("raftfix: this node no longer leads the term of the 
 type transport struct {
 	raft.Transport
 	inbox   *inbox
+	logger  hclog.Logger
 	unfit   func() error
 	started chan struct{} // closed once inbox.raft is set
 	stop    func()
 
-	mu      sync.Mutex
-	matched map[raft.ServerID]match
+	mu        sync.Mutex
+	followers map[raft.ServerID]follower
 }
-
-// match says that a follower has accepted this node's log up to index, while this node led term.
-type match struct{ term, index uint64 }
 
 func newTransport(c Config, in *inbox) *transport {
 	return &transport{
 		Transport: c.Transport,
 		inbox:     in,
+		logger:    c.Raft.Logger,
 		unfit:     c.Unfit,
 		started:   make(chan struct{}),
 		stop:      sync.OnceFunc(func() { close(in.stopped) }),
-		matched:   map[raft.ServerID]match{},
+		followers: map[raft.ServerID]follower{},
 	}
 }
 
 func (t *transport) start(r *raft.Raft) {
 	t.inbox.raft = r
+	t.inbox.history.raft = r
 	close(t.started)
 
 	t.Transport.SetHeartbeatHandler(t.inbox.heartbeat)
@@ -60,28 +61,59 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.inbox.mainLoop }
 // SetHeartbeatHandler ignores Raft's handler: see inbox.heartbeat.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// check returns an error if this node must not send a leader's request of that term.
+// timeline returns this node's timeline.
+func (t *transport) timeline() timeline {
+	<-t.started
+	return t.inbox.history.current()
+}
+
+// check returns the timeline to send with a leader's request of that term, or an error if this node must not send one.
 //
 // A deposed leader's goroutines keep reading the log while its successor rewrites it, so a request may mix the two logs. The term
 // rises before the log changes. If it has not risen after Raft built the request, the request is sound.
-func (t *transport) check(term uint64) error {
-	<-t.started
+func (t *transport) check(term uint64) (timeline, error) {
+	own := t.timeline()
 	if t.inbox.raft.CurrentTerm() != term {
-		return errDeposed
+		return timeline{}, errDeposed
 	}
 
 	// Heartbeats do not touch the disk. Without them, the others elect a leader that can write.
-	return t.unfit()
+	return own, t.unfit()
 }
 
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if err := t.check(req.Term); err != nil {
+	own, err := t.check(req.Term)
+	if err != nil {
 		return err
 	}
+
+	// Raft reads the field Leader only if Addr is empty.
+	if lastIndex(req) == 0 {
+		heartbeat := *req
+		heartbeat.Leader = own.since(own.last).encode()
+		return t.Transport.AppendEntries(id, addr, &heartbeat, resp)
+	}
+	req.Leader = own.encode()
+
 	if err := t.holdRemoval(id, req); err != nil {
 		return err
 	}
 
+	// A follower that rejects the entries is repaired at once, because Raft may wait ten seconds before it tries again.
+	if !t.follower(id, req.Term).isRepairDue() {
+		if err := t.sendEntries(id, addr, req, resp); err != nil {
+			return err
+		}
+		if resp.Success || !t.follower(id, req.Term).isRepairDue() {
+			return nil
+		}
+	}
+
+	t.repair(id, addr, req)
+	return t.sendEntries(id, addr, req, resp)
+}
+
+func (t *transport) sendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if err := t.Transport.AppendEntries(id, addr, req, resp); err != nil {
 		return err
 	}
@@ -90,9 +122,10 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		if err := t.Transport.AppendEntries(id, addr, retry, resp); err != nil {
 			return err
 		}
+		req.Entries = req.Entries[:1+len(retry.Entries)] // a transport may shorten a request, and Raft counts what is left
 	}
 
-	t.recordMatch(id, req, resp)
+	t.recordResponse(id, req, resp)
 	return nil
 }
 
@@ -114,29 +147,22 @@ func pastOverlap(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesRespons
 	return &retry
 }
 
-// recordMatch records how far a follower has come, for Node.Transfer.
-func (t *transport) recordMatch(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
-	if !resp.Success || lastIndex(req) == 0 {
-		return
+// InstallSnapshot sends the present timeline, because the state may have entries beyond the recorded snapshot.
+func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	own, err := t.check(req.Term)
+	if err != nil {
+		return err
 	}
 
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.matched[id] = match{req.Term, lastIndex(req)}
-}
-
-// matchIndex returns the last index that a follower has accepted in term.
-func (t *transport) matchIndex(id raft.ServerID, term uint64) uint64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	if m := t.matched[id]; m.term == term {
-		return m.index
-	}
-	return 0
+	req.Peers = own.encode()
+	return t.Transport.InstallSnapshot(id, addr, req, resp, data)
 }
 
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
+	if t.follower(id, t.inbox.raft.CurrentTerm()).report.NeedsState { // only AppendEntries repairs
+		return nil, raft.ErrPipelineReplicationNotSupported
+	}
+
 	inner, err := t.Transport.AppendEntriesPipeline(id, addr)
 	if err != nil {
 		return nil, err
@@ -149,17 +175,32 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 	if err := t.unfit(); err != nil {
 		return err
 	}
+	if t.inbox.replacing.Load() {
+		return errReplacing
+	}
 
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok {
 		return errors.New("raftfix: the transport does not support pre-vote")
 	}
-	return inner.RequestPreVote(id, addr, req, resp)
+	if err := inner.RequestPreVote(id, addr, req, resp); err != nil {
+		return err
+	}
+
+	// Predict the decision of inbox.vote.
+	switch own, voter := t.timeline(), decodeTimeline(resp.Addr); {
+	case own.supersedes(voter):
+		resp.Granted = true
+	case voter.supersedes(own):
+		resp.Granted = false
+	}
+	return nil
 }
 
 // RequestVote claims a transfer only for the term after the one whose leader handed over. See inbox.timeoutNow.
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	own := *req // Raft shares req between goroutines
 	own.LeadershipTransfer = req.LeadershipTransfer && req.Term == t.inbox.transferTerm.Load()+1
+	own.Candidate = t.timeline().encode() // Raft reads it only if Addr is empty
 	return t.Transport.RequestVote(id, addr, &own, resp)
 }

@@ -1,6 +1,7 @@
 package raftfix
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -15,7 +16,13 @@ func (in *inbox) preVote(req raft.RequestPreVoteRequest) (*raft.RequestPreVoteRe
 		return nil, err
 	}
 
-	return deliver[*raft.RequestPreVoteResponse](in, raft.RPC{Command: &req})
+	resp, err := deliver[*raft.RequestPreVoteResponse](in, raft.RPC{Command: &req})
+	if err != nil {
+		return nil, err
+	}
+
+	resp.Addr = in.history.current().encode() // the request has no spare field, so the candidate compares
+	return resp, nil
 }
 
 // vote waits until a lease that this node granted before its restart has expired. A follower refuses votes while it has a leader,
@@ -28,6 +35,14 @@ func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, e
 	}
 	if err := in.asVoter(&req.RPCHeader, position{req.LastLogIndex, req.LastLogTerm}); err != nil {
 		return nil, err
+	}
+
+	// Terms of two histories say nothing about which is newer. An old disk must not undo what clients have done since.
+	switch own, theirs := in.history.current(), decodeTimeline(req.Candidate); {
+	case own.supersedes(theirs):
+		req.LastLogTerm = 0
+	case theirs.supersedes(own):
+		req.LastLogTerm = math.MaxUint64
 	}
 
 	return deliver[*raft.RequestVoteResponse](in, raft.RPC{Command: &req})
@@ -45,7 +60,7 @@ func (in *inbox) expireLeader() error {
 	}
 
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)}
-	_, err := deliver[*raft.AppendEntriesResponse](in, raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: header, Term: term}})
+	_, err := in.confirmLeader(header, term)
 	return err
 }
 

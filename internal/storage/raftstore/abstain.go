@@ -12,9 +12,9 @@ import (
 // abstainTimeouts is how many heartbeat timeouts a suspect leader has for a commit, and the others then have for an election.
 const abstainTimeouts = 8
 
-var errAbstaining = errors.New("raftstore: this node lets the others elect a leader, because it cannot commit, and no majority has its data")
+var errAbstaining = errors.New("raftstore: this node lets the others elect a leader, because it cannot commit, and its data is suspect or damaged")
 
-// abstention makes a leader with suspect data give way if it cannot commit. It sends no snapshot, so the followers that it
+// abstention makes a leader with suspect or damaged data give way if it cannot commit. It sends no snapshot, so the followers that it
 // needs may never catch up. It cannot hand over to them either, and its heartbeats would prevent an election.
 type abstention struct{ active atomic.Bool }
 
@@ -41,6 +41,7 @@ func (a *abstention) watch(ctx context.Context, s *Store) {
 
 		stillLeads := s.raft.State() == raft.Leader && s.raft.CurrentTerm() == term
 		isStuck := stillLeads && s.raft.CommitIndex() < lastIndex
-		a.active.Store(isStuck && s.Verdict().SuspectSince != 0)
+		sendsNoSnapshot := s.Verdict().SuspectSince != 0 || s.Damage() != nil
+		a.active.Store(isStuck && sendsNoSnapshot)
 	}
 }

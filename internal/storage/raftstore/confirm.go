@@ -42,7 +42,7 @@ func (s *Store) Confirm(ctx context.Context) error {
 func (s *Store) Settled(ctx context.Context) (uint64, error) {
 	commit := s.raft.CommitIndex()
 	applied := s.fsm.applied.Load()
-	if applied >= commit || s.settled.Load() >= commit {
+	if applied >= commit || s.fsm.settled.Load() >= commit {
 		return applied, nil
 	}
 	// The last of the entries that changes the state is what to wait for.
@@ -61,10 +61,13 @@ func (s *Store) Settled(ctx context.Context) (uint64, error) {
 			break
 		}
 	}
+
+	ctx, cancel := s.disk.untilBlocked(ctx)
+	defer cancel()
 	if err := s.WaitApplied(ctx, last); err != nil {
 		return 0, err
 	}
-	for was := s.settled.Load(); was < commit && !s.settled.CompareAndSwap(was, commit); was = s.settled.Load() {
+	for was := s.fsm.settled.Load(); was < commit && !s.fsm.settled.CompareAndSwap(was, commit); was = s.fsm.settled.Load() {
 	}
 	return s.fsm.applied.Load(), nil
 }

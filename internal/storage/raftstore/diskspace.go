@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -12,11 +13,11 @@ import (
 )
 
 const (
-	// stateReserve is the free space, in bytes, that a new table of the state
-	// wants, and logReserve what the log leaves: the log stops first, so that the
-	// state can be made durable and the log be cut behind it.
+	// The free bytes that a new table of the state, the log, and a new write need. Writes stop first, so that the log can still
+	// confirm reads. The log stops next, so that the state can be made durable and the log be truncated.
 	stateReserve = 2*memtableSize + 4<<20
-	logReserve   = 2 * stateReserve
+	logReserve   = stateReserve + 10<<20
+	writeReserve = 2 * stateReserve
 )
 
 // hasRoom is an error if there are fewer than want bytes free where path is; it
@@ -42,7 +43,7 @@ type logDisk struct {
 // Create implements types.VFS.
 func (d logDisk) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	path := filepath.Join(dir, name)
-	if hasRoom(d.disk, path, size+logReserve) == nil {
+	if hasRoom(d.disk, path, size+writeReserve) == nil {
 		return d.FS.Create(dir, name, size)
 	}
 	f, err := d.FS.Create(dir, name, 0)
@@ -81,4 +82,23 @@ func (f thinFile) WriteAt(b []byte, at int64) (int, error) {
 		}
 	}
 	return f.WritableFile.WriteAt(b, at)
+}
+
+// hasRoomForSnapshot is an error once receiving more would block forever, because Pebble could not flush it.
+func (h *home) hasRoomForSnapshot() error {
+	return hasRoom(h.fs, h.path("a snapshot"), writeReserve)
+}
+
+// roomReader reads a snapshot while the disk has room for it.
+type roomReader struct {
+	io.Reader
+	home *home
+}
+
+// Read implements io.Reader.
+func (r roomReader) Read(b []byte) (int, error) {
+	if err := r.home.hasRoomForSnapshot(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(b)
 }

@@ -35,6 +35,13 @@ func OpenOn(cfg Config, fsys vfs.FS, wrap func(raftfix.Log) raftfix.Log) (*Store
 	})
 }
 
+// MarkDamaged acts as if a read had found damage in the state.
+func MarkDamaged(s *Store) {
+	if st := s.home.current.Load(); st != nil {
+		st.trouble.damage.Store(errCorrupt)
+	}
+}
+
 // OpenSnapshot opens and closes the stream that Raft would send to a follower.
 func OpenSnapshot(s *Store) error {
 	_, stream, err := snapshots{s.home}.Open("")
@@ -43,3 +50,8 @@ func OpenSnapshot(s *Store) error {
 	}
 	return stream.Close()
 }
+
+// LogFailure and LastFailure let a wrapper of the log pass its failures on.
+type LogFailure = logFailure
+
+func LastFailure(log raftfix.Log) *LogFailure { return log.(*retryLog).LastFailure() }

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,6 +30,13 @@ type fsm struct {
 	applied  atomic.Uint64 // index of the last entry in the state
 	staging  atomic.Uint64 // index of the entry that began the restore under way; 0: none
 	replaced atomic.Uint64 // how often the state was replaced as a whole
+	settled  atomic.Uint64 // all batches up to this index are in the state
+
+	// paused is the damage that kept an entry from being applied. Later entries are skipped, until the leader's state arrives.
+	paused atomicError
+	// peer is nil until Raft runs.
+	peer atomic.Pointer[peer]
+
 	// overlay holds the versions that the uncommitted Pebble batch gives its keys.
 	overlay map[string]uint64
 	moved   []storage.Move // keys that appear or vanish with it
@@ -68,21 +76,37 @@ func (f *fsm) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 // error of storage.
 //
 // An entry that cannot be decoded or applied stops this node for good: going on
-// without it would make its state differ from its peers'.
+// without it would make its state differ from its peers'. Damage only pauses it, if a peer can repair that.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	out := make([]any, len(logs))
-	err := f.err()
-	if err == nil {
-		err = f.apply(logs, out)
+	if f.halted() == nil {
+		if err := f.apply(logs, out); err != nil {
+			f.halt(err)
+		}
 	}
-	if err != nil {
-		f.fail(err)
+
+	if err := f.halted(); err != nil {
 		for i := range out {
 			out[i] = fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, err)
 		}
 	}
 	return out
 }
+
+// halt pauses or stops the state machine after err.
+func (f *fsm) halt(err error) {
+	p, damage := f.peer.Load(), f.home.stateDamage()
+	if damage == nil || p == nil || p.isOnlyVoter() {
+		f.fail(err)
+		return
+	}
+
+	f.paused.Store(damage)
+	f.advance(f.applied.Load()) // wakes those who wait
+}
+
+// halted returns why no entries are applied, or nil.
+func (f *fsm) halted() error { return cmp.Or(f.err(), f.paused.Load()) }
 
 func (f *fsm) apply(logs []*raft.Log, out []any) error {
 	s, err := f.home.acquire()
@@ -243,7 +267,7 @@ func moves(checks []storage.Check, w storage.Write) bool {
 
 // Snapshot implements raft.FSM.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if err := f.err(); err != nil {
+	if err := f.halted(); err != nil {
 		return nil, err
 	}
 	if f.home.sending.needsLog() {
@@ -261,10 +285,16 @@ type point struct{ state *state }
 
 // Persist makes the state durable, after which the log before it may go.
 func (p point) Persist(to raft.SnapshotSink) error {
-	if err := p.state.db.Flush(); err != nil {
+	applied, err := p.state.applied()
+	if err != nil {
+		return err
+	}
+
+	sink := to.(*sink)
+	if err := sink.home.flush(p.state); err != nil {
 		return fmt.Errorf("raftstore: flush the state: %w", err)
 	}
-	to.(*sink).flushed = p.state
+	sink.flushed, sink.applied = p.state, applied
 	return nil
 }
 
@@ -295,6 +325,8 @@ func (f *fsm) Restore(from io.ReadCloser) error {
 		return err
 	}
 	f.staging.Store(0)
+	f.settled.Store(0)
+	f.paused.Store(nil)
 	f.replaced.Add(1)
 	f.advance(received.applied)
 	return nil

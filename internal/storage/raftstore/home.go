@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
@@ -40,6 +41,8 @@ type manifest struct {
 	// up to there the log may be shorter than the state.
 	Received uint64             `json:"received,omitempty"`
 	Snapshot *raft.SnapshotMeta `json:"snapshot,omitempty"`
+	// Flushed is an applied index that the state had on the disk. With a damaged index, Pebble may open an older state silently.
+	Flushed uint64 `json:"flushed,omitempty"`
 }
 
 // home owns the folder: the lock, the manifest and the state directories.
@@ -54,7 +57,9 @@ type home struct {
 	sending sending
 	hasher  hasher
 	verdict atomic.Pointer[Verdict]
-	saving  sync.Mutex // held by saveState
+	saving  sync.Mutex // held while a state is saved
+
+	repaired atomic.Pointer[Repair]
 
 	mu       sync.Mutex // guards what follows and changes of current
 	manifest manifest
@@ -184,10 +189,16 @@ func (h *home) switchTo(s *state, applied uint64, meta *raft.SnapshotMeta) error
 	}
 	m := h.manifest
 	m.State, m.Received, m.Snapshot = s.name, applied, meta
+	m.Flushed = 0
 	if err := h.writeManifest(m); err != nil {
 		return err
 	}
 	h.manifest = m
+
+	if damage := h.stateDamage(); damage != nil {
+		h.recordRepair(damage)
+	}
+
 	old := h.current.Swap(s)
 	old.drop = func() error { return h.fs.RemoveAll(h.path(old.name)) }
 	old.release()
@@ -195,8 +206,8 @@ func (h *home) switchTo(s *state, applied uint64, meta *raft.SnapshotMeta) error
 }
 
 // record makes meta the snapshot Raft starts from, unless a later one is: the
-// state must already be durable up to meta.Index.
-func (h *home) record(of *state, meta *raft.SnapshotMeta) error {
+// state must already be durable up to meta.Index, with the applied index flushed.
+func (h *home) record(of *state, meta *raft.SnapshotMeta, flushed uint64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.current.Load() != of {
@@ -206,7 +217,7 @@ func (h *home) record(of *state, meta *raft.SnapshotMeta) error {
 		return nil
 	}
 	m := h.manifest
-	m.Snapshot = meta
+	m.Snapshot, m.Flushed = meta, flushed
 	if err := h.writeManifest(m); err != nil {
 		return err
 	}
@@ -226,6 +237,32 @@ func (h *home) snapshot() (*raft.SnapshotMeta, *state, error) {
 	return h.manifest.Snapshot, s, nil
 }
 
+func (h *home) rewriteManifest() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.writeManifest(h.manifest)
+}
+
+// flush makes s durable. Pebble retries forever, so flush gives up if the disk keeps failing while the home closes.
+func (h *home) flush(s *state) error {
+	done, err := s.db.AsyncFlush()
+	if err != nil {
+		return err
+	}
+
+	for {
+		select {
+		case <-done:
+			return nil
+		case <-time.After(troublePause):
+		}
+
+		if err := s.trouble.persistentFailure(); err != nil && h.closing.Load() {
+			return err
+		}
+	}
+}
+
 // close stops the hasher, flushes, waits for the last reader, and unlocks the directory.
 func (h *home) close() error {
 	h.closing.Store(true)
@@ -239,7 +276,7 @@ func (h *home) close() error {
 	h.closed = true
 	s := h.current.Swap(nil)
 	h.mu.Unlock()
-	err := s.db.Flush()
+	err := h.flush(s)
 	s.release()
 	<-s.done
 	return errors.Join(err, s.err, h.lock.Close())

@@ -37,6 +37,7 @@ func (l *leadership) watch() {
 				l.announce(0)
 			}
 			if term, ok := l.awaitEarlierTerms(); ok {
+				l.peer.disk.renewAllowance()
 				l.elected()
 				l.announce(term)
 			}
@@ -57,8 +58,8 @@ func (l *leadership) watch() {
 func (l *leadership) awaitEarlierTerms() (term uint64, ok bool) {
 	for l.peer.raft.State() == raft.Leader {
 		term := l.peer.raft.CurrentTerm()
-		err := l.peer.barrier(context.Background())
-		if l.peer.fsm.err() != nil { // a barrier bypasses the state machine
+		err := l.peer.await(context.Background(), func() error { return l.peer.raft.Barrier(0).Error() }) // even while blocked
+		if l.peer.fsm.halted() != nil {                                                                   // a barrier bypasses the state machine
 			return 0, false
 		}
 		if last := l.peer.raft.LastIndex(); err == nil && l.peer.fsm.applied.Load() > last {

@@ -45,7 +45,7 @@ func openLog(ctx context.Context, dir string, size int, logger hclog.Logger) (lo
 		return nil, nil, err
 	}
 
-	meta := &metadb.BoltMetaDB{}
+	meta := &logFiles{MetaStore: &metadb.BoltMetaDB{}, dir: path}
 	l, err := newRetryLog(ctx, func() (*wal.WAL, error) {
 		return openWAL(path, size, shared{meta}, logDisk{walfs.New(), vfs.Default, int64(size)}, func() error { return syncDir(vfs.Default, path) }, logger)
 	}, func() (int64, error) { return sizeOf(vfs.Default, path) }, meta, logger)
@@ -184,6 +184,8 @@ func checkLog(log raft.LogStore, m manifest, applied uint64) error {
 		snapshot = m.Snapshot.Index
 	}
 	switch {
+	case applied < max(m.Flushed, m.Received):
+		return fmt.Errorf("raftstore: the state ends at entry %d, but it had entry %d: %w", applied, max(m.Flushed, m.Received), errCorrupt)
 	case last < applied && applied > max(m.Received, snapshot):
 		return fmt.Errorf("raftstore: the log ends at entry %d, but entry %d was applied: %w", last, applied, errCorrupt)
 	case last > 0 && first > snapshot+1:

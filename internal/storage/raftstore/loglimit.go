@@ -59,3 +59,15 @@ func (l *logLimit) enforce() error {
 	l.bounded = applied
 	return nil
 }
+
+// purge takes a snapshot, and deletes all entries that it includes.
+func (l *logLimit) purge() error {
+	usual := l.peer.raft.ReloadableConfig()
+	none := usual
+	none.TrailingLogs = 0
+	if err := l.peer.raft.ReloadConfig(none); err != nil {
+		return err
+	}
+
+	return errors.Join(l.peer.raft.Snapshot().Error(), l.peer.raft.ReloadConfig(usual))
+}

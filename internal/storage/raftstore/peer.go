@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync/atomic"
@@ -15,7 +16,7 @@ import (
 type peer struct {
 	raft         *raftfix.Node
 	fsm          *fsm
-	disk         *stallDetector // detects a stalled log disk
+	disk         *diskMonitor
 	id           raft.ServerID
 	transferring atomic.Bool   // a leadership transfer is in progress, so new writes are rejected
 	closing      atomic.Bool   // Close has begun, so new writes are rejected
@@ -33,9 +34,11 @@ func (p *peer) writable() error {
 		return storage.ErrNotLeader
 	case p.transferring.Load():
 		return errTransferring
-	case p.disk.isStalled():
-		return fmt.Errorf("%w: %w", storage.ErrNotLeader, errHangs)
 	}
+	if err := cmp.Or(context.Cause(p.disk.blocked()), p.fsm.paused.Load()); err != nil {
+		return fmt.Errorf("%w: %w", storage.ErrNotLeader, err)
+	}
+
 	select {
 	case <-p.fsm.failed: // Raft does not know yet
 		return fmt.Errorf("%w: %w", storage.ErrNotLeader, p.fsm.err())
@@ -59,8 +62,10 @@ func (p *peer) await(ctx context.Context, wait func() error) error {
 	}
 }
 
-// barrier waits until all earlier entries are committed and applied locally.
+// barrier waits until all earlier entries are committed and applied locally, or a disk blocks that.
 func (p *peer) barrier(ctx context.Context) error {
+	ctx, cancel := p.disk.untilBlocked(ctx)
+	defer cancel()
 	return p.await(ctx, func() error { return p.raft.Barrier(0).Error() })
 }
 

@@ -52,6 +52,10 @@ func newProposals(p *peer, ending context.Context) *proposals {
 
 // propose replicates and applies entry, and returns its index. Its errors are those of Apply.
 func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint64)) (index uint64, err error) {
+	if err := p.peer.disk.admit(entry); err != nil {
+		return 0, err
+	}
+
 	weight := max(int64(len(entry)), minWeight)
 	if err := p.admit(ctx, weight, int64(len(entry))); err != nil {
 		return 0, err
@@ -93,13 +97,15 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 			return one.result(<-one.done)
 		}
 	}
+
+	blocked := p.peer.disk.blocked()
 	select {
 	case err := <-one.done:
 		return one.result(err)
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, context.Cause(ctx))
-	case <-p.peer.disk.stallSignal():
-		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, errHangs)
+	case <-blocked.Done():
+		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, context.Cause(blocked))
 	case <-p.peer.closed:
 		return 0, fmt.Errorf("%w: %w", storage.ErrUnknownOutcome, storage.ErrClosed)
 	}

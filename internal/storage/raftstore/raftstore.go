@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -93,7 +94,6 @@ type Store struct {
 	logger     hclog.Logger
 	stop       context.CancelFunc // ends what waits to write
 	running    sync.WaitGroup     // the goroutines that start runs
-	settled    atomic.Uint64      // all batches up to this index are in the state
 	watcher    atomic.Pointer[storage.Watcher]
 }
 
@@ -120,6 +120,9 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 		cfg.Logger = hclog.NewNullLogger()
 	}
 	defer func() {
+		if pebble.IsCorruptionError(err) {
+			err = fmt.Errorf("%w: %w", err, errCorrupt)
+		}
 		if t, ok := cfg.Transport.(raft.WithClose); ok && err != nil {
 			err = errors.Join(err, t.Close())
 		}
@@ -159,6 +162,9 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 	if err := h.sync(); err != nil { // the log's own folder is new, perhaps
 		return nil, err
 	}
+	if err := raftfix.DropAbandonedLog(log, snapshots{h}); err != nil {
+		return nil, fmt.Errorf("raftstore: %w", err)
+	}
 	if err := checkLog(log, h.manifest, f.applied.Load()); err != nil {
 		return nil, err
 	}
@@ -179,22 +185,24 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 // start starts Raft on what open has opened. ctx ends the writes that wait.
 func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Store, error) {
 	rc := raftConfig(cfg)
-	disk, watch := newStallDetector(ctx, log)
+	disk := newDiskMonitor(h, log, rc)
 	abstention := new(abstention)
 	r, err := raftfix.Start(raftfix.Config{
 		Raft:      rc,
 		FSM:       f,
+		State:     replica{f, log, disk},
 		Log:       log,
 		Snapshots: snapshots{h},
 		Transport: cfg.Transport,
 		Lease:     Lease(cfg.Heartbeat),
-		Unfit:     func() error { return cmp.Or(disk.check(), abstention.check()) },
+		Unfit:     func() error { return cmp.Or(disk.check(), f.paused.Load(), abstention.check()) },
 	})
 	if err != nil {
 		return nil, fmt.Errorf("raftstore: start Raft: %w", err)
 	}
 
 	p := &peer{raft: r, fsm: f, disk: disk, id: rc.LocalID, closed: make(chan struct{})}
+	f.peer.Store(p)
 	proposals := newProposals(p, ctx)
 	s := &Store{
 		Reader: Reader{h}, Members: &Members{p, proposals, cfg.Transport.LocalAddr()}, peer: p, proposals: proposals,
@@ -209,7 +217,8 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 	p.electIfAlone()
 	s.running.Go(s.leadership.watch)
 	s.running.Go(s.flushes)
-	s.running.Go(watch)
+	s.running.Go(func() { disk.watchSpace(ctx) })
+	s.running.Go(func() { disk.watchProgress(ctx, p) })
 	s.running.Go(func() { abstention.watch(ctx, s) })
 	return s, nil
 }
@@ -249,7 +258,7 @@ func raftConfig(cfg Config) *raft.Config {
 // Apply implements storage.Store: the batch is on the disks of a majority and
 // in this node's state when it returns nil. Only the leader can; ctx ends the
 // wait, not the write: storage.ErrUnknownOutcome, wrapping ctx's error.
-// storage.ErrBusy answers at once where too many writes wait already.
+// storage.ErrBusy answers at once where too many writes wait already. A full disk's error wraps syscall.ENOSPC.
 func (s *Store) Apply(ctx context.Context, batch storage.Batch) error {
 	if err := batch.Validate(); err != nil {
 		return err

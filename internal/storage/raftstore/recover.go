@@ -137,9 +137,9 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 		return err
 	}
 
-	meta := raft.SnapshotMeta{Version: raft.SnapshotVersionMax}
-	if m := h.manifest.Snapshot; m != nil {
-		meta.Index, meta.Term = m.Index, m.Term
+	meta, err := raftfix.RecoveredSnapshot(log, snapshots{h})
+	if err != nil {
+		return err
 	}
 	first, err := log.FirstIndex()
 	if err != nil {
@@ -149,7 +149,7 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
 	}
-	if last == 0 && meta.Index == 0 {
+	if meta.Index == 0 {
 		return errors.New("this node has no data; let it join the cluster instead")
 	}
 
@@ -157,19 +157,10 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 		return err
 	}
 
-	for i := meta.Index + 1; i <= last; i++ {
-		l := new(raft.Log)
-		if err := log.GetLog(i, l); err != nil {
-			return fmt.Errorf("read log entry %d: %w", i, err)
-		}
-		if l.Type == raft.LogCommand {
-			f.Apply(l)
-		}
-		meta.Index, meta.Term = l.Index, l.Term
-	}
-	if err := f.err(); err != nil {
+	if err := f.applyLog(log); err != nil {
 		return err
 	}
+
 	// A state that was received may hold entries that the log lacks. An index that is given out again would pass for a
 	// repetition of theirs.
 	meta.Index = max(meta.Index, f.applied.Load())
@@ -183,7 +174,7 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 	}
 	meta.ID = fmt.Sprintf("%d-%d", meta.Term, meta.Index)
 	meta.Configuration, meta.ConfigurationIndex = members, 1
-	if err := h.record(st, &meta); err != nil {
+	if err := h.record(st, &meta, h.manifest.Flushed); err != nil {
 		return err
 	}
 	if last == 0 {

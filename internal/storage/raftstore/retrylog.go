@@ -44,8 +44,12 @@ type retryLog struct {
 	logger hclog.Logger
 	done   <-chan struct{} // the Store closes
 
-	now    atomic.Pointer[wal.WAL]
-	recent recentLog
+	now     atomic.Pointer[wal.WAL]
+	readers sync.RWMutex // keeps mend from closing files that are being read
+	recent  recentLog
+
+	failure atomic.Pointer[logFailure]
+	damage  atomicError // of a log file or the manifest
 
 	begun atomic.Pointer[time.Time] // when the change under way began; nil: there is none
 
@@ -53,6 +57,22 @@ type retryLog struct {
 	broken bool       // now takes nothing more
 	cut    bool       // Raft still counts entries that were cut off
 	ended  error      // a term was not saved, at the end: nothing may be stored on it
+}
+
+// logFailure is an attempt to store entries that has failed.
+type logFailure struct {
+	err error
+	at  time.Time
+}
+
+// LastFailure returns nil unless the last attempt to store entries has failed.
+func (l *retryLog) LastFailure() *logFailure { return l.failure.Load() }
+
+func (l *retryLog) markDamaged(err error) {
+	if l.damage.Load() == nil {
+		l.logger.Error("a file is damaged; this node is replacing it", "error", err)
+	}
+	l.damage.Store(err)
 }
 
 // newRetryLog opens the log; ctx ends the changes that wait.
@@ -151,7 +171,10 @@ func (l *retryLog) mend() error {
 	}
 	// A log that is shorter now is one whose end was cut off although the cut was
 	// reported as failed: then change is about to cut it off again.
+	l.readers.Lock()
 	l.now.Store(fresh)
+	l.readers.Unlock()
+
 	l.broken = false
 	if err := old.Close(); err != nil {
 		l.logger.Warn("cannot close the old log files", "error", err)
@@ -161,12 +184,9 @@ func (l *retryLog) mend() error {
 
 // read reads from the files as they are.
 func (l *retryLog) read(do func(checkedLog) error) error {
-	for {
-		w := l.now.Load()
-		if err := do(checkedLog{w}); !errors.Is(err, wal.ErrClosed) || l.now.Load() == w {
-			return err
-		}
-	}
+	l.readers.RLock()
+	defer l.readers.RUnlock()
+	return do(checkedLog{l.now.Load()})
 }
 
 // StoreLog implements raft.LogStore.
@@ -178,10 +198,14 @@ func (l *retryLog) StoreLogs(entries []*raft.Log) error {
 	changesMembers := slices.ContainsFunc(entries, func(e *raft.Log) bool { return e.Type == raft.LogConfiguration })
 	err := l.change(l.cut || changesMembers, func(w checkedLog) error { return w.StoreLogs(entries) })
 	l.cut = l.cut && err != nil
-	if err == nil {
-		l.recent.add(entries)
+	if err != nil {
+		l.failure.Store(&logFailure{err, time.Now()})
+		return err
 	}
-	return err
+
+	l.failure.Store(nil)
+	l.recent.add(entries)
+	return nil
 }
 
 // DeleteRange implements raft.LogStore.
@@ -247,7 +271,12 @@ func (l *retryLog) GetLog(index uint64, entry *raft.Log) error {
 		*entry = *e
 		return nil
 	}
-	return l.read(func(w checkedLog) error { return w.GetLog(index, entry) })
+
+	err := l.read(func(w checkedLog) error { return w.GetLog(index, entry) })
+	if isDamage(err) {
+		l.markDamaged(fmt.Errorf("entry %d of the Raft log is damaged", index))
+	}
+	return err
 }
 
 // Size is what the log takes of the disk, in bytes.

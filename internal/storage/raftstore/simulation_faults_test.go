@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // chooseFaults returns the faults of this run, each as often as it should occur. A fault returns once it is over, and several overlap.
@@ -15,6 +17,7 @@ func (s *simulation) chooseFaults() []func() {
 		repeated(s.slowDisk, oneOf(s.random, 0, 2, 4)),
 		repeated(s.compact, oneOf(s.random, 0, 2, 4)),
 		repeated(s.crash, oneOf(s.random, 0, 0, 1, 2)),
+		repeated(s.damage, oneOf(s.random, 0, 0, 2)),
 		repeated(s.transfer, oneOf(s.random, 0, 1, 3)),
 		repeated(s.changeMembers, oneOf(s.random, 0, 0, 1, 3)),
 	)
@@ -99,6 +102,14 @@ func (s *simulation) compact() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		_ = p.store.Snapshot(ctx) // Raft may refuse
+	}
+}
+
+// damage makes a node ask for the leader's state, which must cost it no acknowledged entry.
+func (s *simulation) damage() {
+	if p := s.victim().running.Load(); p != nil {
+		s.history.trace("%s: finds damage", p.id)
+		raftstore.MarkDamaged(p.store)
 	}
 }
 

@@ -52,6 +52,17 @@ func newHistory() *history {
 	}
 }
 
+// forget keeps only the trace, because reverted disks lose writes, and use terms again.
+func (h *history) forget() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	clear(h.leaders)
+	clear(h.entries)
+	clear(h.observed)
+	h.newest = 0
+}
+
 func (h *history) trace(format string, args ...any) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

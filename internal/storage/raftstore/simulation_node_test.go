@@ -2,9 +2,11 @@ package raftstore_test
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -21,7 +23,11 @@ type simNode struct {
 	sim     *simulation
 	id      raft.ServerID
 	disk    *vfs.MemFS
+	full    atomic.Bool                // the disk reports no free space
+	failing atomic.Bool                // the disk refuses all writes to the log
 	running atomic.Pointer[simProcess] // nil after a crash
+
+	beforeRename func() // optional; set it while the node is stopped
 }
 
 func newSimNode(s *simulation, id raft.ServerID) *simNode {
@@ -49,7 +55,7 @@ func (n *simNode) start() error {
 		Logger:       simLogger{hclog.NewNullLogger(), p},
 		TrailingLogs: n.sim.trailingLogs,
 	}
-	store, err := raftstore.OpenOn(config, n.disk, func(log raftfix.Log) raftfix.Log {
+	store, err := raftstore.OpenOn(config, n.faultyDisk(), func(log raftfix.Log) raftfix.Log {
 		return &simLog{Log: log, process: p, writing: make(chan struct{}, 1)}
 	})
 	if err != nil {
@@ -92,6 +98,14 @@ func (p *simProcess) close() {
 	if err := p.store.Close(); err != nil {
 		p.sim.history.fail("%s does not close: %v", p.id, err)
 	}
+}
+
+func (p *simProcess) savedStates() []string {
+	names, err := p.store.SavedStates()
+	if err != nil {
+		p.sim.history.fail("%s: %v", p.id, err)
+	}
+	return names
 }
 
 func (p *simProcess) leads() bool { return p.store.Raft().State() == raft.Leader }
@@ -186,6 +200,9 @@ func (l *simLog) Busy() time.Duration {
 	return 0
 }
 
+// LastFailure lets the store detect a failing disk.
+func (l *simLog) LastFailure() *raftstore.LogFailure { return raftstore.LastFailure(l.Log) }
+
 func (l *simLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 func (l *simLog) StoreLogs(entries []*raft.Log) error {
@@ -203,7 +220,9 @@ func (l *simLog) StoreLogs(entries []*raft.Log) error {
 			return err
 		}
 		if err != nil {
-			sim.history.fail("%s cannot store entry %d: %v", p.id, first.Index, err)
+			if !errors.Is(err, syscall.EIO) {
+				sim.history.fail("%s cannot store entry %d: %v", p.id, first.Index, err)
+			}
 			return err
 		}
 

@@ -191,6 +191,12 @@ func (s *simulation) run() {
 	if err := s.converge(); err != nil {
 		s.history.fail("no progress after the faults: %v", err)
 	}
+
+	for id, n := range s.nodes {
+		if p := n.running.Load(); p != nil && len(p.savedStates()) > 0 {
+			s.history.fail("%s saw another history, although no disk was reverted", id)
+		}
+	}
 }
 
 // found starts all nodes, and creates a cluster of all but the spare.

@@ -46,9 +46,6 @@ func (s snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if staged := s.home.stagedAs(id); staged != nil {
 		return staged.meta.Load(), staged, nil
 	}
-	if s.home.verdict.Load().SuspectSince != 0 {
-		return nil, nil, errUnconfirmed
-	}
 
 	recorded, st, err := s.home.snapshot()
 	if err != nil {
@@ -58,20 +55,39 @@ func (s snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 		st.release()
 		return nil, nil, errors.New("raftstore: no snapshot")
 	}
-	r, size, err := newStateReader(st, &s.home.closing)
+
+	stream, size, err := s.home.export(st)
 	if err != nil {
 		return nil, nil, err
 	}
-	r.sent = s.home.sending.begin()
-	if now, err := readStaging(r.snap); err != nil || now.id != 0 {
-		// What a restore has gathered does not travel, so a follower that went on
-		// from here could not follow its end. Raft tries again soon.
-		return nil, nil, errors.Join(errors.New("raftstore: cannot send a snapshot while a restore is in progress"), err, r.Close())
-	}
+
 	meta := *recorded
 	meta.Size = size
-	return &meta, r, nil
+	return &meta, stream, nil
 }
+
+// export returns s as a stream for a follower, and takes over the caller's hold on s.
+func (h *home) export(s *state) (io.ReadCloser, int64, error) {
+	if h.verdict.Load().SuspectSince != 0 {
+		s.release()
+		return nil, 0, errUnconfirmed
+	}
+
+	r, size, err := newStateReader(s, &h.closing)
+	if err != nil {
+		return nil, 0, err
+	}
+	r.sent = h.sending.begin()
+
+	// The stream lacks what a restore has staged, so the follower could not finish that restore. Raft tries again soon.
+	if now, err := readStaging(r.snap); err != nil || now.id != 0 {
+		return nil, 0, errors.Join(errors.New("raftstore: cannot send a snapshot while a restore is in progress"), err, r.Close())
+	}
+	return r, size, nil
+}
+
+// SetPeers implements raftfix.Snapshots.
+func (snapshots) SetPeers(to raft.SnapshotSink, peers []byte) { to.(*sink).meta.Peers = peers }
 
 // Create implements raft.SnapshotStore.
 func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -85,13 +101,17 @@ func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, conf
 
 // Receive implements raftfix.Snapshots. It builds a durable state from a leader's stream, beside the current one.
 func (s snapshots) Receive(stream io.Reader) (raftfix.Received, error) {
+	if err := s.home.hasRoomForSnapshot(); err != nil {
+		return nil, err
+	}
+
 	st, err := s.home.stage()
 	if err != nil {
 		return nil, err
 	}
 
 	w := newStateWriter(st)
-	if err := w.fill(stream); err != nil {
+	if err := w.fill(roomReader{stream, s.home}); err != nil {
 		w.abandon()
 		s.home.discard(st)
 		return nil, err
@@ -104,6 +124,7 @@ type sink struct {
 	home    *home
 	meta    *raft.SnapshotMeta
 	flushed *state // set by point.Persist
+	applied uint64 // of flushed
 }
 
 // ID implements raft.SnapshotSink.
@@ -117,7 +138,7 @@ func (s *sink) Write([]byte) (int, error) {
 // Close implements raft.SnapshotSink. A staged state becomes the current one only in fsm.Restore.
 func (s *sink) Close() error {
 	if s.flushed != nil {
-		return s.home.record(s.flushed, s.meta)
+		return s.home.record(s.flushed, s.meta, s.applied)
 	}
 
 	st := s.home.staged.Load()
@@ -142,6 +163,9 @@ type staged struct {
 
 func (*staged) Read([]byte) (int, error) { return 0, io.EOF }
 func (*staged) Close() error             { return nil }
+
+// Applied implements raftfix.Received.
+func (s *staged) Applied() uint64 { return s.applied }
 
 // Offer implements raftfix.Received.
 func (s *staged) Offer() { s.home.staged.Store(s) }

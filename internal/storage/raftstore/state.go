@@ -112,6 +112,7 @@ func readApplied(r pebble.Reader) (uint64, error) {
 type state struct {
 	db      *pebble.DB
 	name    string
+	trouble *trouble
 	place   atomic.Pointer[place]
 	known   *versions // of keys in db
 	folders folders
@@ -122,29 +123,20 @@ type state struct {
 	drop    func() error  // set before the owner releases a state that was replaced
 }
 
-// openState opens the Pebble directory dir; mustExist refuses to make one.
+// stateOptions returns Pebble's options for a state.
 //
 // The write-ahead log is off: Raft's log is the log. Each Pebble batch carries
 // the applied index, and Pebble flushes memtables in order and whole, so after
 // a crash the state is that of some applied index and Raft replays the rest.
-func openState(fs vfs.FS, dir, name string, mustExist bool, logger hclog.Logger) (*state, error) {
-	trouble := &trouble{logger: logger}
+func stateOptions(fs vfs.FS, logger hclog.Logger) *pebble.Options {
 	opts := &pebble.Options{
-		FS:                 ordered{fs, trouble},
+		FS:                 fs,
 		DisableWAL:         true,
-		ErrorIfNotExists:   mustExist,
-		ErrorIfExists:      !mustExist,
 		CacheSize:          cacheSize + 2*memtableSize,
 		MemTableSize:       memtableSize,
 		MaxOpenFiles:       500,
 		FormatMajorVersion: stateFormat,
 		Logger:             pebbleLogger{logger},
-		EventListener: &pebble.EventListener{
-			BackgroundError: trouble.report,
-			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				logger.Error("state: a file is corrupt; restore this node from its peers", "path", i.Path, "error", i.Details)
-			},
-		},
 	}
 	// Compactions run one at a time, and the end of one starts the next. The default scheduler also looks ten times a second
 	// whether more may run at once, and wakes an idle server for it.
@@ -158,11 +150,21 @@ func openState(fs vfs.FS, dir, name string, mustExist bool, logger hclog.Logger)
 	for i := range opts.Levels {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
+	return opts
+}
+
+// openState opens the Pebble directory name in dir, or creates it unless mustExist is set.
+func openState(fs vfs.FS, dir, name string, mustExist bool, logger hclog.Logger) (*state, error) {
+	trouble := &trouble{logger: logger}
+	opts := stateOptions(ordered{fs, trouble}, logger)
+	opts.ErrorIfNotExists, opts.ErrorIfExists = mustExist, !mustExist
+	opts.EventListener = trouble.listener()
+
 	db, err := pebble.Open(fs.PathJoin(dir, name), opts)
 	if err != nil {
 		return nil, fmt.Errorf("raftstore: open the state in %s: %w", name, err)
 	}
-	s := &state{db: db, name: name, known: newVersions(), values: newValues(), done: make(chan struct{})}
+	s := &state{db: db, name: name, trouble: trouble, known: newVersions(), values: newValues(), done: make(chan struct{})}
 	s.refs.Store(1)
 	at, err := readPlace(db)
 	if err != nil {

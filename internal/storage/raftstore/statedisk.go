@@ -1,10 +1,13 @@
 package raftstore
 
 import (
+	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 )
@@ -12,22 +15,90 @@ import (
 const (
 	troublePause = time.Second
 	troubleEvery = time.Minute // between two lines in the log
+
+	// troubleGap separates two series of failures.
+	troubleGap = 3 * troublePause
+	// slowCompaction is how long Pebble may hold writes back if nothing has failed. A large import on a slow disk causes that.
+	slowCompaction = 30 * time.Second
 )
 
 // trouble is what background work on a state has run into, such as a full disk.
 type trouble struct {
 	logger hclog.Logger
+	damage atomicError
+	jobs   atomic.Int64 // flushes and compactions in progress
 
 	mu     sync.Mutex
 	fresh  bool // since the last pause
 	logged time.Time
+
+	last         error
+	lastAt       time.Time
+	failingSince time.Time // the start of the latest series of failures
+	stalledSince time.Time // zero unless Pebble holds writes back
+}
+
+func (t *trouble) listener() *pebble.EventListener {
+	return &pebble.EventListener{
+		BackgroundError: t.report,
+		DataCorruption:  func(i pebble.DataCorruptionInfo) { t.markDamaged(damagedFile(i.Path, i.Details)) },
+		WriteStallBegin: func(pebble.WriteStallBeginInfo) { t.setStalled(time.Now()) },
+		WriteStallEnd:   func() { t.setStalled(time.Time{}) },
+		FlushBegin:      func(pebble.FlushInfo) { t.jobs.Add(1) },
+		FlushEnd:        func(pebble.FlushInfo) { t.jobs.Add(-1) },
+		CompactionBegin: func(pebble.CompactionInfo) { t.jobs.Add(1) },
+		CompactionEnd:   func(pebble.CompactionInfo) { t.jobs.Add(-1) },
+	}
+}
+
+// markDamaged keeps the first damage. It lasts until the state is replaced.
+func (t *trouble) markDamaged(err error) {
+	if t.damage.Load() == nil {
+		t.damage.Store(err)
+		t.logger.Error("a file is damaged; this node needs another node's data; run 'vault operator doctor'", "error", err)
+	}
+}
+
+func (t *trouble) setStalled(since time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.stalledSince = since
+}
+
+// isStalled reports whether Pebble has held writes back for too long.
+func (t *trouble) isStalled() bool {
+	limit := slowCompaction
+	if t.persistentFailure() != nil {
+		limit = troublePause
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.stalledSince.IsZero() && time.Since(t.stalledSince) > limit
+}
+
+// persistentFailure returns the last error while background work fails repeatedly.
+func (t *trouble) persistentFailure() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if time.Since(t.lastAt) > troubleGap || t.lastAt.Sub(t.failingSince) < troubleGap {
+		return nil
+	}
+	return fmt.Errorf("raftstore: cannot write the state: %w", t.last)
 }
 
 // report notes err, and logs it now and then.
 func (t *trouble) report(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
+	if time.Since(t.lastAt) > troubleGap {
+		t.failingSince = time.Now()
+	}
+	t.last, t.lastAt = err, time.Now()
 	t.fresh = true
+
 	if time.Since(t.logged) >= troubleEvery {
 		t.logged = time.Now()
 		t.logger.Error("state: a background job in the node's local database failed and will be retried; the Raft log keeps all entries until that job succeeds", "error", err)

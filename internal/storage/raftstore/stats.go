@@ -63,7 +63,7 @@ func (s *Store) Barrier(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return fmt.Errorf("raftstore: barrier: %w", toStorageError(err))
 	}
-	if err := s.fsm.err(); err != nil {
+	if err := s.fsm.halted(); err != nil {
 		return fmt.Errorf("raftstore: barrier: %w: %w", storage.ErrUnknownOutcome, err)
 	}
 	return nil
@@ -77,6 +77,10 @@ func (s *Store) WaitApplied(ctx context.Context, version uint64) error {
 		if s.fsm.applied.Load() >= version {
 			return nil
 		}
+		if err := s.fsm.paused.Load(); err != nil {
+			return fmt.Errorf("%w: %w", storage.ErrNotLeader, err)
+		}
+
 		select {
 		case <-grown:
 		case <-ctx.Done():
@@ -115,13 +119,13 @@ func (s *Store) Flush() error {
 		return err
 	}
 	defer st.release()
-	if err := st.db.Flush(); err != nil {
+	if err := s.home.flush(st); err != nil {
 		return fmt.Errorf("raftstore: flush: %w", err)
 	}
 	return nil
 }
 
-// flushes calls Flush and enforces the log's limit periodically until Close.
+// flushes calls Flush, repairs the log and enforces its limit periodically until Close.
 // The first flush waits a whole period, so a node's first disk operations do not depend on the clock.
 func (s *Store) flushes() {
 	var done uint64
@@ -138,11 +142,11 @@ func (s *Store) flushes() {
 			}
 			done = now
 		}
+		if err := s.repairLog(); err != nil {
+			s.logger.Warn("cannot repair the log yet", "error", err)
+		}
 		if err := s.limit.enforce(); err != nil {
 			s.logger.Warn("cannot truncate the log, so it uses more disk space than it should", "error", err)
 		}
 	}
 }
-
-// Fault returns why another node should lead if one can, or nil. It does not touch the disk.
-func (s *Store) Fault() error { return s.disk.check() }

@@ -57,8 +57,12 @@ func (s *Store) SavedStates() ([]string, error) {
 }
 
 // IsSaved reports whether the copy that the Verdict calls for exists.
-func (s *Store) IsSaved() bool {
-	_, err := s.home.fs.Stat(s.home.path(fmt.Sprint(savedPrefix, s.Verdict().SuspectSince)))
+func (s *Store) IsSaved() bool { return s.home.hasSaved(s.Verdict().SuspectSince) }
+
+func (h *home) savedPath(index uint64) string { return h.path(fmt.Sprint(savedPrefix, index)) }
+
+func (h *home) hasSaved(index uint64) bool {
+	_, err := h.fs.Stat(h.savedPath(index))
 	return err == nil
 }
 
@@ -139,16 +143,21 @@ func (h *home) saveState(index uint64) error {
 	h.saving.Lock()
 	defer h.saving.Unlock()
 
-	name := fmt.Sprint(savedPrefix, index)
-	if _, err := h.fs.Stat(h.path(name)); err == nil {
+	if h.hasSaved(index) {
 		return nil
 	}
+	return h.saveAs(index, func(string) {})
+}
 
+// saveAs lets complete change the copy before it gets its name. The caller holds saving.
+func (h *home) saveAs(index uint64, complete func(dir string)) error {
 	tmp := h.path("mismatch.tmp")
 	if err := h.checkpoint(tmp); err != nil {
-		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.path(name), err)
+		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.savedPath(index), err)
 	}
-	if err := h.fs.Rename(tmp, h.path(name)); err != nil {
+	complete(tmp)
+
+	if err := h.fs.Rename(tmp, h.savedPath(index)); err != nil {
 		return fmt.Errorf("raftstore: save this node's data: %w", err)
 	}
 	return h.sync()
@@ -171,7 +180,7 @@ func (h *home) checkpoint(dir string) error {
 	}
 
 	saved := &home{fs: h.fs, dir: dir}
-	if err := s.db.Flush(); err != nil { // the state has no write-ahead log
+	if err := h.flush(s); err != nil { // the state has no write-ahead log
 		return err
 	}
 	if err := s.db.Checkpoint(saved.path(stateName(1))); err != nil {
@@ -183,6 +192,9 @@ func (h *home) checkpoint(dir string) error {
 	if err != nil {
 		return err
 	}
-	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: applied, Term: 1}
-	return saved.writeManifest(manifest{Format: 1, State: stateName(1), Seq: 1, Snapshot: meta})
+	return saved.writeManifest(manifest{Format: 1, State: stateName(1), Seq: 1, Snapshot: savedSnapshot(applied)})
+}
+
+func savedSnapshot(index uint64) *raft.SnapshotMeta {
+	return &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: index, Term: 1}
 }

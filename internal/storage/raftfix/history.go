@@ -1,0 +1,188 @@
+package raftfix
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"sort"
+	"sync"
+
+	"github.com/hashicorp/raft"
+)
+
+// history keeps this node's timeline in step with its log and snapshots, and compares it with the leader's (ADR 46).
+type history struct {
+	raft  *raft.Raft
+	state State
+
+	mu       sync.Mutex
+	timeline timeline  // committed covers only the snapshot and the state that came with it
+	incoming *timeline // of the snapshot that is being installed
+	forkedIn uint64    // the leader of this term has another history
+}
+
+// readTimeline returns the timeline of the snapshot and the log.
+func readTimeline(log Log, snapshots raft.SnapshotStore) (timeline, error) {
+	snapshot, err := latestMeta(snapshots)
+	if err != nil {
+		return timeline{}, err
+	}
+	last, err := log.LastIndex()
+	if err != nil {
+		return timeline{}, err
+	}
+
+	t := snapshotTimeline(snapshot.Peers, position{snapshot.Index, snapshot.Term})
+	t.committed = t.last
+
+	for t.last < last {
+		var entry raft.Log
+		if err := log.GetLog(t.last+1, &entry); err != nil {
+			return timeline{}, fmt.Errorf("read log entry %d: %w", t.last+1, err)
+		}
+		t = t.with(&entry)
+
+		sameTerm := sort.Search(int(last-entry.Index), func(i int) bool {
+			term, readErr := termAt(log, entry.Index+1+uint64(i))
+			err = cmp.Or(err, readErr)
+			return term != entry.Term
+		})
+		if err != nil {
+			return timeline{}, err
+		}
+		t.last += uint64(sameTerm)
+	}
+	return t, nil
+}
+
+// snapshotTimeline decodes the timeline of a snapshot that ends at p. An earlier release records none.
+func snapshotTimeline(encoded []byte, p position) timeline {
+	t := decodeTimeline(encoded)
+	if e, ok := t.at(p.index); !ok || e.term != p.term {
+		return startingAt(p)
+	}
+	return t
+}
+
+// RecoveredSnapshot describes a snapshot that includes the whole log, for a quorum recovery.
+func RecoveredSnapshot(log Log, snapshots raft.SnapshotStore) (raft.SnapshotMeta, error) {
+	t, err := readTimeline(log, snapshots)
+	if err != nil {
+		return raft.SnapshotMeta{}, err
+	}
+	return raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: t.last, Term: t.newest().term, Peers: t.encode()}, nil
+}
+
+func (h *history) current() timeline {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.currentLocked()
+}
+
+func (h *history) currentLocked() timeline {
+	t := h.timeline
+	if h.incoming == nil { // otherwise the state may be that of either timeline
+		t.committed = min(t.last, max(t.committed, h.state.Applied(), h.raft.CommitIndex()))
+	}
+	return t
+}
+
+func (h *history) stored(entries []*raft.Log) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.timeline = h.timeline.with(entries...)
+}
+
+// deleted ignores the entries that a snapshot includes.
+func (h *history) deleted(from, to uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if to > h.timeline.committed {
+		h.timeline = h.timeline.upTo(max(from-1, h.timeline.committed))
+	}
+}
+
+// beginSnapshot returns the timeline to store with a snapshot that ends at index.
+func (h *history) beginSnapshot(index uint64) timeline {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if h.incoming != nil {
+		return *h.incoming
+	}
+	h.timeline.committed = max(h.timeline.committed, index)
+	return h.timeline.upTo(h.timeline.committed)
+}
+
+// expect announces the timeline of a received snapshot, and nil the end of its installation.
+func (h *history) expect(t *timeline) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.incoming = t
+}
+
+// restored switches to the timeline of the snapshot that the state now has.
+func (h *history) restored() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if h.incoming != nil {
+		h.timeline = *h.incoming
+		h.forkedIn = 0
+	}
+}
+
+// checkLeader compares this node with parts of the timeline of the leader of term. A fork is remembered for that term.
+func (h *history) checkLeader(term uint64, parts ...timeline) (forked bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	own := h.currentLocked()
+	if term < h.raft.CurrentTerm() { // read second: a leader has only what was committed up to its term
+		return false
+	}
+
+	for _, theirs := range parts {
+		if theirs.newest().term == term { // the request may be late, but all later entries are in this epoch
+			theirs.last = math.MaxUint64
+		}
+		theirs.committed = theirs.last
+
+		if own.forksFrom(theirs) {
+			h.forkedIn = max(h.forkedIn, term)
+		}
+	}
+	return h.forkedIn == term
+}
+
+// Forked reports whether this node's data is from another history than its leader's. That leader then replaces it.
+func (n *Node) Forked() bool {
+	h := n.transport.inbox.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.forkedIn != 0 && h.forkedIn >= n.CurrentTerm()
+}
+
+// Follows reports whether this node's state is known to be a prefix of the current leader's history.
+func (n *Node) Follows() bool {
+	return n.transport.inbox.history.current().newest().term == n.CurrentTerm() && !n.Forked()
+}
+
+// snapshotStore stores a timeline with each snapshot.
+type snapshotStore struct {
+	Snapshots
+	history *history
+}
+
+func (s snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, membersIndex uint64,
+	t raft.Transport,
+) (raft.SnapshotSink, error) {
+	sink, err := s.Snapshots.Create(version, index, term, members, membersIndex, t)
+	if err != nil {
+		return nil, err
+	}
+
+	s.SetPeers(sink, s.history.beginSnapshot(index).encode())
+	return sink, nil
+}

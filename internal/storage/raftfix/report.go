@@ -1,0 +1,86 @@
+package raftfix
+
+import (
+	"bytes"
+	"encoding/json"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Report is what a follower tells its leader about its disk. It travels as JSON in the Addr field of the response to entries,
+// which Raft never reads.
+type Report struct {
+	NeedsState bool   `json:"needs_state,omitempty"` // its own is damaged, or from another history
+	Full       string `json:"full,omitempty"`        // says which disk has no room
+}
+
+// follower is what this node knows about another, while it leads term.
+type follower struct {
+	term    uint64
+	matched uint64 // it has accepted this node's log up to here
+	report  Report
+	heard   time.Time // when it sent the report
+
+	repairAt    time.Time // no state is sent before this
+	repairPause time.Duration
+}
+
+func (r Report) addTo(resp *raft.AppendEntriesResponse) {
+	if r != (Report{}) {
+		resp.Addr, _ = json.Marshal(r) // cannot fail
+	}
+}
+
+func reportIn(resp *raft.AppendEntriesResponse) Report {
+	if !bytes.HasPrefix(resp.Addr, []byte("{")) {
+		return Report{}
+	}
+
+	var r Report
+	_ = json.Unmarshal(resp.Addr, &r) // a report is only advice
+	return r
+}
+
+// recordResponse records how far a follower has come, and what it reports.
+func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
+	t.updateFollower(id, req.Term, func(f *follower) {
+		f.report = reportIn(resp)
+		f.heard = time.Now()
+
+		if resp.Success {
+			f.matched = lastIndex(req)
+		}
+		if !f.report.NeedsState {
+			f.repairPause = 0
+		}
+	})
+}
+
+func (t *transport) updateFollower(id raft.ServerID, term uint64, update func(*follower)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	f := t.followers[id]
+	if f.term != term {
+		f = follower{term: term}
+	}
+	update(&f)
+	t.followers[id] = f
+}
+
+func (t *transport) follower(id raft.ServerID, term uint64) follower {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if f := t.followers[id]; f.term == term {
+		return f
+	}
+	return follower{}
+}
+
+// LastReport returns what a follower has reported in the current term, and when. Both are zero if it has not responded to entries.
+func (n *Node) LastReport(id raft.ServerID) (Report, time.Time) {
+	f := n.transport.follower(id, n.CurrentTerm())
+	return f.report, f.heard
+}

@@ -1,0 +1,99 @@
+package raftfix
+
+import (
+	"encoding/hex"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// The example of docs/format/raft-entry.md.
+func TestTimelineVector(t *testing.T) {
+	got := timeline{}.with(
+		&raft.Log{Index: 1, Term: 1},
+		&raft.Log{Index: 2, Term: 2, AppendedAt: time.Unix(0, 300)},
+		&raft.Log{Index: 3, Term: 2, AppendedAt: time.Unix(0, 400)},
+	)
+	got.committed = 2
+
+	const want = "000103020101000202ac02"
+	if encoded := hex.EncodeToString(got.encode()); encoded != want {
+		t.Errorf("got %s, want %s", encoded, want)
+	}
+}
+
+func TestWhichHistorySupersedes(t *testing.T) {
+	after := func(committed, last uint64, later ...epoch) timeline {
+		return timeline{epochs: append([]epoch{{first: 2, term: 2, began: 100}}, later...), committed: committed, last: last}
+	}
+
+	for name, c := range map[string]struct {
+		newer, older timeline
+		want         bool
+	}{
+		"a prefix":                   {after(9, 9, epoch{6, 3, 200}), after(5, 5), false},
+		"two uncommitted ends":       {after(5, 9, epoch{6, 3, 300}), after(5, 9, epoch{6, 4, 200}), false},
+		"a longer first term":        {after(7, 7, epoch{6, 3, 200}), after(9, 9), true},
+		"the same, with a bad clock": {after(7, 7, epoch{6, 3, 1}), after(9, 9), true},
+		"a term that was used twice": {after(5, 7, epoch{6, 3, 300}), after(5, 7, epoch{6, 3, 200}), true},
+		"a higher term in the past":  {after(7, 7, epoch{6, 3, 300}), after(5, 9, epoch{6, 8, 200}), true},
+		"an unknown time":            {after(7, 7, epoch{6, 3, 300}), startingAt(position{7, 3}), false},
+		"an earlier release":         {after(7, 7), decodeTimeline([]byte("10.0.0.1:8201")), false},
+	} {
+		if got := c.newer.supersedes(c.older); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+		if c.older.supersedes(c.newer) {
+			t.Errorf("%s: the older history wins", name)
+		}
+	}
+}
+
+func TestTimelineIsBounded(t *testing.T) {
+	var all timeline
+	for i := uint64(1); i <= 2*maxEpochs; i++ {
+		all = all.with(&raft.Log{Index: i, Term: i})
+	}
+
+	if _, known := all.at(maxEpochs); known || len(all.epochs) != maxEpochs {
+		t.Errorf("%d epochs are left", len(all.epochs))
+	}
+}
+
+// A leader of an earlier release sends no timeline, so its entries must show the fork.
+func TestForkFromAnEarlierRelease(t *testing.T) {
+	n := newNode(t)
+	request := func(term uint64, entries ...*raft.Log) raft.AppendEntriesRequest {
+		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("old"), Addr: []byte("old")}
+		return raft.AppendEntriesRequest{RPCHeader: header, Leader: header.Addr, Term: term, Entries: entries, LeaderCommitIndex: 2}
+	}
+	first := &raft.Log{Index: 1, Term: 1}
+
+	resp, err := n.transport.inbox.append(request(1, first, &raft.Log{Index: 2, Term: 1}))
+	if err != nil || !resp.Success || !n.Follows() {
+		t.Fatalf("the first leader's entries: %+v, %v", resp, err)
+	}
+
+	resp, err = n.transport.inbox.append(request(2, first, &raft.Log{Index: 2, Term: 2}))
+	if err != nil || resp.Success || n.Follows() {
+		t.Errorf("a committed entry was replaced: %+v, %v", resp, err)
+	}
+}
+
+func FuzzTimeline(f *testing.F) {
+	f.Add([]byte("\x00\x01\x03\x02\x01\x01\x00\x02\x02\xac\x02"), uint64(2))
+
+	f.Fuzz(func(t *testing.T, encoded []byte, index uint64) {
+		decoded := decodeTimeline(encoded)
+		if again := decodeTimeline(decoded.encode()); !reflect.DeepEqual(again, decoded) {
+			t.Errorf("got %+v, want %+v", again, decoded)
+		}
+
+		other := decoded.since(index).with(&raft.Log{Index: index, Term: index})
+		if decoded.supersedes(other) && other.supersedes(decoded) {
+			t.Errorf("%+v and %+v supersede each other", decoded, other)
+		}
+	})
+}

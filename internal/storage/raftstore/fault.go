@@ -1,0 +1,148 @@
+package raftstore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/strongroom/strongroom/internal/storage/raftfix"
+)
+
+var errForked = errors.New("this node's data is from another history than the leader's, probably because a volume was reverted; it is waiting for the leader's data")
+
+// Fault returns why another node should lead if one can, or nil. It does not touch the disk.
+func (s *Store) Fault() error {
+	if s.raft.Forked() {
+		return errForked
+	}
+	return cmp.Or(s.disk.full.Load(), s.Damage(), s.disk.check(), s.home.stateFailure())
+}
+
+// Follows reports whether this node's state is undamaged, and known to be a prefix of the current leader's history.
+func (s *Store) Follows() bool { return s.home.stateDamage() == nil && s.raft.Follows() }
+
+// Damage returns what a read or Verify has found, until it is repaired.
+func (s *Store) Damage() error {
+	return cmp.Or(s.home.stateDamage(), s.logDamage(), s.logFiles().indexDamage())
+}
+
+// Repair is damage that this node no longer has.
+type Repair struct {
+	Damage error
+	At     time.Time
+}
+
+// LastRepair returns the latest Repair since Open, or nil.
+func (s *Store) LastRepair() *Repair { return s.home.repaired.Load() }
+
+func (h *home) recordRepair(damage error) {
+	h.repaired.Store(&Repair{damage, time.Now()})
+	h.logger.Warn("replaced a damaged file; check this node's disk", "damage", damage)
+}
+
+// stateDamage returns the damage that only another node's state repairs.
+func (h *home) stateDamage() error {
+	if s := h.current.Load(); s != nil {
+		return s.trouble.damage.Load()
+	}
+	return nil
+}
+
+// stateFailure returns an error while the state cannot be flushed, such as on a disk without inodes.
+func (h *home) stateFailure() error {
+	if s := h.current.Load(); s != nil {
+		return s.trouble.persistentFailure()
+	}
+	return nil
+}
+
+// logDamage returns the damage that repairLog repairs.
+func (s *Store) logDamage() error {
+	if log, ok := s.log.(*retryLog); ok {
+		return log.damage.Load()
+	}
+	return nil
+}
+
+// repairLog replaces a damaged manifest or log file, and needs no peer: once the state is durable, the log can be emptied.
+// The last file remains while writes continue, so it may take several calls.
+func (s *Store) repairLog() error {
+	damage := s.logDamage()
+	if damage == nil {
+		return nil
+	}
+
+	if err := s.home.rewriteManifest(); err != nil {
+		return err
+	}
+	if s.verifyLog() != nil {
+		if err := s.limit.purge(); err != nil {
+			return err
+		}
+		if err := s.verifyLog(); err != nil {
+			return err
+		}
+	}
+
+	s.home.recordRepair(damage)
+	s.log.(*retryLog).damage.Store(nil)
+	return nil
+}
+
+// isDamage reports whether a read has failed because of a file's content, or a bad sector.
+func isDamage(err error) bool {
+	if err == nil {
+		return false
+	}
+	return errors.Is(err, errCorrupt) || errors.Is(err, syscall.EIO) || pebble.IsCorruptionError(err)
+}
+
+// damagedFile names a file whose content is wrong.
+func damagedFile(path string, cause error) error {
+	return fmt.Errorf("%s is damaged: %w", path, cause)
+}
+
+// replica implements raftfix.State.
+type replica struct {
+	fsm  *fsm
+	log  logStore
+	disk *diskMonitor
+}
+
+func (r replica) Applied() uint64 { return r.fsm.applied.Load() }
+
+func (r replica) Save() error { return r.fsm.home.saveFork(r.log, r.Applied()) }
+
+func (r replica) Export() (io.ReadCloser, int64, error) {
+	s, err := r.fsm.home.acquire()
+	if err != nil {
+		return nil, 0, err
+	}
+	return r.fsm.home.export(s)
+}
+
+func (r replica) Report() raftfix.Report {
+	report := raftfix.Report{NeedsState: r.fsm.home.stateDamage() != nil}
+	if err := r.disk.full.Load(); err != nil {
+		report.Full = err.Error()
+	}
+	return report
+}
+
+// atomicError holds an error or nil.
+type atomicError struct{ value atomic.Pointer[error] }
+
+func (a *atomicError) Store(err error) { a.value.Store(&err) }
+
+func (a *atomicError) Load() error {
+	if err := a.value.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

@@ -1,0 +1,229 @@
+package raftstore_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
+)
+
+// TestRevertedDisks reverts all disks to random moments, even of histories that were abandoned before. Two nodes start and take
+// writes. The third must never serve older data, undo those writes, or lose its own. It takes the variables of TestSimulation.
+func TestRevertedDisks(t *testing.T) {
+	seed, more := simulationPlan(t)
+
+	runs, forks := 0, 0
+	defer func() { t.Logf("%d runs from seed %d, with %d forks", runs, seed, forks) }()
+
+	inBubble(t, func(t *testing.T) {
+		for ; more(runs) && !t.Failed(); runs++ {
+			forks += runReverts(t, seed+uint64(runs))
+		}
+	})
+
+	if forks == 0 && runs > 10 {
+		t.Error("no run had a fork")
+	}
+}
+
+func runReverts(t *testing.T, seed uint64) (forks int) {
+	s := newSimulation(seed, 3)
+	defer s.stop()
+	defer func() {
+		if t.Failed() {
+			s.history.fail("see above")
+		}
+		if err := s.history.report(seed); err != nil {
+			t.Error(err)
+		}
+	}()
+
+	if err := s.found(); err != nil {
+		t.Fatal(err)
+	}
+
+	voters := s.ids[:3]
+	images := map[raft.ServerID][]*vfs.MemFS{}
+	for range 3 {
+		for range 4 {
+			s.advance(t)
+			for _, id := range voters {
+				images[id] = append(images[id], cloneDisk(s.nodes[id].disk))
+			}
+		}
+
+		late, keepsRunning := s.nodes[oneOf(s.random, voters...)], s.oneIn(3)
+		reconnect := s.network.disturb(&disturbance{links: s.linksOf(late), kind: refused, percent: 100})
+		for _, id := range voters {
+			if n := s.nodes[id]; n != late || !keepsRunning {
+				n.stop()
+				n.disk = cloneDisk(oneOf(s.random, images[id]...))
+			}
+		}
+
+		time.Sleep(2 * time.Second) // a leader that keeps running loses its quorum
+		s.history.forget()
+		for _, id := range voters {
+			if n := s.nodes[id]; n.running.Load() == nil {
+				n.mustStart(t)
+			}
+		}
+		for range 1 + s.below(4) {
+			s.advance(t)
+		}
+
+		if forked := s.rejoin(t, late.running.Load(), reconnect); forked {
+			forks++
+		}
+	}
+	return forks
+}
+
+// cloneDisk is a volume snapshot: it has only what was synced.
+func cloneDisk(disk *vfs.MemFS) *vfs.MemFS { return disk.CrashClone(vfs.CrashCloneCfg{}) }
+
+// advance may change the leader or compact a log, and then writes.
+func (s *simulation) advance(t *testing.T) {
+	leader := s.awaitLeader(t)
+
+	switch s.below(3) { // a failure only changes the run
+	case 0:
+		_ = leader.guard.TransferLeadership(t.Context(), "")
+	case 1:
+		_ = s.nodes[oneOf(s.random, s.ids[:3]...)].running.Load().store.Snapshot(t.Context())
+	}
+	s.awaitLeader(t)
+}
+
+// rejoin reads from p while it gets in contact with the others. It reports whether p had data that they lack.
+func (s *simulation) rejoin(t *testing.T, p *simProcess, reconnect func()) (forked bool) {
+	before, savedBefore := mustContents(t, p.store), p.savedStates()
+	want := mustContents(t, s.leader().store)[register]
+	reconnect()
+
+	served := 0
+	for deadline := time.Now().Add(time.Minute); served < 10; time.Sleep(50 * ms) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%s serves no reads: %v", p.id, p.store.Fault())
+		}
+		if p.guard.VerifyLeader(t.Context()) != nil && p.guard.CatchUp(t.Context()) != nil {
+			continue
+		}
+
+		served++
+		if got := mustContents(t, p.store)[register]; got != want {
+			t.Fatalf("%s serves %v, want %v", p.id, got, want)
+		}
+	}
+
+	if err := s.converge(); err != nil {
+		t.Fatal(err)
+	}
+
+	lastWrite := before[register].value
+	if _, kept := mustContents(t, p.store)[lastWrite]; kept || lastWrite == "" {
+		return false
+	}
+	if slices.Equal(savedBefore, p.savedStates()) {
+		t.Fatalf("%s has lost the write %s without saving it", p.id, lastWrite)
+	}
+	return true
+}
+
+func mustContents(t *testing.T, store *raftstore.Store) map[string]storedValue {
+	t.Helper()
+	all, err := contents(store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// forkFollower leaves a stopped follower with writes that the others have lost. The last one is only in its log.
+func (s *simulation) forkFollower(t *testing.T, leader *simProcess) *simNode {
+	followers := s.followers(leader)
+	ahead, others := s.nodes[followers[0]], []*simNode{s.nodes[leader.id], s.nodes[followers[1]]}
+	images := []*vfs.MemFS{cloneDisk(others[0].disk), cloneDisk(others[1].disk)}
+
+	// The others will use the next term again.
+	if err := leader.guard.TransferLeadership(t.Context(), string(followers[1])); err != nil {
+		t.Fatal(err)
+	}
+	for range 5 {
+		leader = s.awaitLeader(t)
+	}
+
+	others[0].stop()
+	if err := s.put(leader, "last"); err != nil {
+		t.Fatal(err)
+	}
+	image := cloneDisk(ahead.disk)
+	others[1].stop()
+	ahead.stop()
+	ahead.disk = image
+
+	time.Sleep(time.Second) // for messages in flight
+	s.history.forget()
+	for i, n := range others {
+		n.disk = images[i]
+		n.mustStart(t)
+	}
+	s.awaitLeader(t)
+	return ahead
+}
+
+func TestSavedForkIncludesTheLog(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		n := s.forkFollower(t, leader)
+		n.mustStart(t)
+		p := n.running.Load()
+		s.rejoin(t, p, func() {})
+
+		// As docs/operations/data-mismatch.md describes.
+		lab := newSimulation(0, 1)
+		defer lab.stop()
+		reader := lab.nodes["a"]
+		if _, err := vfs.Clone(n.disk, reader.disk, "/node/"+p.savedStates()[0], "/node"); err != nil {
+			t.Fatal(err)
+		}
+		reader.recover(t, `[{"id": "a", "address": "a:1"}]`)
+
+		if _, found := mustContents(t, lab.awaitLeader(t).store)["last"]; !found {
+			t.Error("the saved data lacks the last acknowledged write")
+		}
+	})
+}
+
+// The node crashes before each write to its log or manifest, while it replaces its data.
+func TestCrashWhileAForkIsReplaced(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		n := s.forkFollower(t, leader)
+
+		images := make(chan *vfs.MemFS, 1000)
+		n.beforeRename = func() { images <- cloneDisk(n.disk) }
+		n.mustStart(t)
+		s.rejoin(t, n.running.Load(), func() {})
+		n.stop()
+		n.beforeRename = nil
+		close(images)
+
+		if len(images) < 5 {
+			t.Fatalf("only %d crashes", len(images))
+		}
+		for image := range images {
+			n.stop()
+			n.disk = image
+			n.mustStart(t)
+
+			p := n.running.Load()
+			s.rejoin(t, p, func() {})
+			if len(p.savedStates()) == 0 {
+				t.Fatalf("%s has no saved data", n.id)
+			}
+		}
+	})
+}

@@ -1,0 +1,219 @@
+package raftstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	// Verify pauses for verifyPause after each verifySlice bytes, so it reads at most 20 MiB per second.
+	verifySlice = 1 << 20
+	verifyPause = 50 * time.Millisecond
+
+	// reopenPause lets a flush or compaction finish, if it has changed the files already.
+	reopenPause    = 200 * time.Millisecond
+	reopenAttempts = 20
+)
+
+var errChanging = errors.New("raftstore: the state's files changed during every attempt to verify them")
+
+// Verify slowly reads and checks all files that a start needs. Damage returns what it has found, and a repair begins.
+// An error means that it could not check.
+func (s *Store) Verify() error {
+	st, err := s.home.acquire()
+	if err != nil {
+		return err
+	}
+	defer st.release()
+
+	if err := s.home.verifyState(st); isInconclusive(err) {
+		return err
+	} else if err != nil {
+		st.trouble.markDamaged(err)
+	}
+
+	if err := s.verifyLog(); isInconclusive(err) {
+		return err
+	} else if err != nil {
+		s.log.(*retryLog).markDamaged(err)
+	}
+	return s.logFiles().verifyIndex()
+}
+
+// isInconclusive reports whether err says nothing about a file.
+func isInconclusive(err error) bool {
+	causes := []error{storage.ErrClosed, errChanging, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
+// verifyLog checks the manifest and the log's entries.
+func (s *Store) verifyLog() error {
+	if s.logFiles() == nil {
+		return nil
+	}
+
+	if err := s.home.verifyManifest(); err != nil {
+		return damagedFile(s.home.path(manifestName), err)
+	}
+	return s.log.(*retryLog).verifySegments(s.home.slowFS())
+}
+
+func (h *home) verifyManifest() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	stored, err := (&home{fs: h.slowFS(), dir: h.dir}).readManifest()
+	if errors.Is(err, errCorrupt) { // its advice is for a node that cannot start
+		return errors.New("its checksum or content is wrong")
+	}
+	if err != nil {
+		return err
+	}
+
+	if stored.State != h.manifest.State || !reflect.DeepEqual(stored.Snapshot, h.manifest.Snapshot) {
+		return errors.New("it is not the one that this node wrote last")
+	}
+	return nil
+}
+
+func (h *home) verifyState(s *state) error {
+	fs, dir := h.slowFS(), h.path(s.name)
+
+	for _, name := range tableNames(s.db) {
+		path := fs.PathJoin(dir, name)
+		err := verifyTable(fs, path)
+		if err != nil && slices.Contains(tableNames(s.db), name) { // a compaction may have deleted it
+			return damagedFile(path, err)
+		}
+	}
+
+	// Only opening the directory checks Pebble's other files. That also fails if a flush or a compaction interferes.
+	for range reopenAttempts {
+		tables := tableNames(s.db)
+		err := verifyOpens(fs, dir, tables)
+		if err == nil || isInconclusive(err) {
+			return err
+		}
+
+		time.Sleep(reopenPause)
+		if s.trouble.jobs.Load() == 0 && slices.Equal(tables, tableNames(s.db)) {
+			return damagedFile(dir, err)
+		}
+	}
+	return errChanging
+}
+
+// tableNames returns the names of the files with db's data, in ascending order.
+func tableNames(db *pebble.DB) (names []string) {
+	levels, _ := db.SSTables() // fails only with options
+	for _, table := range slices.Concat(levels...) {
+		names = append(names, table.BackingSSTNum.String()+".sst")
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func verifyTable(fs vfs.FS, path string) error {
+	file, err := fs.Open(path)
+	if err != nil {
+		return err
+	}
+	readable, err := sstable.NewSimpleReadable(file)
+	if err != nil {
+		return errors.Join(err, file.Close())
+	}
+
+	opts := stateOptions(fs, hclog.NewNullLogger())
+	opts.EnsureDefaults()
+	table, err := sstable.NewReader(context.Background(), readable, opts.MakeReaderOptions())
+	if err != nil {
+		return errors.Join(err, readable.Close())
+	}
+	return errors.Join(table.ValidateBlockChecksums(), table.Close())
+}
+
+// verifyOpens opens a state a second time, without writing. Pebble takes a damaged end of its index for an interrupted write,
+// so the result must also have the right tables.
+func verifyOpens(fs vfs.FS, dir string, tables []string) error {
+	opts := stateOptions(fs, hclog.NewNullLogger())
+	opts.ReadOnly = true
+	opts.DisableTableStats = true
+
+	db, err := pebble.Open(dir, opts)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+
+	if !slices.Equal(tableNames(db), tables) {
+		return errors.New("its MANIFEST does not list the current tables")
+	}
+	return nil
+}
+
+// slowFS reads from the disk instead of the page cache, with pauses. It takes no locks.
+type slowFS struct {
+	vfs.FS
+	closing *atomic.Bool
+	read    atomic.Int64 // bytes since the last pause
+}
+
+func (h *home) slowFS() *slowFS { return &slowFS{FS: h.fs, closing: &h.closing} }
+
+// Lock implements vfs.FS.
+func (fs *slowFS) Lock(string) (io.Closer, error) { return io.NopCloser(nil), nil }
+
+// Open implements vfs.FS.
+func (fs *slowFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	if fs.closing.Load() {
+		return nil, storage.ErrClosed
+	}
+
+	file, err := fs.FS.Open(name, opts...)
+	if err != nil {
+		return nil, err
+	}
+
+	dropCache(file)
+	return slowFile{file, fs}, nil
+}
+
+type slowFile struct {
+	vfs.File
+	fs *slowFS
+}
+
+// ReadAt implements io.ReaderAt.
+func (f slowFile) ReadAt(b []byte, offset int64) (int, error) {
+	if f.fs.closing.Load() {
+		return 0, fmt.Errorf("verify: %w", storage.ErrClosed)
+	}
+
+	n, err := f.File.ReadAt(b, offset)
+
+	isUnused := !slices.ContainsFunc(b[:n], func(c byte) bool { return c != 0 }) // like most of a new log file, which costs no I/O
+	if isUnused {
+		return n, err
+	}
+
+	if read := f.fs.read.Add(int64(n)); read >= verifySlice {
+		f.fs.read.Store(0)
+		time.Sleep(verifyPause * time.Duration(read/verifySlice))
+	}
+	return n, err
+}
