@@ -118,7 +118,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	defer cancel()
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("restoring a snapshot", "id", snap.Meta.ID, "created", snap.Meta.Created, "cluster_id", snap.Meta.ClusterID)
-		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta); err != nil {
+		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta, snap.installation); err != nil {
 			return err
 		}
 		return m.Store.Restore(ctx, open, func(key string) bool { return isMembership(key) || !foreign && isKeyMaterial(key) })
@@ -165,6 +165,7 @@ type scannedSnapshot struct {
 	*snapshot.Checked
 	seal             seal.Config
 	keyring, rootKey []byte // encrypted
+	installation     []byte // see schedule.RecordRollback
 }
 
 func scanSnapshot(file *os.File) (snap scannedSnapshot, err error) {
@@ -174,6 +175,8 @@ func scanSnapshot(file *os.File) (snap scannedSnapshot, err error) {
 			snap.keyring = bytes.Clone(value)
 		case barrier.RootKeyPath:
 			snap.rootKey = bytes.Clone(value)
+		case schedule.InstallationKey:
+			snap.installation = bytes.Clone(value)
 		case member.SealPath:
 			if json.Unmarshal(value, &snap.seal) != nil {
 				return engine.Invalidf("the snapshot has no valid seal configuration; nothing was changed")

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -26,7 +28,15 @@ const (
 // archive is a snapshot that was received whole and checked, except for its sealed checksums.
 type archive struct {
 	*snapshot.Checked
-	file *os.File // unlinked, so it disappears with the process
+	file         *os.File // unlinked, so it disappears with the process
+	installation []byte   // see schedule.RecordRestore
+}
+
+func (a *archive) captureInstallation(key string, value []byte) error {
+	if key == schedule.InstallationKey {
+		a.installation = bytes.Clone(value)
+	}
+	return nil
 }
 
 // state returns the state stream from its beginning.
@@ -50,7 +60,7 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	}
 	a := &archive{file: file}
 	if err = os.Remove(file.Name()); err == nil {
-		a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir)
+		a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir, a.captureInstallation)
 	}
 	if err != nil {
 		file.Close()
@@ -59,7 +69,7 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	return a, nil
 }
 
-func checkSnapshot(s *spool, dir string) (*snapshot.Checked, error) {
+func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) error) (*snapshot.Checked, error) {
 	meta, _, err := snapshot.State(s)
 	if err != nil {
 		return nil, err
@@ -69,7 +79,7 @@ func checkSnapshot(s *spool, dir string) (*snapshot.Checked, error) {
 			meta.Size>>20, copies, diskReserve>>20)
 	}
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
-	checked, err := snapshot.Check(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), nil)
+	checked, err := snapshot.Scan(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), visit)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
 		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
 	}

@@ -182,7 +182,7 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 			if err := r.checkSeal(r.ctx, m, rec); err != nil {
 				return err
 			}
-			return schedule.RecordRestore(r.ctx, m.Store, a.Meta)
+			return schedule.RecordRestore(r.ctx, m.Store, a.Meta, a.installation)
 		})
 	}
 	if err != nil {

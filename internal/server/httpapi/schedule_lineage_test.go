@@ -86,6 +86,36 @@ func TestTestCopyNeverPausesRolledBackProduction(t *testing.T) {
 	wantSelected(t, bucket, "")
 }
 
+func TestSnapshotFromBeforeTheFirstBackupOfARestoredCluster(t *testing.T) {
+	t.Parallel()
+	lost, bucket := aloneWithKV(t), s3test.New(t)
+	for range 40 { // the restored clusters' indexes stay below this one's
+		lost.write("early")
+	}
+	lost.configure(bucketSchedule(bucket.Access))
+	archive := objectAt(bucket, lost.awaitBackup().LastURL)
+	lost.stop()
+
+	unreachable := bucket.Inject(s3test.Fault{Action: s3test.Block, Op: s3test.List})
+	var s scheduled
+	for i := range 2 {
+		s = scheduled{cluster(t, 1, quickElection)[0], lost.keys, lost.root}
+		s.restore(200, "", "snapshot", "", archive)
+		s.give(s.keys, "", 200, "now serves")
+		s.await("status", func(scheduleStatus) bool { return true })
+		archive = []byte(s.want(200, "", "GET", "sys/storage/raft/snapshot", s.root, ""))
+		if i == 0 {
+			s.want(204, "", "DELETE", autoPath+"config/r2", s.root, "")
+			s.stop()
+		}
+	}
+	unreachable.Release()
+	wantSelected(t, bucket, s.awaitBackup().LastURL)
+
+	s.restore(204, "", "snapshot", s.root, archive)
+	wantSelected(t, bucket, s.awaitBackup().LastURL)
+}
+
 func TestFullBucketAcceptsLowerRetain(t *testing.T) {
 	t.Parallel()
 	s, bucket := aloneWithKV(t), s3test.New(t)

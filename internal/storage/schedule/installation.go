@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -20,21 +21,49 @@ type installation struct {
 	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
 	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, it survives a rollback.
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+	// Ancestors has, by installation ID, the index up to which the snapshot that was restored last continues or supersedes it.
+	// The snapshot's writer cannot tell: until a schedule runs, a restored cluster still has the writer of another Raft log.
+	Ancestors map[string]uint64 `json:"ancestors,omitempty"`
 }
 
 func (i installation) equal(o installation) bool {
-	return i.ID == o.ID && i.Index == o.Index && i.Term == o.Term && i.Copy == o.Copy && maps.Equal(i.Supersedes, o.Supersedes)
+	return i.ID == o.ID && i.Index == o.Index && i.Term == o.Term && i.Copy == o.Copy &&
+		maps.Equal(i.Supersedes, o.Supersedes) && maps.Equal(i.Ancestors, o.Ancestors)
+}
+
+// restoredFrom returns the installation that begins with a snapshot. record is the snapshot's value of InstallationKey, or nil.
+func restoredFrom(meta snapshot.Meta, record []byte) installation {
+	i := installation{Index: meta.Index, Term: meta.Term, Copy: true}
+
+	var source installation
+	if err := json.Unmarshal(record, &source); err != nil {
+		return i // a restore must not depend on this record
+	}
+
+	i.Ancestors = mergeIndexes(source.Ancestors, source.Supersedes)
+	if source.ID != "" {
+		i.Ancestors[source.ID] = meta.Index
+	} else {
+		// The source never ran a schedule, so only the snapshot that it restored can be compared with stored ones.
+		i.Index, i.Term = source.Index, source.Term
+	}
+	return i
 }
 
 // RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
-func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta) error {
-	_, err := updateInstallation(ctx, raw, func(i *installation) { *i = installation{Index: meta.Index, Term: meta.Term, Copy: true} })
+// record is the snapshot's value of InstallationKey, or nil.
+func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta, record []byte) error {
+	_, err := updateInstallation(ctx, raw, func(i *installation) { *i = restoredFrom(meta, record) })
 	return err
 }
 
-// RecordRollback records in the unencrypted store that the running cluster is about to restore a snapshot.
-func RecordRollback(ctx context.Context, raw storage.Store, meta snapshot.Meta) error {
-	_, err := updateInstallation(ctx, raw, func(i *installation) { i.Index, i.Term = meta.Index, 0 })
+// RecordRollback is like RecordRestore, for a running cluster that is about to restore the snapshot.
+func RecordRollback(ctx context.Context, raw storage.Store, meta snapshot.Meta, record []byte) error {
+	restored := restoredFrom(meta, record)
+	_, err := updateInstallation(ctx, raw, func(i *installation) {
+		i.Index, i.Term = restored.Index, 0
+		i.Ancestors = restored.Ancestors
+	})
 	return err
 }
 

@@ -57,7 +57,7 @@ func (m *machine) Snapshot(ctx context.Context, w io.Writer) error {
 	index, err := m.store.Version(ctx, "index")
 	created := monday.Add(time.Duration(m.model.step)*time.Minute + m.skew)
 	m.last = savedState{snapshot.Meta{Index: index, Term: m.term, Created: created}, map[string][]byte{}, slices.Clone(m.data)}
-	for _, key := range []string{anchorKey, writerKey} {
+	for _, key := range []string{anchorKey, writerKey, InstallationKey} {
 		entry, getErr := m.store.Get(ctx, key)
 		m.last.records[key], err = entry.Value, errors.Join(err, getErr)
 	}
@@ -75,11 +75,13 @@ func (m *model) must(err error) {
 }
 
 // restore gives the records one version, as a real restore does.
-func (m *model) restore(to *machine, s savedState, record func(context.Context, storage.Store, snapshot.Meta) error) *machine {
-	m.must(record(m.t.Context(), to.store, s.meta))
+func (m *model) restore(to *machine, s savedState, record func(context.Context, storage.Store, snapshot.Meta, []byte) error) *machine {
+	m.must(record(m.t.Context(), to.store, s.meta, s.records[InstallationKey]))
 	m.must(transact(m.t.Context(), to.store, func(tx *storage.Tx) error {
 		for key, value := range s.records {
-			tx.Put(key, value)
+			if key != InstallationKey {
+				tx.Put(key, value)
+			}
 		}
 		return nil
 	}))
@@ -198,6 +200,83 @@ func TestWriterOfEarlierRelease(t *testing.T) {
 	if len(all) != 2 || all[1].WriterID != id || all[0].Installation() != id || !bytes.Contains(receipt, fmt.Appendf(nil, `"origin":{"writer":%q,"index":%d,`, id, index)) {
 		t.Errorf("%+v\n%s", all, receipt)
 	}
+}
+
+// newModel returns a model whose production cluster has stored some snapshots.
+func newModel(t *testing.T) *model {
+	m := &model{t: t, plan: Plan{Retain: 1, PathPrefix: t.TempDir(), FilePrefix: "p"}, snapshots: map[string]savedState{}}
+	m.production = m.newMachine()
+	m.backUpTimes(m.production, 5)
+	return m
+}
+
+func (m *model) backUpTimes(c *machine, times int) {
+	for range times {
+		m.step++
+		m.backUp(c)
+	}
+}
+
+// saveByHand takes a snapshot without a schedule.
+func (m *model) saveByHand(c *machine) savedState {
+	m.must(c.Snapshot(m.t.Context(), io.Discard))
+	return c.last
+}
+
+// wantSettled checks that production does not warn, and that a restore chooses its newest snapshot.
+func (m *model) wantSettled() {
+	m.t.Helper()
+	s, err := offsite.OpenDirectory(m.plan.PathPrefix).Select(m.t.Context(), offsite.Query{})
+	m.must(err)
+	if h := m.production.h; h.Rival != "" || s.WriterID != h.Writer || s.Index != m.backedUp.meta.Index {
+		m.t.Fatalf("a restore chooses %s, and production has %+v", s.Key, h)
+	}
+}
+
+// wantFork checks that production warns, and that a restore refuses to choose.
+func (m *model) wantFork() {
+	m.t.Helper()
+	s, err := offsite.OpenDirectory(m.plan.PathPrefix).Select(m.t.Context(), offsite.Query{})
+	if !errors.Is(err, offsite.ErrAmbiguous) || m.production.h.Rival == "" {
+		m.t.Fatalf("a restore chooses %q, %v, and production has %+v", s.Key, err, m.production.h)
+	}
+}
+
+// Such a snapshot has the writer of one Raft log, and the index of another.
+func TestSnapshotBetweenARestoreAndItsFirstBackup(t *testing.T) {
+	t.Run("rolled back to, twice", func(t *testing.T) {
+		m := newModel(t)
+		m.production = m.restore(m.newMachine(), m.backedUp, RecordRestore)
+		early := m.saveByHand(m.production)
+		m.backUp(m.production)
+
+		for range 2 {
+			early = m.saveByHand(m.restore(m.production, early, RecordRollback))
+			m.backUp(m.production)
+			m.wantSettled()
+		}
+	})
+
+	t.Run("restored", func(t *testing.T) {
+		m := newModel(t)
+		early := m.saveByHand(m.restore(m.newMachine(), m.backedUp, RecordRestore))
+
+		m.production = m.restore(m.newMachine(), early, RecordRestore)
+		m.backUp(m.production)
+		m.wantSettled()
+	})
+
+	t.Run("supersedes nothing that it lacks", func(t *testing.T) {
+		m := newModel(t)
+		old := m.backedUp
+		m.backUp(m.production)
+		m.production = m.restore(m.newMachine(), old, RecordRestore)
+		m.backUpTimes(m.production, 10)
+		early := m.saveByHand(m.restore(m.production, old, RecordRollback))
+
+		m.backUp(m.restore(m.production, early, RecordRollback))
+		m.wantFork()
+	})
 }
 
 func TestResumeSurvivesRollback(t *testing.T) {

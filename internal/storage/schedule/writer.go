@@ -104,16 +104,29 @@ func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i in
 		if i, err = ensureInstallation(ctx, raw, w); err != nil || offsite.InstallationOf(w.ID) == i.ID {
 			return err
 		}
-		if w.Parent = cmp.Or(w.ID, w.Parent); w.Parent != "" {
-			w.Index, w.Restored = i.Index, time.Now().UTC()
-			if parent := offsite.InstallationOf(w.Parent); parent != i.ID && i.Index != 0 {
-				w.Supersedes = mergeIndexes(w.Supersedes, map[string]uint64{parent: i.Index})
-			}
-		}
-		w.ID, w.Uploads, w.Supersedes = offsite.NewWriterID(i.ID), nil, mergeIndexes(w.Supersedes, i.Supersedes)
+
+		w = w.successor(i)
 		return storage.PutJSON(tx, writerKey, w)
 	})
 	return w, i, err
+}
+
+// successor returns a new writer of i, which continues from w's data.
+func (w writer) successor(i installation) writer {
+	next := writer{ID: offsite.NewWriterID(i.ID), Parent: cmp.Or(w.ID, w.Parent), Resumed: w.Resumed}
+	next.Supersedes = mergeIndexes(w.Supersedes, mergeIndexes(i.Supersedes, i.Ancestors))
+
+	if next.Parent != "" {
+		parent := offsite.InstallationOf(next.Parent)
+		next.Index = cmp.Or(i.Ancestors[parent], i.Index)
+		next.Restored = time.Now().UTC()
+		if next.Index > next.Supersedes[parent] {
+			next.Supersedes[parent] = next.Index
+		}
+	}
+
+	delete(next.Supersedes, i.ID)
+	return next
 }
 
 func updateWriter(ctx context.Context, store storage.Store, change func(*writer)) (w writer, err error) {
