@@ -126,6 +126,26 @@ func (c *Catalog) Rival(ctx context.Context, w Writer, l Listing) (string, error
 	return "", err
 }
 
+// SupersededUpTo returns the highest index of w's installation that another one has declared obsolete, or 0.
+func (c *Catalog) SupersededUpTo(ctx context.Context, w Writer, l Listing) (uint64, error) {
+	own := installation(l.Own(w))
+	var index uint64
+	for _, other := range l.otherInstallations(w) {
+		if len(own) > 0 && own.outlasts(other) {
+			continue // a restore ignores it, and its receipt may be archived
+		}
+
+		newest, err := c.withReceipt(ctx, other)
+		if err != nil {
+			return 0, err
+		}
+		if newest.Receipt != nil {
+			index = max(index, newest.Receipt.Supersedes[InstallationOf(w.ID)])
+		}
+	}
+	return index, nil
+}
+
 // RunningOriginal detects a test copy. It returns the newest snapshot of the installation that w was restored from, or nil.
 // That installation must not be a copy itself, must be past the index seen, and must still be in the restored snapshot's Raft term.
 // A cluster that has since lost power or quorum is in a later term.

@@ -31,6 +31,9 @@ func (l Listing) Own(w Writer) []Snapshot {
 	return filter(l.Snapshots, func(s Snapshot) bool { return w.Owns(s) && !s.Deleted() })
 }
 
+// Uploads returns all that writers have stored, valid or not.
+func (l Listing) Uploads() []Snapshot { return slices.Concat(l.Snapshots, l.Unverified, l.Lost) }
+
 // SplitExpired separates the valid snapshots that retention may have deleted on purpose.
 // Those are behind a delete marker, while a newer snapshot of the same writer and schedule is not.
 func (l Listing) SplitExpired() (current, expired []Snapshot) {

@@ -34,6 +34,15 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 	}
 	defer a.catalog.Close()
 	a.history = h
+
+	size, err = a.storeOnce(ctx, h, announce)
+	if errors.Is(err, errForked) {
+		return a.storeOnce(ctx, h, announce)
+	}
+	return size, err
+}
+
+func (a *attempt) storeOnce(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
 	if err := a.identify(ctx, h); err != nil {
 		return 0, err
 	}
@@ -48,17 +57,28 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 	if err != nil {
 		return size, err
 	}
-	if rival, err := a.catalog.Rival(ctx, a.writer, a.listing); err != nil {
+
+	rival, err := a.catalog.Rival(ctx, a.writer, a.listing)
+	if err != nil {
 		a.Logger.Warn("cannot check whether another copy of this cluster stores snapshots in the same place", "name", a.name, "error", err)
-	} else if h.Rival = rival; rival != "" {
-		a.Logger.Warn(h.warning(a.name))
+		return size, nil
 	}
-	return size, nil
+	h.Rival = rival
+	if rival == "" {
+		return size, nil
+	}
+
+	a.Logger.Warn(h.warning(a.name))
+	return size, a.checkSuperseded(ctx, a.listing.Snapshots[0].Index)
 }
 
 // uploadMakingRoom uploads a snapshot. After a failure it deletes snapshots, the least valuable first, and tries again.
 func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string) error) (size int64, err error) {
 	size, err = a.upload(ctx, announce)
+	if errors.Is(err, errForked) {
+		return size, err
+	}
+
 	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
 	steps := []pruning{routine}
 	if isFull(err) {
@@ -98,7 +118,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := a.checkSpace(upload.Size); err != nil {
 		return upload.Size, err
 	}
-	if err := recordUpload(ctx, a.Store, a.writer, upload.Index); err != nil {
+	if err := recordUpload(ctx, a.Store, upload); err != nil {
 		return 0, err
 	}
 	a.markExtra(upload.Created)

@@ -19,4 +19,9 @@ func TestStored(t *testing.T) {
 			Bucket: history{Writer: "607c1b40-1b0cb7b8", Seen: new(uint64(9)), Paused: true}},
 		&writer{ID: "607c1b40-1b0cb7b8", Parent: "3492dffd-d2ceb523", Index: 7, Restored: at, Uploads: map[string]uint64{"r2": 42}, Supersedes: map[string]uint64{"3492dffd": 7}},
 		&installation{ID: "607c1b40", Index: 7, Term: 3, Copy: true})
+
+	storagetest.Vectors(t, "../../../docs/format/bucket.md",
+		&writer{ID: "9f86d081-884c7d65", Uploads: map[string]uint64{"offsite": 42},
+			Ledgers: map[string]ledger{"offsite": {{Term: 3, Indexes: [2]uint64{42, 42}, Times: [2]int64{at.UnixMilli(), at.UnixMilli()}}}}},
+		&installation{ID: "9f86d081", Index: 7, Ancestors: map[string]uint64{"2c26b46b": 7}})
 }

@@ -3,7 +3,6 @@ package schedule
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 
@@ -28,7 +27,8 @@ func (h history) warning(name string) string {
 		return ""
 	}
 	return fmt.Sprintf("the snapshot was stored, but a restore would have to name it, because another copy of this cluster stored %s. "+
-		"If this cluster is the one to restore, stop the other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), name)
+		"If you reverted this cluster's volumes, that snapshot may have writes that the cluster has lost. "+
+		"If this cluster is the one to restore, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), name)
 }
 
 // identify lists the snapshots and sets the writer. It fails if this cluster turns out to be a test copy.
@@ -66,17 +66,13 @@ func (a *attempt) currentWriter(ctx context.Context) (w writer, i installation, 
 	if w, i, err = ensureWriter(ctx, a.Store, a.Raw()); err != nil {
 		return w, i, err
 	}
-	lastRestore, err := a.Store.Version(ctx, anchorKey)
-	if err != nil || !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return w.forgot(s, lastRestore) }) {
+
+	foreign, err := unrecorded(ctx, a.Store, a.listing.Uploads()...)
+	if err != nil || len(foreign) == 0 {
 		return w, i, err
 	}
-	a.Logger.Warn("some stored snapshots are newer than this cluster's last recorded upload, which can happen after a volume restore; those snapshots will not be deleted", "name", a.name)
-	remembered := slices.Max(append(slices.Collect(maps.Values(w.Uploads)), lastRestore))
-	if _, err := updateInstallation(ctx, a.Raw(), func(stored *installation) {
-		if stored.ID == i.ID { // otherwise another plan has already replaced it
-			*stored = installation{ID: offsite.NewID(), Index: remembered, Copy: true}
-		}
-	}); err != nil {
+
+	if err := a.fork(ctx, i.ID, foreign); err != nil {
 		return w, i, err
 	}
 	return ensureWriter(ctx, a.Store, a.Raw())

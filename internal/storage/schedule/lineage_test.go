@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -95,7 +93,7 @@ func (m *model) newMachine() *machine { return &machine{model: m, store: storage
 func (m *model) backUp(c *machine) {
 	ctx := m.t.Context()
 	m.must(ensureAnchor(ctx, c.store))
-	a := &attempt{name: "local", plan: m.plan, Config: Config{Host: testHost(c.store), Store: c.store, Source: c, Logger: hclog.NewNullLogger()}}
+	a := m.newAttempt(c)
 	before, url := m.list(), ""
 	_, err := a.store(ctx, &c.h, func(announced string) error { url = announced; return nil })
 	if c.h.Paused && c != m.production {

@@ -47,7 +47,7 @@ func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.archive = archiveOf(snapshot.Meta{Created: time.Now()})
+	f.archive = archiveOf(snapshot.Meta{Created: time.Now(), Index: uint64(f.taken)})
 	data := f.archive
 	if f.torn || f.failure != nil {
 		data = data[:len(data)-4]

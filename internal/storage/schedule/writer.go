@@ -27,6 +27,8 @@ type writer struct {
 	// Uploads maps each plan's name to the Raft index of its last started upload.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
+	// Ledgers identifies those uploads. An earlier release drops it whenever it writes this record, so it is never out of date.
+	Ledgers map[string]ledger `json:"ledgers,omitempty"`
 	// Supersedes is described at offsite.Writer. A restore takes it from the snapshot, and adds the installation's.
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
 	Resumed    []string          `json:"resumed,omitempty"` // the plans whose next attempt carries out a Resume
@@ -41,7 +43,7 @@ func (w writer) forPlan(clusterID, name string) offsite.Writer {
 	return out
 }
 
-// mergeIndexes returns a new map with the higher index of each installation in a and b.
+// mergeIndexes returns a new map with the higher index of each key in a and b.
 func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
 	merged := map[string]uint64{}
 	maps.Copy(merged, a)
@@ -56,12 +58,20 @@ func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
 	if s.WriterID != w.ID {
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}
-	for name, index := range w.Uploads {
+	for name := range w.Uploads {
 		if s.OfSchedule(name) {
-			return s.Index > index
+			return !w.ledger(name).has(s)
 		}
 	}
 	return true
+}
+
+// ledger returns the uploads of the plan called name. An earlier release recorded only the last index.
+func (w writer) ledger(name string) ledger {
+	if index, ok := w.Uploads[name]; ok && w.Ledgers[name] == nil {
+		return ledgerUpTo(index)
+	}
+	return w.Ledgers[name]
 }
 
 func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
@@ -140,18 +150,25 @@ func updateWriter(ctx context.Context, store storage.Store, change func(*writer)
 	return w, err
 }
 
-// recordUpload must commit before the upload begins. It records nothing if another plan has replaced the writer meanwhile.
-func recordUpload(ctx context.Context, store storage.Store, by offsite.Writer, index uint64) error {
-	_, err := updateWriter(ctx, store, func(w *writer) {
-		if w.ID != by.ID {
-			return
+// recordUpload must commit before the upload begins. It returns errForked if another plan has replaced the writer meanwhile.
+func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload) error {
+	return transact(ctx, store, func(tx *storage.Tx) error {
+		w, err := loadWriter(ctx, tx)
+		if err != nil {
+			return err
 		}
-		if w.Uploads == nil {
-			w.Uploads = map[string]uint64{}
+		if w.ID != u.Writer.ID {
+			return errForked
 		}
-		w.Uploads[by.Schedule] = max(w.Uploads[by.Schedule], index)
+
+		name := u.Writer.Schedule
+		if w.Ledgers == nil {
+			w.Ledgers = map[string]ledger{}
+		}
+		w.Ledgers[name] = w.ledger(name).add(u)
+		w.Uploads = mergeIndexes(w.Uploads, map[string]uint64{name: u.Index})
+		return storage.PutJSON(tx, writerKey, w)
 	})
-	return err
 }
 
 // transact runs do until its transaction commits without a conflict.

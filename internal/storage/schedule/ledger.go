@@ -1,0 +1,63 @@
+package schedule
+
+import (
+	"math"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
+
+// ledger records the uploads that one plan of a writer has started, oldest first. An index alone identifies no upload,
+// because a volume that was reverted or cloned uses indexes and terms again. So the ledger also has each snapshot's time.
+//
+// To stay small, it merges the older uploads of a Raft term into one span. A reverted cluster starts with an election,
+// so the uploads that it has forgotten lie between two spans.
+type ledger []span
+
+const (
+	// exactUploads are never merged. A clone that runs at the same time can upload between two of them.
+	exactUploads = 8
+	maxSpans     = 64
+)
+
+// span covers consecutive uploads. Its bounds are inclusive.
+type span struct {
+	Term    uint64    `json:"term"`
+	Indexes [2]uint64 `json:"indexes"`
+	Times   [2]int64  `json:"times"` // Unix milliseconds
+}
+
+// ledgerUpTo returns a ledger that has every upload up to index.
+func ledgerUpTo(index uint64) ledger {
+	return ledger{{Indexes: [2]uint64{0, index}, Times: [2]int64{0, math.MaxInt64}}}
+}
+
+func (l ledger) has(s offsite.Snapshot) bool {
+	created := s.Created.UnixMilli()
+	return slices.ContainsFunc(l, func(p span) bool {
+		return p.Indexes[0] <= s.Index && s.Index <= p.Indexes[1] && p.Times[0] <= created && created <= p.Times[1]
+	})
+}
+
+// add returns the ledger with u. Like append, it may modify l.
+func (l ledger) add(u offsite.Upload) ledger {
+	created := u.Created.UnixMilli()
+	l = append(l, span{Term: u.Term, Indexes: [2]uint64{u.Index, u.Index}, Times: [2]int64{created, created}})
+
+	if i := len(l) - exactUploads - 2; i >= 0 && l[i].Term == l[i+1].Term {
+		return l.mergeWithNext(i)
+	}
+	if len(l) > maxSpans {
+		return l.mergeWithNext(0)
+	}
+	return l
+}
+
+func (l ledger) mergeWithNext(i int) ledger {
+	a, b := l[i], l[i+1]
+	return slices.Replace(l, i, i+2, span{
+		Term:    b.Term,
+		Indexes: [2]uint64{min(a.Indexes[0], b.Indexes[0]), max(a.Indexes[1], b.Indexes[1])},
+		Times:   [2]int64{min(a.Times[0], b.Times[0]), max(a.Times[1], b.Times[1])},
+	})
+}
