@@ -209,6 +209,17 @@ func (r *rehearser) restore(ctx context.Context, t *trial, download bool) error 
 	return ctx.Err()
 }
 
+// requireRecorded fails if s only has the name of one of this cluster's snapshots.
+func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) error {
+	foreign, err := unrecorded(ctx, r.worker.Store, s)
+	if err != nil || len(foreign) == 0 {
+		return err
+	}
+
+	r.worker.forkSuspected.Store(true)
+	return unrestorableError{fmt.Errorf("a restore would choose %s, which was stored by a clone of this cluster, or before its volumes were reverted", s.URL)}
+}
+
 // choose returns the snapshot that a restore would use. The restore block goes first, because its cluster_id can resolve
 // a prefix that several clusters share.
 func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *trial) (offsite.Snapshot, error) {
@@ -221,6 +232,8 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *tri
 			err = unrestorableError{fmt.Errorf("%s no longer has the size that it had at upload", s.URL)}
 		case s.Deleted():
 			err = unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
+		default:
+			err = r.requireRecorded(ctx, s)
 		}
 		return s, err
 	}

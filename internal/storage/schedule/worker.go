@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/clocktick"
@@ -21,6 +22,9 @@ type worker struct {
 	requests  chan snapshotRequest
 	cancel    context.CancelFunc
 	done      chan struct{}
+
+	nextForkCheck time.Time   // zero at first, because a revert restarts the node
+	forkSuspected atomic.Bool // set by a rehearsal
 }
 
 // sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
@@ -87,7 +91,7 @@ func (w *worker) tick(ctx context.Context) error {
 	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
 		return w.update(ctx, func(*Status) {})
 	}
-	return nil
+	return w.watchForFork(ctx, st)
 }
 
 // snapshot runs one attempt and records its outcome.
@@ -129,6 +133,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 		return err
 	}
 	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
+	w.nextForkCheck = time.Now().Add(forkCheckEvery)
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
 	return w.prune(ctx, a)

@@ -1,0 +1,65 @@
+package schedule
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
+
+// runClone lets a copy of the store take one snapshot, and returns its URL.
+func runClone(t *testing.T, store storage.Store) string {
+	t.Helper()
+	clone := &fakeCluster{taken: 100}
+	clone.start(t, cloneStore(t, store))
+	defer clone.stop()
+
+	st, err := clone.scheduler.SnapshotNow(t.Context(), "local")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return st.LastURL
+}
+
+func TestIdlePlanNoticesAFork(t *testing.T) {
+	triggers := map[string]func(*testing.T, *fakeCluster, storage.Store){
+		"at its start": func(t *testing.T, c *fakeCluster, store storage.Store) {
+			c.stop()
+			c.start(t, store)
+		},
+		"within an hour": func(*testing.T, *fakeCluster, storage.Store) { time.Sleep(time.Hour) },
+		"in a rehearsal": func(t *testing.T, c *fakeCluster, _ storage.Store) {
+			if r := c.scheduler.Rehearse(t.Context(), "local", time.Minute); !r.Unrestorable() {
+				t.Errorf("the rehearsal accepts the clone's snapshot: %+v", r)
+			}
+		},
+	}
+	daily := func(p *Plan) { p.Interval = day }
+
+	for name, trigger := range triggers {
+		t.Run(name, func(t *testing.T) {
+			planned(t, daily, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
+				save(t, store, "other", Plan{Interval: day, Retain: 1, PathPrefix: dir + "-other", FilePrefix: "p"})
+				time.Sleep(time.Minute)
+				cloned := runClone(t, store)
+
+				trigger(t, c, store)
+				time.Sleep(5 * time.Second)
+
+				st := status()
+				if st.Bucket.Rival != cloned || !strings.Contains(st.LastError, "resume/local") {
+					t.Errorf("no warning: %+v", st)
+				}
+				if s, err := offsite.OpenDirectory(dir).Select(t.Context(), offsite.Query{}); !errors.Is(err, offsite.ErrAmbiguous) {
+					t.Errorf("a restore chooses %s, %v", s.Key, err)
+				}
+				if other, _, err := c.scheduler.Report(t.Context(), "other"); err != nil || other.Bucket.Writer != st.Bucket.Writer {
+					t.Errorf("the other plan has no snapshot of the new installation: %+v, %v", other.Status, err)
+				}
+			})
+		})
+	}
+}
