@@ -3,6 +3,8 @@ package schedule
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -184,4 +186,39 @@ func dropLedgers(ctx context.Context, store storage.Store) error {
 		delete(fields, "ledgers")
 		return storage.PutJSON(tx, writerKey, fields)
 	})
+}
+
+// Whatever preceded a revert, a restore gets production's newest snapshot, or is refused while production warns.
+func TestRandomReverts(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(10) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			m := newModel(t)
+			m.random = rand.New(rand.NewPCG(seed, 0))
+			var volumes []*machine
+
+			for range 15 {
+				volumes = append(volumes, m.clone(m.production))
+				switch m.random.IntN(6) {
+				case 0, 1:
+					m.production = m.clone(volumes[m.random.IntN(len(volumes))])
+					m.backUpElsewhere(m.production, m.random.IntN(3))
+				case 2:
+					m.restore(m.production, m.anySnapshot(), RecordRollback)
+				case 3:
+					m.production = m.restore(m.newMachine(), m.backedUp, RecordRestore)
+				case 4:
+					m.resume()
+					m.wantSettled()
+				}
+
+				m.backUpTimes(m.production, 1)
+				if m.production.h.Rival == "" {
+					m.wantSettled()
+				} else {
+					m.wantFork()
+				}
+			}
+		})
+	}
 }
