@@ -63,15 +63,42 @@ func (l *logFile) open() error {
 func (l *logFile) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	due := l.rotation.Bytes > 0 && l.size+int64(len(line)) > l.rotation.Bytes || l.rotation.Every > 0 && time.Since(l.opened) >= l.rotation.Every
-	if due && l.size > 0 && atomicfile.CheckRegular(l.path) == nil { // never rename /dev/stdout
+
+	// If the path cannot be opened, the old file gets this line, and the next line tries again.
+	reopenErr := l.reopenIfMoved()
+
+	isFull := l.rotation.Bytes > 0 && l.size+int64(len(line)) > l.rotation.Bytes
+	isOld := l.rotation.Every > 0 && time.Since(l.opened) >= l.rotation.Every
+	due := isFull || isOld
+	if due && reopenErr == nil && l.size > 0 && atomicfile.CheckRegular(l.path) == nil { // never rename /dev/stdout
 		if err := l.rotate(); err != nil {
 			fmt.Fprintln(os.Stderr, "log_file cannot be rotated:", err)
 		}
 	}
+
 	n, err := l.file.Write(line)
 	l.size += int64(n)
 	return n, err
+}
+
+// reopenIfMoved opens the path again if it no longer names the open file.
+func (l *logFile) reopenIfMoved() error {
+	current, err := l.file.Stat()
+	if errors.Is(err, os.ErrClosed) {
+		return err
+	}
+	if err == nil && !current.Mode().IsRegular() {
+		return nil // opening a pipe could block
+	}
+	if named, err := os.Stat(l.path); err == nil && os.SameFile(named, current) {
+		return nil
+	}
+
+	old := l.file
+	if err := l.open(); err != nil {
+		return err
+	}
+	return old.Close()
 }
 
 func (l *logFile) rotate() error {

@@ -71,3 +71,34 @@ func TestDeviceIsNotRotated(t *testing.T) {
 		t.Errorf("rotated: %v", entries)
 	}
 }
+
+func TestLostFileIsOpenedAgain(t *testing.T) {
+	for name, lose := range map[string]func(path string) error{
+		"moved":               func(path string) error { return os.Rename(path, path+".1") },
+		"deleted":             os.Remove,
+		"without a directory": func(path string) error { return os.RemoveAll(filepath.Dir(path)) },
+	} {
+		for _, rotation := range []Rotation{{}, {Bytes: 1}} {
+			dir := t.TempDir()
+			l, err := open(dir, "vault.log", rotation)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer l.Close()
+
+			l.Write([]byte("before\n"))
+			if err := lose(l.path); err != nil {
+				t.Fatal(err)
+			}
+			l.Write([]byte("meanwhile\n"))
+			if err := os.MkdirAll(dir, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			l.Write([]byte("after\n"))
+
+			if text, err := os.ReadFile(l.path); !strings.HasSuffix(string(text), "after\n") {
+				t.Errorf("%s, %+v: the file has %q: %v", name, rotation, text, err)
+			}
+		}
+	}
+}
