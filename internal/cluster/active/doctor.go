@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
@@ -20,7 +19,7 @@ import (
 
 // TestAudit tests this node's audit devices, unless they have written a record after since.
 func (s *Session) TestAudit(ctx context.Context, since time.Time) ([]audit.Health, error) {
-	devices, err := s.importer.audit.Devices(ctx, storage.Begin(s.store))
+	devices, err := s.AuditDevices(ctx)
 	return devices.Test(ctx, since), err
 }
 

@@ -37,3 +37,11 @@ func openJournal(ctx context.Context, c Config) (*audit.Journal, error) {
 func (s *Session) ScanAudit(ctx context.Context, r audit.ScanRequest) (audit.Scan, error) {
 	return s.importer.audit.Scan(ctx, storage.Begin(s.store), r)
 }
+
+// AuditDevices returns this node's audit devices, or nil if it has none.
+func (s *Session) AuditDevices(ctx context.Context) (*audit.Devices, error) {
+	return s.importer.audit.Devices(ctx, storage.Begin(s.store))
+}
+
+// IsAuditFailing reports whether the last write to every audit device failed. It does no I/O.
+func (s *Session) IsAuditFailing() bool { return s.importer.audit.IsFailing() }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -49,6 +50,9 @@ type device struct {
 	closed  bool
 
 	succeeded time.Time // start of the last write; zero if it failed
+	failure   error     // of the last write
+
+	checkFile atomic.Bool // see Log.ReleaseDeletedFiles
 
 	trouble trouble // the goroutine's
 }
@@ -184,6 +188,11 @@ func (h *handed) release() {
 func (d *device) run() {
 	defer close(d.ended)
 	for range d.wake {
+		checkFile := d.checkFile.Swap(false)
+		if f, ok := d.sink.(*file); ok && checkFile {
+			f.closeIfMoved()
+		}
+
 		runtime.Gosched() // after those that are about to submit: half the system calls under load (BenchmarkRecordFile)
 		for {
 			d.mu.Lock()
@@ -210,6 +219,7 @@ func (d *device) run() {
 			b.err = d.sink.write(b.records, b.ends, began.Add(d.settings.timeout))
 			d.trouble.note(d.logger, b.err)
 			d.mu.Lock()
+			d.failure = b.err
 			if d.began, d.succeeded = (time.Time{}), began; b.err != nil {
 				d.succeeded = time.Time{}
 			}

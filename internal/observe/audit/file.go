@@ -184,7 +184,24 @@ func (f *file) open() error {
 		return err
 	}
 	f.f, f.looked = opened, time.Now()
+	f.torn = f.plain && endsMidLine(f.path)
 	return nil
+}
+
+// endsMidLine reports whether the file ends with a partial record, as a full disk leaves it.
+func endsMidLine(path string) bool {
+	in, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer in.Close()
+
+	if _, err := in.Seek(-1, io.SeekEnd); err != nil {
+		return false // it is empty
+	}
+	var last [1]byte
+	_, err = in.Read(last[:])
+	return err == nil && last[0] != '\n'
 }
 
 // accept looks at the file that was opened.
@@ -267,11 +284,28 @@ func (f *file) look() {
 		return
 	}
 	f.looked = time.Now()
+
+	f.closeIfMoved()
+	if f.f == nil || f.rotateBytes == 0 {
+		return
+	}
+
+	if info, err := f.f.Stat(); err != nil || info.Size() < f.rotateBytes {
+		return
+	}
+	if err := os.Rename(f.path, f.path+".1"); err == nil {
+		f.drop()
+	}
+}
+
+func (f *file) closeIfMoved() {
+	if f.f == nil || !f.plain {
+		return
+	}
+
 	there, err := os.Stat(f.path)
 	mine, merr := f.f.Stat()
 	if err != nil || merr != nil || !os.SameFile(there, mine) {
-		f.drop()
-	} else if f.rotateBytes > 0 && mine.Size() >= f.rotateBytes && os.Rename(f.path, f.path+".1") == nil {
 		f.drop()
 	}
 }

@@ -472,3 +472,47 @@ func TestLessonAuditDevicesAreDeclaredInTheConfiguration(t *testing.T) {
 		t.Error("disabling nothing writes")
 	}
 }
+
+func TestPartialRecordOfAReopenedFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit.log")
+	must(t, os.WriteFile(path, []byte("part"), 0o600))
+	to, err := opened(t, Options{}, Spec{Type: "file", Options: map[string]string{"file_path": path}}, true)
+	must(t, err)
+
+	for range 2 {
+		to.reopen()
+		must(t, put(to, "whole"))
+	}
+	if got := fileText(t, path); got != "part\nwhole\nwhole\n" {
+		t.Errorf("the file holds %q", got)
+	}
+}
+
+func TestOversizedDatagramDoesNotPauseTheSocket(t *testing.T) {
+	collector, err := net.ListenPacket("udp", "127.0.0.1:0")
+	must(t, err)
+	defer collector.Close()
+	options := map[string]string{"socket_type": "udp", "address": collector.LocalAddr().String()}
+	to, err := opened(t, Options{}, Spec{Type: "socket", Options: options}, true)
+	must(t, err)
+
+	if err := put(to, strings.Repeat("x", 70_000)); !errors.Is(err, syscall.EMSGSIZE) {
+		t.Errorf("got %v", err)
+	}
+	must(t, put(to, "small"))
+}
+
+func TestIdleDeviceReleasesADeletedFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit.log")
+	l, err := Open([]Spec{{Path: "main", Type: "file", Options: map[string]string{"file_path": path}}}, Options{})
+	must(t, err)
+	defer l.Close()
+	handle := l.live["declared/main/"].sink.(*file).f
+
+	must(t, os.Remove(path))
+	l.ReleaseDeletedFiles()
+	poll.Until(t, "the file is closed", func() bool {
+		_, err := handle.Stat()
+		return errors.Is(err, os.ErrClosed)
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -77,6 +78,9 @@ func (s *socket) write(records []byte, ends []int, deadline time.Time) error {
 		}
 		if err = s.send(records, ends, deadline); err == nil {
 			return nil
+		}
+		if errors.Is(err, syscall.EMSGSIZE) {
+			return err // the socket works, so one client's record must not pause it
 		}
 		s.reopen()
 	}
