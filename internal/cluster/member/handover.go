@@ -3,6 +3,7 @@ package member
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,7 +12,8 @@ import (
 )
 
 const (
-	// candidateLimit is how long a handover waits for the first candidate. candidateGrace is how long it then waits for a better one.
+	// candidateLimit is how long a handover waits for a node's state. candidateGrace is how long it waits for a better
+	// candidate, once it has one without a fault.
 	candidateLimit = 500 * time.Millisecond
 	candidateGrace = 20 * time.Millisecond
 	// transferLimit bounds one attempt, because a transfer blocks writes.
@@ -33,24 +35,59 @@ func CanServe(st PeerState) bool { return CanLead(st) && !st.Sealed }
 // CanLead is like CanServe, but also accepts a sealed node.
 func CanLead(st PeerState) bool { return !st.Leaving }
 
-// HandOver transfers leadership to the voter with the newest log that satisfies fit, without waiting long for
+// Candidate is a voter that could take over.
+type Candidate struct {
+	PeerState
+	Fitness
+}
+
+// HandOver transfers leadership to the best voter that satisfies fit, even to one with a fault, without waiting long for
 // unresponsive nodes. It returns ErrNobodyElse if there is none, and ErrBehind if all of them lag.
 func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
-	if m.Port == nil {
-		return ErrNobodyElse
-	}
-	good, err := transferCandidates(ctx, m, fit)
+	candidates, err := m.findCandidates(ctx, fit, candidateLimit, candidateGrace)
 	if err != nil {
 		return err
 	}
-	if len(good) == 0 {
-		return ErrNobodyElse
+	return m.HandOverTo(ctx, nodeIDs(candidates))
+}
+
+// StepDown is HandOver for a leader that could stay. It refuses a successor with a fault, unless its own storage has one.
+func (m *Member) StepDown(ctx context.Context) error {
+	candidates, err := m.findCandidates(ctx, CanServe, candidateLimit, candidateGrace)
+	if err != nil {
+		return err
 	}
+
+	best := candidates[0]
+	if m.Store.Fault() == nil {
+		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fault != "" })
+	}
+	if len(candidates) == 0 {
+		return engine.Errorf(engine.Unavailable, "no healthy node can take over, so nothing was changed; node %s reports: %s", best.NodeID, best.Fault)
+	}
+	return m.HandOverTo(ctx, nodeIDs(candidates))
+}
+
+// HealthyCandidates returns all voters that have just shown that they could serve, newest log first.
+func (m *Member) HealthyCandidates(ctx context.Context) []Candidate {
+	candidates, _ := m.findCandidates(ctx, CanServe, candidateLimit, candidateLimit) // the error says why there are none
+	return slices.DeleteFunc(candidates, func(c Candidate) bool { return !c.Healthy })
+}
+
+func nodeIDs(candidates []Candidate) (ids []string) {
+	for _, c := range candidates {
+		ids = append(ids, c.NodeID)
+	}
+	return ids
+}
+
+// HandOverTo drains this node, and transfers leadership to the first of ids that accepts it.
+func (m *Member) HandOverTo(ctx context.Context, ids []string) error {
 	resume := func() {}
 	if m.drain != nil {
 		resume = m.drain(ctx)
 	}
-	if err := transferToFirst(ctx, m, good); err != nil {
+	if err := transferToFirst(ctx, m, ids); err != nil {
 		resume()
 		return err
 	}
@@ -77,19 +114,10 @@ func transferToFirst(ctx context.Context, m *Member, ids []string) error {
 
 // HandOverUnfit transfers leadership to a node that can serve requests, if there is one. A sealed or diverged leader calls it.
 func (m *Member) HandOverUnfit(ctx context.Context) {
-	if m.Port == nil {
-		return
-	}
-	for _, s := range m.OtherMembers() {
-		if !s.Voter {
-			continue
-		}
-		st, err := m.FetchPeerState(ctx, s.Address)
-		if err != nil || !CanServe(st) || !isCaughtUp(st, m.Store.Raft().LastIndex()) {
-			continue
-		}
-		m.logger.Info("this node is the leader but cannot serve requests; transferring leadership", "to", s.ID, "sealed", m.Barrier.Sealed())
-		if err := m.reads.TransferLeadership(ctx, s.ID); err == nil {
+	candidates, _ := m.findCandidates(ctx, CanServe, time.Second, candidateGrace) // without any, the caller tries again
+	for _, id := range nodeIDs(candidates) {
+		m.logger.Info("this node is the leader but cannot serve requests; transferring leadership", "to", id, "sealed", m.Barrier.Sealed())
+		if err := m.reads.TransferLeadership(ctx, id); err == nil {
 			return
 		}
 	}
@@ -98,49 +126,75 @@ func (m *Member) HandOverUnfit(ctx context.Context) {
 // isCaughtUp reports whether a node is close enough to the index last to take over quickly.
 func isCaughtUp(st PeerState, last uint64) bool { return st.LastIndex+lagLimit >= last }
 
-// transferCandidates returns the responding voters that are fit and near, newest log first.
-func transferCandidates(ctx context.Context, m *Member, fit func(PeerState) bool) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, candidateLimit)
+// findCandidates returns the voters that respond within limit, satisfy fit and are caught up: the healthiest first, and
+// then by newest log. It returns at least one, or ErrNobodyElse or ErrBehind.
+func (m *Member) findCandidates(ctx context.Context, fit func(PeerState) bool, limit, grace time.Duration) ([]Candidate, error) {
+	if m.Port == nil {
+		return nil, ErrNobodyElse
+	}
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	others := slices.DeleteFunc(m.OtherMembers(), func(s raftstore.Server) bool { return !s.Voter })
-	answers := make(chan PeerState, len(others))
-	for _, s := range others {
+
+	type result struct {
+		Candidate
+		err error
+	}
+	voters := slices.DeleteFunc(m.OtherMembers(), func(s raftstore.Server) bool { return !s.Voter })
+	results := make(chan result, len(voters))
+	for _, s := range voters {
 		go func() { // exits when ctx is done
-			st, err := m.FetchPeerState(ctx, s.Address)
-			if err != nil || st.NodeID != s.ID {
-				st = PeerState{Sealed: true, Leaving: true}
-			}
-			answers <- st
+			c, err := m.fetchCandidate(ctx, s, fit, limit)
+			results <- result{c, err}
 		}()
 	}
-	var good []PeerState
-	grace := make(<-chan time.Time)
+
+	var candidates []Candidate
+	var graceOver <-chan time.Time
+	whyNone := ErrNobodyElse
 collect:
-	for range others {
+	for range voters {
 		select {
-		case st := <-answers:
-			if !fit(st) {
+		case r := <-results:
+			if errors.Is(r.err, ErrBehind) {
+				whyNone = ErrBehind
+			}
+			if r.err != nil {
 				continue
 			}
-			if good = append(good, st); len(good) == 1 {
-				grace = time.After(candidateGrace)
+
+			candidates = append(candidates, r.Candidate)
+			if graceOver == nil && r.Fault == "" {
+				graceOver = time.After(grace)
 			}
-		case <-grace:
+		case <-graceOver:
 			break collect
 		case <-ctx.Done():
 			break collect
 		}
 	}
-	slices.SortStableFunc(good, func(a, b PeerState) int { return cmp.Compare(b.LastIndex, a.LastIndex) })
-	last := m.Store.Raft().LastIndex()
-	ids := make([]string, 0, len(good))
-	for _, st := range good {
-		if isCaughtUp(st, last) {
-			ids = append(ids, st.NodeID)
-		}
+	if len(candidates) == 0 {
+		return nil, whyNone
 	}
-	if len(good) > 0 && len(ids) == 0 {
-		return nil, ErrBehind
+
+	slices.SortStableFunc(candidates, func(a, b Candidate) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.LastIndex, a.LastIndex))
+	})
+	return candidates, nil
+}
+
+// fetchCandidate returns ErrNobodyElse or ErrBehind if s cannot take over.
+func (m *Member) fetchCandidate(ctx context.Context, s raftstore.Server, fit func(PeerState) bool, limit time.Duration) (Candidate, error) {
+	brief, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	st, err := m.FetchPeerState(brief, s.Address)
+	switch {
+	case err != nil, st.NodeID != s.ID, !fit(st):
+		return Candidate{}, ErrNobodyElse
+	case !isCaughtUp(st, m.Store.Raft().LastIndex()):
+		return Candidate{}, ErrBehind
+	case st.Sealed:
+		return Candidate{PeerState: st}, nil
 	}
-	return ids, nil
+	return Candidate{st, m.fetchFitness(ctx, s.Address)}, nil
 }

@@ -99,3 +99,17 @@ func TestSealedLeaderSkipsALaggingNode(t *testing.T) {
 		return !leads(leader)
 	})
 }
+
+// Like an earlier release, the follower reports no Fitness.
+func TestUncheckedNodeLeadsOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	leader, _ := leaderAndFollower(t)
+
+	poll.Until(t, "a step-down succeeds", func() bool {
+		if healthy := leader.HealthyCandidates(t.Context()); len(healthy) > 0 {
+			t.Fatalf("an unchecked node counts as healthy: %+v", healthy)
+		}
+		_ = leader.StepDown(t.Context()) // the outcome is checked below
+		return !leads(leader)
+	})
+}

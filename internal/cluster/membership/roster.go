@@ -54,7 +54,7 @@ func (r *Roster) Servers() ([]sys.Server, uint64, error) {
 
 // StepDown implements sys.Node. If no other node can lead, this one stays active without an error, as in Vault.
 func (r *Roster) StepDown(ctx context.Context) error {
-	err := r.node.Member().HandOver(ctx, member.CanServe)
+	err := r.node.Member().StepDown(ctx)
 	if errors.Is(err, member.ErrNobodyElse) {
 		r.logger.Warn("cannot step down, because no other node is unsealed; this node stays active", "node_id", r.id)
 		return nil
@@ -80,7 +80,7 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 			}
 		}
 
-		if err := m.HandOver(ctx, member.CanServe); err != nil {
+		if err := m.StepDown(ctx); err != nil {
 			return fmt.Errorf("node: the active node must transfer leadership before it can be removed: %w", err)
 		}
 		return storage.ErrNotLeader // the next active node does it

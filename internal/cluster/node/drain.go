@@ -13,6 +13,7 @@ var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and
 // HandOver prepares an active node to stop. It drains plugin calls, and then spends at most three seconds
 // transferring leadership, so that clients need not wait for an election. After a transfer, the node is a standby.
 func (n *Node) HandOver() (transferred bool) {
+	n.stopping.Store(true)
 	kvReads{n}.flush() // while the cluster still has a leader
 	m, s := n.member.Load(), n.session.Load()
 	if m == nil || s == nil {

@@ -49,6 +49,8 @@ type Config struct {
 	Session     active.Config     // Store, Node, Logger and Standby are filled in
 	History     *history.Recorder // nil: the node keeps no history
 	Logger      hclog.Logger
+
+	StorageFault func() error // replaces Store.Fault in tests
 }
 
 func (c Config) files() member.Files {
@@ -78,6 +80,7 @@ type Node struct {
 	founder *founder
 	checkup *checkup.Collector
 	compare *compare.Comparer
+	faults  *faultMonitor
 	forward http.Handler // serves what other nodes forward
 
 	member      atomic.Pointer[member.Member]
@@ -94,13 +97,15 @@ type Node struct {
 // flags are the conditions that any goroutine may set or read.
 type flags struct {
 	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
+	stopping          atomic.Bool // it must not be given leadership if another node can lead
 	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
 }
 
 // loopState is the state of the goroutine that owns the Session.
 type loopState struct {
-	changed chan struct{} // wakes the loop
-	retryAt time.Time     // when to try again to become active
+	changed    chan struct{} // wakes the loop
+	retryAt    time.Time     // when to try again to become active, or to record that
+	unrecorded bool          // a full disk kept the active node from recording its leadership
 
 	declaring stanzaRunner
 }
@@ -149,6 +154,7 @@ func New(config Config) *Node {
 		n.config.Session.History = clusterHistory{n}.report
 	}
 	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer})
+	n.faults = &faultMonitor{node: n, wake: make(chan struct{}, 1)}
 	n.compare = compare.New(n, config.NodeID, n.logger)
 	n.config.Session.Inspect.Doctor = n.checkup.Report
 	config.Session.Metrics.Watch(func(emit metrics.Emit) { n.checkup.EmitGauges(n.ctx, emit) })
@@ -198,6 +204,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(emergencyToken{n}.run)
 	}
 	n.Go(n.run)
+	n.Go(n.faults.run)
 	n.Go(n.checkup.Run)
 	n.Go(n.compare.Run)
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
@@ -305,6 +312,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
 		mux.Handle("POST "+checkup.Path, n.checkup)
+		mux.Handle("POST "+member.FitnessPath, n.faults)
 		mux.Handle("POST "+compare.Path, n.compare)
 		mux.Handle("POST "+auditScanPath, auditScan{n})
 		mux.Handle("POST "+kvReadsPath, kvReads{n})

@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -64,7 +66,16 @@ func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	case has && (!leads || !canServe):
 		n.endSession()
 	case !has && n.restoring.Load():
+	case has && n.unrecorded && time.Now().After(n.retryAt):
+		if err := n.recordLeadership(ctx, m); err != nil {
+			n.logger.Debug("cannot publish this node's address yet", "error", err)
+		}
+		n.retryAt = time.Now().Add(time.Second)
 	case !has && leads && canServe:
+		if n.faults.seeksSuccessor(m.Term()) {
+			n.faults.checkSoon()
+			return
+		}
 		if time.Now().Before(n.retryAt) {
 			return
 		}
@@ -102,7 +113,7 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	if err := restartTrackingAfterDowngrade(ctx, m); err != nil {
 		return err
 	}
-	if err := m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr); err != nil {
+	if err := n.recordLeadership(ctx, m); err != nil {
 		return err
 	}
 	s, err := active.Open(ctx, configForStore(n.config.Session, m.Barrier, false))
@@ -113,6 +124,19 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	n.declaring.start(n.ctx, n.config.Founding.Declared, m.Barrier, s, n.logger.Named("initialize"))
 	n.logger.Info("this node is active", "node_id", n.config.NodeID, "term", m.Term())
 	return nil
+}
+
+// recordLeadership publishes this node's address. A full disk only postpones that, so that the node can serve reads.
+func (n *Node) recordLeadership(ctx context.Context, m *member.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+
+	err := m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr)
+	n.unrecorded = err != nil
+	if errors.Is(err, syscall.ENOSPC) {
+		return m.VerifyLeader(ctx)
+	}
+	return err
 }
 
 func (n *Node) endSession() {

@@ -1,0 +1,279 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/disk"
+
+	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/observe/audit"
+)
+
+const (
+	faultCheckInterval = time.Second
+	// successorDelay is how long a successor must be healthy while the active node is not. Nodes that share a disk or an
+	// audit collector notice its failure and its recovery up to a second apart.
+	successorDelay = 1500 * time.Millisecond
+	// transferBackoff follows a failed transfer, because each attempt blocks writes.
+	transferBackoff = 5 * time.Second
+	// collectorBackoff is how long a node that resigned over its audit collector does not relieve a leader with the same
+	// fault. A collector that fails under load fails for whichever node leads.
+	collectorBackoff = 10 * time.Minute
+)
+
+// StorageFault returns why this node's storage makes it a bad leader, or nil.
+func (n *Node) StorageFault() error {
+	if n.config.StorageFault != nil {
+		return n.config.StorageFault()
+	}
+	if m := n.Member(); m != nil {
+		return m.Store.Fault()
+	}
+	return nil
+}
+
+// FaultWarning describes this node's fault in a sentence, or returns "". Anyone may read it, so it has no paths.
+func (n *Node) FaultWarning() string {
+	var problem string
+	switch storageErr, auditErr := n.StorageFault(), n.faults.auditFault(); {
+	case errors.Is(storageErr, syscall.ENOSPC):
+		problem = "the data disk is full"
+	case storageErr != nil:
+		problem = "the storage has a fault"
+	case audit.IsDiskFull(auditErr):
+		problem = "the audit file's disk is full"
+	case auditErr != nil:
+		problem = "no audit device works"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("On node %s, %s: see its log.", n.config.NodeID, problem)
+}
+
+// faultMonitor makes a leader that cannot store or audit hand over to a node that can. It has its own goroutine,
+// because an audit device may hang. It does no I/O while the node is healthy.
+type faultMonitor struct {
+	node *Node
+	wake chan struct{}
+
+	auditErr        atomic.Pointer[error]     // confirmed by a test record
+	keptTerm        atomic.Uint64             // the last term in which it found no successor
+	lostCollectorAt atomic.Pointer[time.Time] // see collectorBackoff
+
+	// Only run uses these.
+	hasAuditFile bool
+	healthySince map[string]time.Time // by possible successor
+	retryAt      time.Time
+	loggedAt     time.Time
+}
+
+func (f *faultMonitor) auditFault() error {
+	if err := f.auditErr.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (f *faultMonitor) fault() error { return cmp.Or(f.node.StorageFault(), f.auditFault()) }
+
+// seeksSuccessor reports whether the winner of term should not become active yet.
+func (f *faultMonitor) seeksSuccessor(term uint64) bool {
+	return f.fault() != nil && f.keptTerm.Load() != term
+}
+
+func (f *faultMonitor) checkSoon() {
+	select {
+	case f.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (f *faultMonitor) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-f.wake:
+		case <-clocktick.Next(faultCheckInterval):
+		}
+
+		if m := f.node.Member(); m != nil {
+			f.check(ctx, m)
+		}
+	}
+}
+
+func (f *faultMonitor) check(ctx context.Context, m *member.Member) {
+	n := f.node
+	canServe := !m.Barrier.Sealed() && !m.Diverged()
+	if canServe {
+		f.refreshAuditFault(ctx)
+	} else {
+		f.auditErr.Store(nil)
+	}
+
+	fault := f.fault()
+	if fault == nil {
+		f.healthySince = nil
+		return
+	}
+
+	n.config.Session.Audit.ReleaseDeletedFiles()
+	if time.Since(f.loggedAt) >= time.Minute { // logging also releases a deleted log_file
+		f.loggedAt = time.Now()
+		n.logger.Error("this node has a fault, so it leads only if no healthy node can", "error", fault)
+	}
+
+	term := m.Term()
+	if term == 0 || !canServe { // the node's loop replaces a leader that cannot serve
+		f.healthySince = nil
+		return
+	}
+
+	if transferred := f.resign(ctx, m, fault); !transferred {
+		f.keptTerm.Store(term)
+		n.Changed()
+	}
+}
+
+// refreshAuditFault probes the audit devices from their first failure until one works, even if no requests arrive.
+func (f *faultMonitor) refreshAuditFault(ctx context.Context) {
+	s := f.session()
+	if s == nil {
+		return
+	}
+	if f.auditFault() == nil && !s.IsAuditFailing() {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, member.ProbeTimeout)
+	defer cancel()
+	devices, err := s.AuditDevices(ctx)
+	if err != nil {
+		return // the next check tries again
+	}
+	files, _ := devices.Files()
+	f.hasAuditFile = len(files) > 0
+
+	fault := devices.Probe(ctx)
+	if fault != nil {
+		fault = devices.LastFailure() // nil for a device that is only slow
+	}
+	f.auditErr.Store(&fault)
+}
+
+func (f *faultMonitor) session() Session { return cmp.Or(f.node.Session(), f.node.Reader()) }
+
+// resign transfers leadership to a healthy node, if there is one.
+func (f *faultMonitor) resign(ctx context.Context, m *member.Member, fault error) (transferred bool) {
+	if time.Now().Before(f.retryAt) || f.node.restoring.Load() {
+		return false
+	}
+
+	lostCollector := errors.Is(fault, audit.ErrNotRecorded) && !f.hasAuditFile
+	successors := f.pollSuccessors(ctx, m, lostCollector)
+	if len(successors) == 0 {
+		return false
+	}
+
+	f.healthySince = nil
+	f.node.logger.Warn("transferring leadership, because this node has a fault", "error", fault)
+	if err := m.HandOverTo(ctx, successors); err != nil {
+		f.node.logger.Warn("cannot transfer leadership; trying again", "error", err)
+		f.retryAt = time.Now().Add(transferBackoff)
+		return false
+	}
+
+	if lostCollector {
+		f.lostCollectorAt.Store(new(time.Now()))
+	}
+	return true
+}
+
+// pollSuccessors returns the nodes that have been healthy for long enough. A new leader serves nobody yet, so it does not wait.
+func (f *faultMonitor) pollSuccessors(ctx context.Context, m *member.Member, lostCollector bool) (ids []string) {
+	began := time.Now()
+	isNewLeader := f.node.Session() == nil && f.keptTerm.Load() != m.Term()
+
+	healthySince := map[string]time.Time{}
+	for _, c := range m.HealthyCandidates(ctx) {
+		if lostCollector && c.LostCollector {
+			continue
+		}
+
+		since := cmp.Or(f.healthySince[c.NodeID], time.Now())
+		healthySince[c.NodeID] = since
+		if isNewLeader || began.Sub(since) >= successorDelay {
+			ids = append(ids, c.NodeID)
+		}
+	}
+
+	f.healthySince = healthySince
+	return ids
+}
+
+// ServeHTTP serves member.FitnessPath.
+func (f *faultMonitor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), member.ProbeTimeout)
+	defer cancel()
+
+	fitness := f.testFitness(ctx)
+	if at := f.lostCollectorAt.Load(); at != nil {
+		fitness.LostCollector = time.Since(*at) < collectorBackoff
+	}
+	member.WriteResponse(w, fitness)
+}
+
+func (f *faultMonitor) testFitness(ctx context.Context) member.Fitness {
+	if f.node.stopping.Load() { // or a successor with a fault would hand leadership back
+		return member.Fitness{Fault: "it is stopping"}
+	}
+	if err := f.node.StorageFault(); err != nil {
+		return member.Fitness{Fault: err.Error()}
+	}
+
+	var s Session // a node that has just been unsealed, or has stepped down, has none yet
+	err := wait.Until(ctx, member.ProbeTimeout/2, func() (bool, error) {
+		s = f.session()
+		return s != nil, nil
+	})
+	if err != nil {
+		return member.Fitness{}
+	}
+	devices, err := s.AuditDevices(ctx)
+	if err != nil {
+		return member.Fitness{}
+	}
+
+	if err := devices.Probe(ctx); err != nil {
+		return member.Fitness{Fault: err.Error()}
+	}
+
+	// Even on a full disk, a few test records fit into a file's last block.
+	if files, only := devices.Files(); only && !slices.ContainsFunc(files, canGrow) {
+		return member.Fitness{Fault: "the audit file's disk is full"}
+	}
+	return member.Fitness{Healthy: true}
+}
+
+// canGrow returns false if the file's disk is known to be full.
+func canGrow(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return true
+	}
+
+	usage, err := disk.Usage(path)
+	return err != nil || usage.Total == 0 || usage.Free >= 1<<20
+}
