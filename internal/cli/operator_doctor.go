@@ -78,10 +78,13 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
 	o.NoLeader, o.AuditFails = strings.Contains(text, "active cluster node not found"), strings.Contains(text, "no audit device could record")
 	o.Sealed = strings.Contains(text, "Vault is sealed") // behind a load balancer, the status may come from another node
+	o.FullDisk = findFullDisk(strings.Split(text, ". "))
+
 	status, err := fetchStatus(ctx, client)
 	if err != nil {
 		return
 	}
+	o.FullDisk = cmp.Or(findFullDisk(status.Warnings), o.FullDisk)
 	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
 	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal, SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal}
 	for _, s := range status.Seals {
@@ -89,6 +92,16 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})
 		}
 	}
+}
+
+// findFullDisk returns the sentence that reports a full disk, or "".
+func findFullDisk(sentences []string) string {
+	for _, s := range sentences {
+		if strings.Contains(s, "disk is full") {
+			return s
+		}
+	}
+	return ""
 }
 
 // formatReport prints each fix once. Fixes are not wrapped, so that they can be copied.

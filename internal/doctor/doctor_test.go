@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/shirou/gopsutil/v4/disk"
 )
 
 func healthy(nodes int) Facts {
@@ -51,6 +53,7 @@ func TestFindings(t *testing.T) {
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Differs = true }},
 		{"warning data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
+		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Local.StorageFault = "full" }},
 		{"warning node_address", 3, func(_ *Facts, m *Member) { m.Local.AddressWarning = "moved" }},
 		{"critical storage_volatile", 3, func(_ *Facts, m *Member) { m.Local.Volatile = true }},
 		{"critical seal_unhealthy", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Enrolled = false }},
@@ -172,6 +175,31 @@ func TestNamesStayOneShellWord(t *testing.T) {
 	for _, name := range []string{"r2", "a b", "it's", "a$(echo b)c", "a;b", "*", "a\nb"} {
 		if out, err := exec.Command("sh", "-c", "printf %s. "+quote(name)).Output(); err != nil || string(out) != name+"." {
 			t.Errorf("%q became %q: %v", name, out, err)
+		}
+	}
+}
+
+func TestDiskWarnsBeforeEviction(t *testing.T) {
+	const gib = 1 << 30
+	for _, c := range []struct {
+		total, free, freeInodes uint64
+		want                    Status
+	}{
+		{100, 16, 160_000, OK},
+		{100, 14, 160_000, Warning},
+		{100, 6, 160_000, Critical},
+		{100, 16, 140_000, Warning},
+		{100, 16, 60_000, Critical},
+		{1000, 100, 160_000, OK},
+		{1000, 65, 160_000, Warning},
+		{1000, 53, 160_000, Critical},
+	} {
+		usage := &disk.UsageStat{Total: c.total * gib, Free: c.free * gib, InodesTotal: 1_000_000, InodesFree: c.freeInodes}
+		if got := CheckDiskInUse(usage); got.Status != c.want {
+			t.Errorf("%+v: %+v", c, got)
+		}
+		if got := CheckDisk(usage); got.Status == Critical {
+			t.Errorf("%+v would fail diagnose: %+v", c, got)
 		}
 	}
 }

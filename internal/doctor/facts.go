@@ -63,6 +63,7 @@ type Local struct {
 	ConfigInvalid  bool          `json:"config_invalid"`
 	ConfigChanges  []string      `json:"config_changes"` // settings on disk that it has not applied
 	DataMissing    bool          `json:"data_missing"`   // its open files are no longer in the data directory
+	StorageFault   string        `json:"storage_fault"`  // why it should not lead
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
 	Disks          []Reading     `json:"disks"`

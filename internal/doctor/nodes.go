@@ -85,6 +85,8 @@ func (m Member) defect() string {
 	case l == nil:
 	case l.DataMissing:
 		return "has lost its data directory"
+	case l.StorageFault != "":
+		return "has a storage fault (" + l.StorageFault + ")"
 	case len(l.Audit) > 0 && !slices.ContainsFunc(l.Audit, func(d AuditDevice) bool { return d.Error == "" }):
 		return "cannot serve without a working audit device"
 	}

@@ -10,6 +10,7 @@ type Outage struct {
 	NoLeader, AuditFails, Denied   bool
 	Keys                           Keys      // zero if unknown
 	FailingSeals                   []Reading // of this node
+	FullDisk                       string    // the server's sentence about a full disk, or ""
 }
 
 // NeedsReport is the message for each question that an Outage says nothing about.
@@ -28,6 +29,8 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal", "This node stays sealed until one of its seals works")
 	case o.Sealed:
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address, "This node is sealed, and only an unsealed node has the whole report")
+	case o.NoLeader && o.FullDisk != "":
+		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
 	case o.NoLeader:
 		nodes.add(Critical, "no_leader", "vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md\n"+
 			"# If a node's log reports different data: "+dataRunbook,
@@ -39,6 +42,9 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Unknown, "permission_denied", "vault login", "Permission denied: the report needs a valid token with the read capability on sys/doctor")
 	default:
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
+	}
+	if o.FullDisk != "" {
+		r.Check(Resources).add(Critical, "disk_space", "df -h  # on every node; then free space, or enlarge the volume", "%s", o.FullDisk)
 	}
 	if o.Keys.Threshold > 0 && !o.Keys.Auto {
 		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active", "A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())

@@ -60,8 +60,30 @@ func CheckDisk(u *disk.UsageStat) Reading {
 		return Reading{u.Path, Critical, fmt.Sprintf("only %d inodes are free", u.InodesFree)}
 	case u.Free < lowDisk && u.UsedPercent > 50, u.UsedPercent > 95:
 		return Reading{u.Path, Warning, "only " + space}
+	case u.Free < evictionLimit(u.Total)+min(u.Total/10, 20<<30):
+		return Reading{u.Path, Warning, fmt.Sprintf("only %d MiB (%d%%) are free%s", u.Free>>20, 100*u.Free/u.Total, evictionNote)}
+	case u.InodesFree < evictionLimit(u.InodesTotal)+u.InodesTotal/10:
+		return Reading{u.Path, Warning, fmt.Sprintf("only %d of %d inodes are free%s", u.InodesFree, u.InodesTotal, evictionNote)}
 	}
 	return Reading{u.Path, OK, space}
+}
+
+const evictionNote = ", and K3s evicts pods at 5%"
+
+// evictionLimit returns the free bytes or inodes at which K3s evicts pods. Unlike df, it counts reserved blocks in the
+// total. The margins above the limit are capped, because a tenth of a large disk lasts long.
+func evictionLimit(total uint64) uint64 { return total / 20 }
+
+// CheckDiskInUse is CheckDisk for a running node, where an imminent eviction is critical. It would not prevent a start.
+func CheckDiskInUse(u *disk.UsageStat) Reading {
+	reading := CheckDisk(u)
+
+	lacksBytes := u.Free < evictionLimit(u.Total)+min(u.Total/50, 4<<30)
+	lacksInodes := u.InodesFree < evictionLimit(u.InodesTotal)+u.InodesTotal/50
+	if lacksBytes || lacksInodes {
+		reading.Status = Critical
+	}
+	return reading
 }
 
 // IsVolatile reports whether a file system loses its data on reboot.

@@ -12,7 +12,7 @@ import (
 
 func (s *running) checkupOptions() checkup.Options {
 	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(),
-		Certificates: s.checkCertificates, ConfigChanges: s.watchConfig()}
+		LogFile: s.config.Log.File, Certificates: s.checkCertificates, ConfigChanges: s.watchConfig()}
 }
 
 // checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.

@@ -37,6 +37,7 @@ type Options struct {
 	Dev       bool
 	Namespace string // in Kubernetes; "" on other machines
 	AuditFile string // see doctor.Facts
+	LogFile   string // a file, a directory or ""
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
 	// ConfigChanges names the settings on disk that the process has not applied. It may be nil.
@@ -48,6 +49,7 @@ type Node interface {
 	Member() *member.Member
 	Session() *active.Session
 	Reader() *active.Session
+	StorageFault() error
 }
 
 type Config struct {

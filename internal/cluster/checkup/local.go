@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -50,6 +51,9 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.SavedData = c.savedData(m)
+	if err := c.Node.StorageFault(); err != nil {
+		l.StorageFault = err.Error()
+	}
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
 		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
@@ -118,7 +122,7 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 	}
 }
 
-// checkAudit returns the directories of the audit files that work. Asking about another's disk could hang.
+// checkAudit returns the directories of the audit files that work, or only lack space. Asking about another's disk could hang.
 func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time.Time, l *doctor.Local) (dirs []string) {
 	s := cmp.Or(c.Node.Session(), c.Node.Reader())
 	if s == nil || c.Node.Session() == nil && !m.CaughtUp() {
@@ -130,7 +134,12 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 		d := doctor.AuditDevice{Path: h.Path, Unconfirmed: h.UDP}
 		if h.Err != nil {
 			d.Error = h.Err.Error()
-		} else if info, err := os.Stat(h.File); err == nil && info.Mode().IsRegular() {
+		}
+
+		if h.File != "" && audit.IsDiskFull(h.Err) {
+			d.Error = h.File + ": " + d.Error
+			dirs = append(dirs, filepath.Dir(h.File))
+		} else if h.Err == nil && isRegularFile(h.File) {
 			dirs = append(dirs, filepath.Dir(h.File))
 		}
 		l.Audit = append(l.Audit, d)
@@ -138,7 +147,27 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 	return dirs
 }
 
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// logDirectory returns the directory that log_file fills, or "". It follows no links, because /dev/stdout is one.
+func logDirectory(logFile string) string {
+	switch info, err := os.Lstat(logFile); {
+	case err != nil:
+	case info.IsDir():
+		return filepath.Clean(logFile)
+	case info.Mode().IsRegular():
+		return filepath.Dir(logFile)
+	}
+	return ""
+}
+
 func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Local) {
+	if dir := logDirectory(c.LogFile); dir != "" {
+		dirs = append(dirs, dir)
+	}
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.IdentityPath())
@@ -150,7 +179,7 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 			l.Disks = append(l.Disks, doctor.Reading{Name: dir, Status: doctor.Unknown, Text: err.Error()})
 			continue
 		}
-		l.Disks = append(l.Disks, doctor.CheckDisk(usage))
+		l.Disks = append(l.Disks, doctor.CheckDiskInUse(usage))
 		l.Volatile = l.Volatile || dir == c.Files.Path() && doctor.IsVolatile(usage)
 	}
 }
