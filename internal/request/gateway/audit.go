@@ -108,6 +108,10 @@ func (r *requestAudit) auditFailure(err error, text string) error {
 		return storage.ErrNotLeader
 	}
 	r.logger.Error("writing to the audit log failed, so a request was refused or its response was withheld", "error", err)
+
+	if audit.IsDiskFull(err) {
+		text += ". The audit file's disk is full" // without its path, because the caller may be anonymous
+	}
 	return &engine.Error{Kind: engine.Internal, Text: text}
 }
 

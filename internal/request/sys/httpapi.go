@@ -26,6 +26,8 @@ type Health struct {
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
 	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"Whether this standby knows which node is active. Set only on a standby."`
 
+	Warnings []string `json:"warnings,omitempty" help:"Set if this node's storage or audit devices fail. The status code does not change."`
+
 	// Vault Enterprise fields, constant here.
 	PerformanceStandby bool   `json:"performance_standby"`
 	PerformanceMode    string `json:"replication_performance_mode"`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"syscall"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/request/gateway"
@@ -51,6 +52,7 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 	if served.noEffect {
 		outcome, retry = "; nothing was written", ": try again"
 	}
+	isDiskFull := errors.Is(err, syscall.ENOSPC)
 	cancelled := errors.Is(err, context.Canceled)
 	switch e, ok := errors.AsType[*engine.Error](err); {
 	case ok && (e.Kind != engine.Internal || e.Text != ""):
@@ -64,7 +66,12 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 		if served.timedOut() || cancelled {
 			text = "the request timed out or was cancelled during the write"
 		}
+		if isDiskFull {
+			text = "a data disk is full"
+		}
 		return http.StatusInternalServerError, text + "; the write may or may not have been applied: read the current state before you retry"
+	case isDiskFull:
+		return http.StatusServiceUnavailable, err.Error() + outcome // it names the node and the directory
 	case errors.Is(err, barrier.ErrSealed):
 		return http.StatusServiceUnavailable, r.whySealed()
 	case errors.Is(err, storage.ErrBusy):

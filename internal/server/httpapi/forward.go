@@ -97,7 +97,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 		case f.node.Membership.Departure.Removed() && f.refuse(x): // this node was removed permanently
 			return true
 		}
-		if !x.wait(deadline) {
+		if !f.wait(x, deadline) {
 			return true
 		}
 	}
@@ -129,7 +129,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 		if ok && !leader.Self && pass(x, leader) {
 			return
 		}
-		if !x.wait(deadline) {
+		if !f.wait(x, deadline) {
 			return
 		}
 	}
@@ -153,7 +153,7 @@ func (x *exchange) redirect(leader member.Leader) bool {
 }
 
 // wait pauses before a retry. After the deadline, it responds with 503 and returns false.
-func (x *exchange) wait(deadline time.Time) bool {
+func (f *forwarder) wait(x *exchange, deadline time.Time) bool {
 	select {
 	case <-x.ctx.Done():
 	case <-time.After(retryWait):
@@ -166,7 +166,13 @@ func (x *exchange) wait(deadline time.Time) bool {
 	if x.repeated {
 		outcome = "the request may have taken effect; "
 	}
-	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: "+outcome+"check that a majority of the nodes are running and at least one is unsealed, then try again")
+
+	text := "local node not active but active cluster node not found: " + outcome +
+		"check that a majority of the nodes are running and at least one is unsealed, then try again"
+	if warning := f.node.FaultWarning(); warning != "" {
+		text += ". " + warning
+	}
+	writeErrors(x.w, http.StatusServiceUnavailable, text)
 	return false
 }
 

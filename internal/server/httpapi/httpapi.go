@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -299,6 +300,10 @@ func (h *Handler) dispatch(x *exchange) {
 			}
 			served, _ := errors.AsType[servedError](err)
 			x.repeated = !served.noEffect
+		}
+		if errors.Is(err, syscall.ENOSPC) && h.node.Member().VerifyLeader(x.ctx) == nil { // a retry would only come back here
+			h.respondError(x.w, x.id, err)
+			return
 		}
 		if !h.leaders.handOver(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
 			h.respondError(x.w, x.id, err)

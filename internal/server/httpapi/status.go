@@ -35,6 +35,9 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 	if text := s.node.Membership.Addresses.Warning(); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
+	if text := s.node.FaultWarning(); text != "" {
+		out.Warnings = append(out.Warnings, text)
+	}
 	addRestoreStatus(&out, s.node.Restorer.Status())
 	addSealHealth(&out, s.node.Unsealer.Report())
 	if st.Recovery {
@@ -109,6 +112,9 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 	}
 	if st.Initialized && !st.Sealed && !st.Active {
 		out.Connected = &healthy
+	}
+	if text := s.node.FaultWarning(); text != "" { // the code stays, or probes would cut off the reads that still work
+		out.Warnings = append(out.Warnings, text)
 	}
 	writeJSON(w, code, out)
 }

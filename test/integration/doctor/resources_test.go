@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -38,8 +39,19 @@ func TestAuditDevicesAndFullDisk(t *testing.T) {
 	must(t, os.Mkdir(dirs[1], 0o700))
 	s.passes(doctor.Audit)
 
+	must(t, os.RemoveAll(dirs[1]))
 	must(t, os.RemoveAll(dirs[0]))
+	s.finds(doctor.Nodes, doctor.Critical, "node_not_ready", "vault-0") // reported by its successor, vault-2
+
+	must(t, os.Truncate(dirs[2]+"/audit.log", 0))
+	if err := os.WriteFile(dirs[2]+"/filler", make([]byte, 81<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatal(err)
+	}
 	s.finds(doctor.Audit, doctor.Critical, "audit_failing", "active node")
+	s.finds(doctor.Resources, doctor.Critical, "disk_space", "audit file's disk is full")
+
+	must(t, os.Mkdir(dirs[0], 0o700))
+	s.finds(doctor.Resources, doctor.Critical, "disk_space", dirs[2])
 }
 
 func TestDevicesThatProveNothing(t *testing.T) {

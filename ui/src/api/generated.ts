@@ -2969,6 +2969,8 @@ export interface components {
             strongroom_version: string;
             /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
+            /** @description Set if this node's storage or audit devices fail. The status code does not change. */
+            warnings?: string[];
         };
         SysInitialized: {
             initialized: boolean;
