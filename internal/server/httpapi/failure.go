@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"syscall"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // servedError is an error of gateway.Serve.
@@ -52,7 +52,7 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 	if served.noEffect {
 		outcome, retry = "; nothing was written", ": try again"
 	}
-	isDiskFull := errors.Is(err, syscall.ENOSPC)
+	fullDisk, isDiskFull := errors.AsType[raftstore.FullDisk](err)
 	cancelled := errors.Is(err, context.Canceled)
 	switch e, ok := errors.AsType[*engine.Error](err); {
 	case ok && (e.Kind != engine.Internal || e.Text != ""):
@@ -67,11 +67,11 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 			text = "the request timed out or was cancelled during the write"
 		}
 		if isDiskFull {
-			text = "a data disk is full"
+			text = fullDisk.Error()
 		}
 		return http.StatusInternalServerError, text + "; the write may or may not have been applied: read the current state before you retry"
 	case isDiskFull:
-		return http.StatusServiceUnavailable, err.Error() + outcome // it names the node and the directory
+		return http.StatusServiceUnavailable, fullDisk.Error() + outcome
 	case errors.Is(err, barrier.ErrSealed):
 		return http.StatusServiceUnavailable, r.whySealed()
 	case errors.Is(err, storage.ErrBusy):

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 func TestFullDiskIsNamed(t *testing.T) {
@@ -47,7 +47,7 @@ func TestFullDiskIsNamed(t *testing.T) {
 type fullDiskEngine struct{}
 
 func (fullDiskEngine) Routes() (routes []engine.Route) {
-	full := fmt.Errorf("the disk of /data is full: %w", syscall.ENOSPC)
+	full := raftstore.FullDisk("the disk of /data is full")
 	for path, err := range map[string]error{
 		"refused":    full,
 		"not-leader": fmt.Errorf("%w: %w", storage.ErrNotLeader, full),
@@ -68,7 +68,7 @@ func TestFullDiskRefusesWrites(t *testing.T) {
 	p.unseal(shares)
 	p.want(204, "", "POST", "sys/mounts/full", root, `{"type":"full"}`)
 
-	p.want(503, "/data is full: no space left on device; nothing was written", "PUT", "full/refused", root, "{}")
+	p.want(503, "/data is full; nothing was written", "PUT", "full/refused", root, "{}")
 	p.want(503, "/data is full", "PUT", "full/not-leader", root, "{}")
-	p.want(500, "disk is full; the write may or may not", "PUT", "full/unknown", root, "{}")
+	p.want(500, "/data is full; the write may or may not", "PUT", "full/unknown", root, "{}")
 }

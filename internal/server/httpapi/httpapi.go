@@ -4,6 +4,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -301,7 +302,7 @@ func (h *Handler) dispatch(x *exchange) {
 			served, _ := errors.AsType[servedError](err)
 			x.repeated = !served.noEffect
 		}
-		if errors.Is(err, syscall.ENOSPC) && h.node.Member().VerifyLeader(x.ctx) == nil { // a retry would only come back here
+		if errors.Is(err, syscall.ENOSPC) && h.staysLeader(x.ctx) { // a retry would only come back here
 			h.respondError(x.w, x.id, err)
 			return
 		}
@@ -406,4 +407,13 @@ func authorize(x *exchange, s node.Session) error {
 		return err
 	}
 	return s.Authorize(x.ctx, req)
+}
+
+// staysLeader reports whether this node leads, or would if its followers had room.
+func (h *Handler) staysLeader(ctx context.Context) bool {
+	err := h.node.Member().VerifyLeader(ctx)
+	if errors.Is(err, syscall.ENOSPC) {
+		return h.node.StorageFault() == nil
+	}
+	return err == nil
 }

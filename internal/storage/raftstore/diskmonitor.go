@@ -144,15 +144,15 @@ func (d *diskMonitor) measure() {
 		return
 	}
 
-	d.full.Store(fullDisk(fmt.Sprintf("the disk of %s on node %s is full (%v): %d MiB are free, but writes need %d MiB; free some space, or enlarge the volume",
-		d.home.dir, d.nodeID, syscall.ENOSPC, usage.AvailBytes>>20, writeReserve>>20)))
+	d.full.Store(FullDisk(fmt.Sprintf("a disk is full (%v): %s on node %s has %d MiB free, but writes need %d MiB; free some space, or enlarge the volume",
+		syscall.ENOSPC, d.home.dir, d.nodeID, usage.AvailBytes>>20, writeReserve>>20)))
 }
 
-// fullDisk describes a disk without room, which may be another node's.
-type fullDisk string
+// FullDisk describes a disk without room, which may be another node's.
+type FullDisk string
 
-func (f fullDisk) Error() string { return string(f) }
-func (f fullDisk) Unwrap() error { return syscall.ENOSPC }
+func (f FullDisk) Error() string { return string(f) }
+func (f FullDisk) Unwrap() error { return syscall.ENOSPC }
 
 // watchSpace runs until ctx is done. It is apart from watchProgress, because a measurement can hang with the disk.
 func (d *diskMonitor) watchSpace(ctx context.Context) {
@@ -217,7 +217,7 @@ func findFullQuorum(p *peer) (full error) {
 		report, heard := p.raft.LastReport(m.ID)
 		switch {
 		case report.Full != "":
-			full = fullDisk(report.Full)
+			full = FullDisk(report.Full)
 		case m.ID == p.id, time.Since(heard) < reportMaxAge:
 			withRoom++
 		}
