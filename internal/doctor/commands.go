@@ -33,7 +33,8 @@ func (c commands) choose(m Member, pod, machine string) string {
 }
 
 func (c commands) start(m Member) string {
-	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom")
+	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom") +
+		"  # if its log reports corrupt data: " + damageRunbook
 }
 
 func (c commands) logs(m Member) string {

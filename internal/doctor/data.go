@@ -16,7 +16,7 @@ const (
 // because that is normal after a start and during an upgrade. describeComparison names it instead.
 func (f Facts) checkData(c *Check) {
 	cmd, active := f.commands(), f.active()
-	hasMismatch := slices.ContainsFunc(f.Members, func(m Member) bool { return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed })
+	hasMismatch := slices.ContainsFunc(f.Members, Member.hasMismatch)
 
 	for _, m := range f.Members {
 		switch {
@@ -36,7 +36,7 @@ func (f Facts) checkData(c *Check) {
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)
 		case m.savedData() != nil && !hasMismatch:
 			c.add(Warning, "data_copy_saved", keepArchive+cmd.download(m)+" &&\n"+cmd.deleteCopies(m),
-				"Node %s has a copy of its data from an earlier mismatch, which may have writes that the cluster lacks", m.ID)
+				"Node %s saved its data after a mismatch or a revert of volumes, and that copy may have writes that the cluster lacks", m.ID)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (f Facts) adviseDiverged(m Member) string {
 	if 2*othersUp <= voters {
 		return download + "\n" + rerun + "  # once you have started or added other voters, and they have caught up: until then, the quorum needs this node"
 	}
-	return download + " &&\n" + f.commands().replace(m)
+	return download + " &&\n" + f.commands().replace(m, m.savedData().Dir)
 }
 
 // describeComparison says whose data was compared, if checkData has no finding.
@@ -120,6 +120,8 @@ func (f Facts) describeComparison() string {
 	}
 	return "Their data was equal at the last comparison."
 }
+
+func (m Member) hasMismatch() bool { return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed }
 
 func (m Member) savedData() *SavedData {
 	if m.Local == nil {
@@ -172,12 +174,12 @@ func (c commands) deleteCopies(m Member) string {
 	return command
 }
 
-func (c commands) replace(m Member) string {
+func (c commands) replace(m Member, dir string) string {
 	return c.choose(m,
 		"kubectl delete pvc -n {ns} data-{node} --wait=false &&\n"+
 			"kubectl delete pod -n {ns} {node}  # then unseal the new pod",
 		"vault operator raft remove-peer "+quote(m.ID)+" &&\n"+
 			"ssh {node} sudo systemctl stop strongroom &&\n"+
-			"ssh {node} sudo find "+c.remoteWord(m.savedData().Dir)+" -mindepth 1 -delete &&\n"+
+			"ssh {node} sudo find "+c.remoteWord(dir)+" -mindepth 1 -delete &&\n"+
 			"ssh {node} sudo systemctl start strongroom  # then join and unseal it")
 }

@@ -15,7 +15,7 @@ func healthy(nodes int) Facts {
 	now := time.Now()
 	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Rehearsed: now}}}
 	for i := range nodes {
-		local := &Local{AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
+		local := &Local{Files: &Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
 		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,
 			Voter: true, WantsVote: true, Responds: true, Autopilot: OK, Local: local})
 	}
@@ -54,6 +54,11 @@ func TestFindings(t *testing.T) {
 		{"warning data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
 		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Local.StorageFault = "full" }},
+		{"critical data_damaged", 3, func(_ *Facts, m *Member) { m.Local.Files.Damage = "rot" }},
+		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Unverified = "running" }},
+		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Age = 25 * time.Hour }},
+		{"unknown node_not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files = nil }},
+		{"warning data_repaired", 3, func(_ *Facts, m *Member) { m.Local.Files.Repaired = "rot" }},
 		{"warning node_address", 3, func(_ *Facts, m *Member) { m.Local.AddressWarning = "moved" }},
 		{"critical storage_volatile", 3, func(_ *Facts, m *Member) { m.Local.Volatile = true }},
 		{"critical seal_unhealthy", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Enrolled = false }},
@@ -83,6 +88,25 @@ func TestFindings(t *testing.T) {
 		c.change(&f, &f.Members[1])
 		if r := Evaluate(f); codes(r) != c.want || (r.Status == OK) != (c.want == "") {
 			t.Errorf("got %s with %q, want %q", r.Status, codes(r), c.want)
+		}
+	}
+}
+
+func TestDamagedNodeIsDeletedOnlyBesideAHealthyQuorum(t *testing.T) {
+	for name, weaken := range map[string]func(*Facts){
+		"a single node":    func(f *Facts) { f.Members = f.Members[:1] },
+		"more damage":      func(f *Facts) { f.Members[1].Local.Files.Damage = "rot" },
+		"unverified files": func(f *Facts) { f.Members[1].Local.Files.Unverified = "running" },
+		"a sealed peer":    func(f *Facts) { f.Members[1].Sealed = true },
+		"a mismatch":       func(f *Facts) { f.Members[1].Data.Differs = true },
+		"saved data":       func(f *Facts) { f.Members[0].Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} },
+	} {
+		f := healthy(3)
+		f.Members[0].Local.Files.Damage = "rot"
+		weaken(&f)
+
+		if fix := Evaluate(f).Check(Power).Findings[0].Fix; strings.Contains(fix, "delete") {
+			t.Errorf("with %s, the advice is %q", name, fix)
 		}
 	}
 }

@@ -69,6 +69,7 @@ type Local struct {
 	Disks          []Reading     `json:"disks"`
 	Certificates   []Reading     `json:"certificates"`
 	SavedData      *SavedData    `json:"saved_data"`
+	Files          *Files        `json:"files"` // earlier releases omit it
 }
 
 // Reading is the state of one named thing.

@@ -40,6 +40,7 @@ func (f Facts) checkPower(c *Check) {
 	for _, m := range f.inspected(c) {
 		pending = pending || m.Local.SealChange
 		f.checkSeals(c, m)
+		f.checkFiles(c, m)
 		if m.Local.Volatile {
 			c.add(Critical, "storage_volatile", "vault operator raft snapshot save backup.snap  # then move the storage to a disk",
 				"Node %s keeps its data in memory", m.ID)
@@ -68,7 +69,7 @@ func (f Facts) checkPower(c *Check) {
 	if !f.Keys.Auto {
 		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
 	}
-	c.Summary = "Every node can unseal itself."
+	c.Summary = "Every node can unseal itself, and has verified its data files in the last day."
 }
 
 func (f Facts) checkSeals(c *Check, m Member) {

@@ -24,6 +24,7 @@ func (f Facts) checkResources(c *Check) {
 		c.add(Warning, "rotation_failing", repair, "The rotation of %s is failing or overdue", plural(n, "password"))
 	}
 	for _, m := range f.inspected(c) {
+		f.checkRepairs(c, m)
 		for _, d := range m.Local.Disks {
 			if d.Status != OK {
 				c.add(d.Status, "disk_space", cmd.run(m, "df -h "+quote(d.Name)+"  # then free space, or enlarge the volume"), "The disk of %s on node %s needs attention: %s", d.Name, m.ID, d.Text)

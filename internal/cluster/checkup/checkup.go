@@ -64,6 +64,7 @@ type Config struct {
 // Collector computes reports while Run runs. It is safe for concurrent use.
 type Collector struct {
 	Config
+	verifier *verifier
 	requests chan request
 	last     atomic.Pointer[result]
 }
@@ -81,7 +82,11 @@ type result struct {
 	session *active.Session
 }
 
-func New(c Config) *Collector { return &Collector{Config: c, requests: make(chan request)} }
+func New(config Config) *Collector {
+	c := &Collector{Config: config, requests: make(chan request)}
+	c.verifier = newVerifier(c.verifyFiles)
+	return c
+}
 
 // Run serves requests until ctx is done.
 func (c *Collector) Run(ctx context.Context) {

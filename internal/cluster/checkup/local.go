@@ -49,11 +49,9 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	var checks sync.WaitGroup
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
+	checks.Go(func() { l.Files = c.checkFiles(ctx, m, maxAge == 0) })
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.SavedData = c.savedData(m)
-	if err := c.Node.StorageFault(); err != nil {
-		l.StorageFault = err.Error()
-	}
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
 		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
@@ -65,6 +63,10 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 		}
 	}
 	checks.Wait()
+
+	if err := c.Node.StorageFault(); err != nil {
+		l.StorageFault = err.Error()
+	}
 	return l
 }
 

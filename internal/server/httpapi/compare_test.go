@@ -76,8 +76,13 @@ func (p *peer) corruptSecret(version uint64) {
 	}
 }
 
-// awaitNodesCheck polls the doctor through p, until the JSON of its check of the nodes contains text.
-func (p *peer) awaitNodesCheck(root, text string) (check doctor.Check) {
+func (p *peer) awaitNodesCheck(root, text string) doctor.Check {
+	p.t.Helper()
+	return p.awaitCheck(root, doctor.Nodes, text)
+}
+
+// awaitCheck polls the doctor through p, until the JSON of its report contains text. It returns the check called id.
+func (p *peer) awaitCheck(root, id, text string) (check doctor.Check) {
 	p.t.Helper()
 	poll.Within(p.t, poll.Timeout, func() error {
 		var out struct{ Data doctor.Report }
@@ -85,7 +90,7 @@ func (p *peer) awaitNodesCheck(root, text string) (check doctor.Check) {
 		if code != 200 || json.Unmarshal([]byte(body), &out) != nil || !strings.Contains(body, text) {
 			return fmt.Errorf("no %q: %d %s", text, code, body)
 		}
-		check = *out.Data.Check(doctor.Nodes)
+		check = *out.Data.Check(id)
 		return nil
 	})
 	return check

@@ -318,3 +318,33 @@ func BenchmarkGet(b *testing.B) {
 		}
 	})
 }
+
+// Two histories have rotated the key at the same index. A node that changes over must not write with its old key.
+func TestInvalidateAfterAnotherHistory(t *testing.T) {
+	ours, theirs := storage.NewMem(), storage.NewMem()
+	below := &struct{ storage.Store }{ours}
+	node, root := open(t, below)
+
+	for _, key := range []string{RootKeyPath, KeyringPath} {
+		entry, err := ours.Get(t.Context(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		put(t, theirs, key, string(entry.Value))
+	}
+	leader := New(theirs)
+	if err := leader.Unseal(t.Context(), root); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, b := range []*Barrier{node, leader} {
+		if _, err := b.Rotate(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	below.Store = theirs
+	node.Invalidate()
+	put(t, node, "key", "value")
+	get(t, leader, "key", "value")
+}

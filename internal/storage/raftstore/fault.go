@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -81,11 +82,13 @@ func (s *Store) repairLog() error {
 	if err := s.home.rewriteManifest(); err != nil {
 		return err
 	}
-	if s.verifyLog() != nil {
+
+	fs := s.home.slowFS(context.Background())
+	if s.verifyLog(fs) != nil {
 		if err := s.limit.purge(); err != nil {
 			return err
 		}
-		if err := s.verifyLog(); err != nil {
+		if err := s.verifyLog(fs); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -33,20 +32,21 @@ var errChanging = errors.New("raftstore: the state's files changed during every 
 
 // Verify slowly reads and checks all files that a start needs. Damage returns what it has found, and a repair begins.
 // An error means that it could not check.
-func (s *Store) Verify() error {
+func (s *Store) Verify(ctx context.Context) error {
+	fs := s.home.slowFS(ctx)
 	st, err := s.home.acquire()
 	if err != nil {
 		return err
 	}
 	defer st.release()
 
-	if err := s.home.verifyState(st); isInconclusive(err) {
+	if err := s.home.verifyState(fs, st); isInconclusive(err) {
 		return err
 	} else if err != nil {
 		st.trouble.markDamaged(err)
 	}
 
-	if err := s.verifyLog(); isInconclusive(err) {
+	if err := s.verifyLog(fs); isInconclusive(err) {
 		return err
 	} else if err != nil {
 		s.log.(*retryLog).markDamaged(err)
@@ -61,22 +61,22 @@ func isInconclusive(err error) bool {
 }
 
 // verifyLog checks the manifest and the log's entries.
-func (s *Store) verifyLog() error {
+func (s *Store) verifyLog(fs vfs.FS) error {
 	if s.logFiles() == nil {
 		return nil
 	}
 
-	if err := s.home.verifyManifest(); err != nil {
+	if err := s.home.verifyManifest(fs); err != nil {
 		return damagedFile(s.home.path(manifestName), err)
 	}
-	return s.log.(*retryLog).verifySegments(s.home.slowFS())
+	return s.log.(*retryLog).verifySegments(fs)
 }
 
-func (h *home) verifyManifest() error {
+func (h *home) verifyManifest(fs vfs.FS) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	stored, err := (&home{fs: h.slowFS(), dir: h.dir}).readManifest()
+	stored, err := (&home{fs: fs, dir: h.dir}).readManifest()
 	if errors.Is(err, errCorrupt) { // its advice is for a node that cannot start
 		return errors.New("its checksum or content is wrong")
 	}
@@ -90,8 +90,8 @@ func (h *home) verifyManifest() error {
 	return nil
 }
 
-func (h *home) verifyState(s *state) error {
-	fs, dir := h.slowFS(), h.path(s.name)
+func (h *home) verifyState(fs vfs.FS, s *state) error {
+	dir := h.path(s.name)
 
 	for _, name := range tableNames(s.db) {
 		path := fs.PathJoin(dir, name)
@@ -169,18 +169,20 @@ func verifyOpens(fs vfs.FS, dir string, tables []string) error {
 // slowFS reads from the disk instead of the page cache, with pauses. It takes no locks.
 type slowFS struct {
 	vfs.FS
-	closing *atomic.Bool
+	stopped func() bool
 	read    atomic.Int64 // bytes since the last pause
 }
 
-func (h *home) slowFS() *slowFS { return &slowFS{FS: h.fs, closing: &h.closing} }
+func (h *home) slowFS(ctx context.Context) *slowFS {
+	return &slowFS{FS: h.fs, stopped: func() bool { return h.closing.Load() || ctx.Err() != nil }}
+}
 
 // Lock implements vfs.FS.
 func (fs *slowFS) Lock(string) (io.Closer, error) { return io.NopCloser(nil), nil }
 
 // Open implements vfs.FS.
 func (fs *slowFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
-	if fs.closing.Load() {
+	if fs.stopped() {
 		return nil, storage.ErrClosed
 	}
 
@@ -200,8 +202,8 @@ type slowFile struct {
 
 // ReadAt implements io.ReaderAt.
 func (f slowFile) ReadAt(b []byte, offset int64) (int, error) {
-	if f.fs.closing.Load() {
-		return 0, fmt.Errorf("verify: %w", storage.ErrClosed)
+	if f.fs.stopped() {
+		return 0, storage.ErrClosed
 	}
 
 	n, err := f.File.ReadAt(b, offset)

@@ -63,7 +63,7 @@ func damageAndRepair(t *testing.T, nodes []*node, n *node, pattern string, damag
 
 	before, path := n.LastRepair(), largestFile(t, n, pattern)
 	noError(t, damage(path))
-	noError(t, n.Verify())
+	noError(t, n.Verify(t.Context()))
 
 	poll.Within(t, limit, func() error {
 		if n.LastRepair() == before {
@@ -75,7 +75,7 @@ func damageAndRepair(t *testing.T, nodes []*node, n *node, pattern string, damag
 		t.Errorf("the damage of %s is reported as: %v", path, found)
 	}
 
-	noError(t, n.Verify())
+	noError(t, n.Verify(t.Context()))
 	noError(t, n.Damage())
 }
 
@@ -118,7 +118,7 @@ func TestSingleNodeRepairsItsLog(t *testing.T) {
 	}
 
 	noError(t, overwriteAt(4000)(largestFile(t, n, "raft/wal-meta.db")))
-	noError(t, n.Verify())
+	noError(t, n.Verify(t.Context()))
 	if err := n.Damage(); err == nil || !strings.Contains(err.Error(), "wal-meta.db") {
 		t.Errorf("the damage of the log's index is reported as: %v", err)
 	}
@@ -168,7 +168,7 @@ func TestVerifyDuringWrites(t *testing.T) {
 	})
 
 	for {
-		_ = n.Verify() // with so many flushes, it may reach no result
+		_ = n.Verify(t.Context()) // with so many flushes, it may reach no result
 		noError(t, n.Damage())
 
 		select {

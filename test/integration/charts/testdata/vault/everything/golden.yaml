@@ -1015,7 +1015,7 @@ spec:
           expr: |-
             strongroom:findings:lasting{namespace="vault",statefulset="vault",code!="node_sealed"}
             unless (strongroom:findings:lasting{code="node_not_checked"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"data_mismatch|node_sealed|node_unreachable|version_mismatch"})
-            unless (strongroom:findings:lasting{code="node_not_ready"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"audit_failing|storage_missing"})
+            unless (strongroom:findings:lasting{code="node_not_ready"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"audit_failing|data_damaged|storage_missing"})
             unless (strongroom:findings:lasting{code="too_few_nodes"} and on () strongroom:findings:lasting{namespace="vault",statefulset="vault",code=~"node_sealed"})
             unless (strongroom:findings:lasting{code=~"backup_failing|backup_not_rehearsed"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupFailing"}[12m]))
             unless (strongroom:findings:lasting{code=~"backup_missing"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupMissing"}[12m]))

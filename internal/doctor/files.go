@@ -1,0 +1,76 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	damageRunbook = "docs/operations/nodes.md#a-file-is-damaged"
+
+	// fileNewsAge is how long a verification is valid, and a repair is reported.
+	fileNewsAge = 24 * time.Hour
+)
+
+// Files is the result of reading and checking a node's data files.
+type Files struct {
+	Dir        string        `json:"dir"`        // the node's data directory
+	Unverified string        `json:"unverified"` // why there is no result
+	Age        time.Duration `json:"age"`
+	Damage     string        `json:"damage"`
+	Repaired   string        `json:"repaired"` // the last damage that it no longer has
+	RepairAge  time.Duration `json:"repair_age"`
+}
+
+func (f Facts) checkFiles(c *Check, m Member) {
+	switch cmd, files := f.commands(), m.Local.Files; {
+	case m.Local.DataMissing: // has its own finding
+	case files == nil:
+		c.add(Unknown, "node_not_checked", cmd.upgrade(m), "Node %s does not verify its files, because it runs an earlier release", m.ID)
+	case files.Damage != "":
+		c.add(Critical, "data_damaged", f.adviseDamaged(m), "Node %s may not come back: %s", m.ID, files.Damage)
+	case files.Unverified != "":
+		c.add(Unknown, "not_checked", rerun, "Node %s has not verified its files: %s", m.ID, files.Unverified)
+	case files.Age > fileNewsAge:
+		c.add(Unknown, "not_checked", cmd.logs(m), "Node %s has not verified its files for %s", m.ID, duration(files.Age))
+	}
+}
+
+func (f Facts) checkRepairs(c *Check, m Member) {
+	if files := m.Local.Files; files != nil && files.Repaired != "" && files.RepairAge < fileNewsAge {
+		c.add(Warning, "data_repaired", "sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning expires after a day",
+			"Node %s has repaired itself, but its disk may be failing: %s", m.ID, files.Repaired)
+	}
+}
+
+// adviseDamaged replaces the node only if the other voters have verified data, and a quorum by themselves.
+func (f Facts) adviseDamaged(m Member) string {
+	const wait = "# Run the doctor again in a minute: a node repairs most damage by itself. If the finding remains:\n"
+
+	voters, healthy := 0, 0
+	for _, other := range f.Members {
+		if !other.Voter {
+			continue
+		}
+
+		voters++
+		if other.isHealthy() {
+			healthy++
+		}
+	}
+
+	hasOnlyCopy := m.savedData() != nil || slices.ContainsFunc(f.Members, Member.hasMismatch)
+	if 2*healthy > voters && !hasOnlyCopy {
+		return wait + f.commands().replace(m, m.Local.Files.Dir)
+	}
+	return wait + "vault operator raft snapshot save backup.snap  # do not restart this node; then follow " + damageRunbook
+}
+
+func (m Member) isHealthy() bool {
+	if m.Local == nil || m.Local.Files == nil {
+		return false
+	}
+
+	isVerified := m.Local.Files.Damage == "" && m.Local.Files.Unverified == ""
+	return isVerified && !m.Sealed && m.Autopilot == OK && m.defect() == ""
+}
