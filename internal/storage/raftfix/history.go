@@ -27,14 +27,26 @@ func readTimeline(log Log, snapshots raft.SnapshotStore) (timeline, error) {
 	if err != nil {
 		return timeline{}, err
 	}
-	last, err := log.LastIndex()
+	first, last, err := bounds(log)
 	if err != nil {
 		return timeline{}, err
 	}
 
 	t := snapshotTimeline(snapshot.Peers, position{snapshot.Index, snapshot.Term})
-	t.committed = t.last
 
+	// An earlier release recorded no timeline, but the log may still have the start of the snapshot's term.
+	if len(snapshot.Peers) == 0 && first > 0 && first <= snapshot.Index {
+		if earlier, err := (timeline{last: first - 1}).readUpTo(log, snapshot.Index); err == nil { // a start does not need these entries
+			t = earlier
+		}
+	}
+
+	t.committed = t.last
+	return t.readUpTo(log, last)
+}
+
+// readUpTo adds the log's entries up to last. It reads only a few of each term.
+func (t timeline) readUpTo(log Log, last uint64) (timeline, error) {
 	for t.last < last {
 		var entry raft.Log
 		if err := log.GetLog(t.last+1, &entry); err != nil {
@@ -42,6 +54,7 @@ func readTimeline(log Log, snapshots raft.SnapshotStore) (timeline, error) {
 		}
 		t = t.with(&entry)
 
+		var err error
 		sameTerm := sort.Search(int(last-entry.Index), func(i int) bool {
 			term, readErr := termAt(log, entry.Index+1+uint64(i))
 			err = cmp.Or(err, readErr)
@@ -77,6 +90,16 @@ func (h *history) current() timeline {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.currentLocked()
+}
+
+// forElection returns the timeline that voters compare. After a quorum recovery it is empty, so that only Raft's rule applies:
+// a survivor then counts its whole log as committed.
+func (h *history) forElection() timeline {
+	t := h.current()
+	if predatesRecovery(t.newest().term, h.raft.CurrentTerm()) {
+		return timeline{}
+	}
+	return t
 }
 
 func (h *history) currentLocked() timeline {

@@ -3,6 +3,7 @@ package raftfix
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 var (
 	errStopped      = errors.New("raftfix: this node is stopping")
+	errLeftOut      = errors.New("raftfix: the cluster has recovered its quorum without the sender")
 	errNotFollowing = errors.New("raftfix: this node stored the entries, but does not follow their leader")
 )
 
@@ -121,8 +123,13 @@ func deliver[Response any](in *inbox, rpc raft.RPC) (resp Response, err error) {
 // The fast path exists so that a follower's slow disk does not cost the leader its quorum. So if the main loop is busy, a follower
 // responds to its own term's heartbeat here. That changes nothing, and promises nothing: only entries commit or renew a lease.
 func (in *inbox) heartbeat(rpc raft.RPC) {
-	// A node that knows a leader may serve reads, so it must know of a fork first.
 	req := rpc.Command.(*raft.AppendEntriesRequest)
+	if in.wasLeftOut(req.RPCHeader, req.Term) {
+		rpc.Respond(nil, errLeftOut)
+		return
+	}
+
+	// A node that knows a leader may serve reads, so it must know of a fork first.
 	in.history.checkLeader(req.Term, decodeTimeline(req.Leader))
 
 	select {
@@ -140,6 +147,17 @@ func (in *inbox) heartbeat(rpc raft.RPC) {
 	case in.mainLoop <- rpc:
 	case <-in.stopped:
 	}
+}
+
+// wasLeftOut reports whether a quorum recovery has dropped the sender. Such nodes must not learn the new term:
+// they would elect a leader in a later one, which would replace this node's data.
+func (in *inbox) wasLeftOut(sender raft.RPCHeader, term uint64) bool {
+	if !predatesRecovery(term, in.raft.CurrentTerm()) {
+		return false
+	}
+
+	isSender := func(s raft.Server) bool { return s.ID == raft.ServerID(sender.ID) }
+	return !slices.ContainsFunc(in.raft.GetConfiguration().Configuration().Servers, isSender)
 }
 
 // confirmLeader passes a heartbeat to Raft in place of a leader's request, so that Raft still checks the term.
@@ -163,6 +181,10 @@ func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntries
 }
 
 func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesResponse, error) {
+	if in.wasLeftOut(req.RPCHeader, req.Term) {
+		return nil, errLeftOut
+	}
+
 	shown := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no more
 	if forked := in.history.checkLeader(req.Term, decodeTimeline(req.Leader), shown); forked {
 		return in.rejectFork(&req)

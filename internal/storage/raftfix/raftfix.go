@@ -21,6 +21,7 @@
 //	#661      a crash pairs a vote's term with the previous candidate        logStore.Set      TestCrashDuringAVote
 //	none      a deposed leader sends a mixture of two logs                   transport.check   TestDeposedLeaderSendsNothing
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice
+//	none      nodes that a recovery left out depose its leader               inbox.wasLeftOut  raftstore's TestLostNodesReturnAfterARecovery
 //	#503      a leader with a stalled disk keeps sending heartbeats          transport.check   raftstore's TestADiskThatHangsMovesTheLead
 //	#612      a leader waits forever to write to a failed pipeline           pipeline          TestFailedPipelineCloses
 //	#614      a leader whose writes fail is elected again                    Config.Unfit      raftstore's TestFailingLogWinsNoElection

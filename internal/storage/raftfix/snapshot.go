@@ -29,6 +29,11 @@ func (in *inbox) receive(rpc raft.RPC, req raft.InstallSnapshotRequest) {
 		rpc.Respond(r.Response, r.Error)
 	}()
 
+	if in.wasLeftOut(req.RPCHeader, req.Term) {
+		body.Close()
+		result <- raft.RPCResponse{Error: errLeftOut}
+		return
+	}
 	if term := in.raft.CurrentTerm(); req.Term < term { // Raft would reject it too, but only after it has filled the disk
 		body.Close()
 		result <- raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: term}}

@@ -137,7 +137,7 @@ func (t timeline) supersedes(other timeline) bool {
 	if t.includes(theirs) || other.includes(ours) { // this needs no clock
 		return ours.term > theirs.term
 	}
-	return ours.began > theirs.began
+	return theirs.began != 0 && ours.began > theirs.began
 }
 
 func (t timeline) includes(e epoch) bool {

@@ -33,14 +33,15 @@ func TestWhichHistorySupersedes(t *testing.T) {
 		newer, older timeline
 		want         bool
 	}{
-		"a prefix":                   {after(9, 9, epoch{6, 3, 200}), after(5, 5), false},
-		"two uncommitted ends":       {after(5, 9, epoch{6, 3, 300}), after(5, 9, epoch{6, 4, 200}), false},
-		"a longer first term":        {after(7, 7, epoch{6, 3, 200}), after(9, 9), true},
-		"the same, with a bad clock": {after(7, 7, epoch{6, 3, 1}), after(9, 9), true},
-		"a term that was used twice": {after(5, 7, epoch{6, 3, 300}), after(5, 7, epoch{6, 3, 200}), true},
-		"a higher term in the past":  {after(7, 7, epoch{6, 3, 300}), after(5, 9, epoch{6, 8, 200}), true},
-		"an unknown time":            {after(7, 7, epoch{6, 3, 300}), startingAt(position{7, 3}), false},
-		"an earlier release":         {after(7, 7), decodeTimeline([]byte("10.0.0.1:8201")), false},
+		"a prefix":                    {after(9, 9, epoch{6, 3, 200}), after(5, 5), false},
+		"two uncommitted ends":        {after(5, 9, epoch{6, 3, 300}), after(5, 9, epoch{6, 4, 200}), false},
+		"a longer first term":         {after(7, 7, epoch{6, 3, 200}), after(9, 9), true},
+		"the same, with a bad clock":  {after(7, 7, epoch{6, 3, 1}), after(9, 9), true},
+		"a term that was used twice":  {after(5, 7, epoch{6, 3, 300}), after(5, 7, epoch{6, 3, 200}), true},
+		"a higher term in the past":   {after(7, 7, epoch{6, 3, 300}), after(5, 9, epoch{6, 8, 200}), true},
+		"an unknown time":             {after(7, 7, epoch{6, 3, 300}), startingAt(position{7, 3}), false},
+		"a later term without a time": {after(9, 9), startingAt(position{7, 4}), false},
+		"an earlier release":          {after(7, 7), decodeTimeline([]byte("10.0.0.1:8201")), false},
 	} {
 		if got := c.newer.supersedes(c.older); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)

@@ -61,10 +61,10 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.inbox.mainLoop }
 // SetHeartbeatHandler ignores Raft's handler: see inbox.heartbeat.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// timeline returns this node's timeline.
-func (t *transport) timeline() timeline {
+// history waits until Raft has started.
+func (t *transport) history() *history {
 	<-t.started
-	return t.inbox.history.current()
+	return t.inbox.history
 }
 
 // check returns the timeline to send with a leader's request of that term, or an error if this node must not send one.
@@ -72,7 +72,7 @@ func (t *transport) timeline() timeline {
 // A deposed leader's goroutines keep reading the log while its successor rewrites it, so a request may mix the two logs. The term
 // rises before the log changes. If it has not risen after Raft built the request, the request is sound.
 func (t *transport) check(term uint64) (timeline, error) {
-	own := t.timeline()
+	own := t.history().current()
 	if t.inbox.raft.CurrentTerm() != term {
 		return timeline{}, errDeposed
 	}
@@ -188,7 +188,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 	}
 
 	// Predict the decision of inbox.vote.
-	switch own, voter := t.timeline(), decodeTimeline(resp.Addr); {
+	switch own, voter := t.history().forElection(), decodeTimeline(resp.Addr); {
 	case own.supersedes(voter):
 		resp.Granted = true
 	case voter.supersedes(own):
@@ -201,6 +201,6 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	own := *req // Raft shares req between goroutines
 	own.LeadershipTransfer = req.LeadershipTransfer && req.Term == t.inbox.transferTerm.Load()+1
-	own.Candidate = t.timeline().encode() // Raft reads it only if Addr is empty
+	own.Candidate = t.history().forElection().encode() // Raft reads it only if Addr is empty
 	return t.Transport.RequestVote(id, addr, &own, resp)
 }

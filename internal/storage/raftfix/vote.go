@@ -9,6 +9,10 @@ import (
 )
 
 func (in *inbox) preVote(req raft.RequestPreVoteRequest) (*raft.RequestPreVoteResponse, error) {
+	if in.wasLeftOut(req.RPCHeader, req.Term) {
+		return &raft.RequestPreVoteResponse{Term: req.Term}, nil
+	}
+
 	if err := in.expireLeader(); err != nil {
 		return nil, err
 	}
@@ -21,13 +25,17 @@ func (in *inbox) preVote(req raft.RequestPreVoteRequest) (*raft.RequestPreVoteRe
 		return nil, err
 	}
 
-	resp.Addr = in.history.current().encode() // the request has no spare field, so the candidate compares
+	resp.Addr = in.history.forElection().encode() // the request has no spare field, so the candidate compares
 	return resp, nil
 }
 
 // vote waits until a lease that this node granted before its restart has expired. A follower refuses votes while it has a leader,
 // but a restart forgets the leader.
 func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, error) {
+	if in.wasLeftOut(req.RPCHeader, req.Term) {
+		return &raft.RequestVoteResponse{Term: req.Term}, nil
+	}
+
 	time.Sleep(time.Until(in.votesFrom))
 
 	if err := in.expireLeader(); err != nil {
@@ -38,7 +46,7 @@ func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, e
 	}
 
 	// Terms of two histories say nothing about which is newer. An old disk must not undo what clients have done since.
-	switch own, theirs := in.history.current(), decodeTimeline(req.Candidate); {
+	switch own, theirs := in.history.forElection(), decodeTimeline(req.Candidate); {
 	case own.supersedes(theirs):
 		req.LastLogTerm = 0
 	case theirs.supersedes(own):

@@ -42,6 +42,18 @@ func MarkDamaged(s *Store) {
 	}
 }
 
+// DropTimeline rewrites a stopped node's manifest as an earlier release does.
+func DropTimeline(fsys vfs.FS) error {
+	h := &home{fs: fsys, dir: "/node"}
+	m, err := h.readManifest()
+	if err != nil {
+		return err
+	}
+
+	m.Snapshot.Peers = nil
+	return h.writeManifest(m)
+}
+
 // OpenSnapshot opens and closes the stream that Raft would send to a follower.
 func OpenSnapshot(s *Store) error {
 	_, stream, err := snapshots{s.home}.Open("")

@@ -50,7 +50,7 @@ func (h *home) recordRepair(damage error) {
 // stateDamage returns the damage that only another node's state repairs.
 func (h *home) stateDamage() error {
 	if s := h.current.Load(); s != nil {
-		return s.trouble.damage.Load()
+		return cmp.Or(s.trouble.damage.Load(), s.trouble.verified.Load())
 	}
 	return nil
 }
@@ -71,8 +71,8 @@ func (s *Store) logDamage() error {
 	return nil
 }
 
-// repairLog replaces a damaged manifest or log file, and needs no peer: once the state is durable, the log can be emptied.
-// The last file remains while writes continue, so it may take several calls.
+// repairLog replaces a damaged manifest, verdict or log file, and needs no peer: once the state is durable, the log can be emptied.
+// The last file remains while writes continue, so a follower then asks for a snapshot, which empties its log.
 func (s *Store) repairLog() error {
 	damage := s.logDamage()
 	if damage == nil {
@@ -84,15 +84,20 @@ func (s *Store) repairLog() error {
 	}
 
 	fs := s.home.slowFS(context.Background())
-	if s.verifyLog(fs) != nil {
-		if err := s.limit.purge(); err != nil {
-			return err
-		}
-		if err := s.verifyLog(fs); err != nil {
+	if s.home.verifyVerdict(fs) != nil {
+		if err := s.home.writeVerdict(s.Verdict()); err != nil {
 			return err
 		}
 	}
 
+	if s.verifyLog(fs) != nil {
+		if err := errors.Join(s.limit.purge(), s.verifyLog(fs)); err != nil {
+			s.home.purgeFailed.Store(true)
+			return err
+		}
+	}
+
+	s.home.purgeFailed.Store(false)
 	s.home.recordRepair(damage)
 	s.log.(*retryLog).damage.Store(nil)
 	return nil
@@ -131,7 +136,8 @@ func (r replica) Export() (io.ReadCloser, int64, error) {
 }
 
 func (r replica) Report() raftfix.Report {
-	report := raftfix.Report{NeedsState: r.fsm.home.stateDamage() != nil}
+	h := r.fsm.home
+	report := raftfix.Report{NeedsState: h.stateDamage() != nil || h.purgeFailed.Load()}
 	if err := r.disk.full.Load(); err != nil {
 		report.Full = err.Error()
 	}

@@ -101,6 +101,7 @@ func (f *fsm) halt(err error) {
 		return
 	}
 
+	f.home.current.Load().trouble.markDamaged(damage) // for good
 	f.paused.Store(damage)
 	f.advance(f.applied.Load()) // wakes those who wait
 }
@@ -122,10 +123,7 @@ func (f *fsm) apply(logs []*raft.Log, out []any) error {
 	last := f.applied.Load()
 	commit := func() error {
 		f.absent.reset()
-		if batch.Empty() { // entries whose checks did not hold; replayed, they do not again
-			if last > f.applied.Load() {
-				f.advance(last)
-			}
+		if last <= f.applied.Load() { // an entry whose checks failed counts too, or a copy of the state would seem to lag
 			return nil
 		}
 		if err := batch.Set(appliedKey, binary.BigEndian.AppendUint64(nil, last), nil); err != nil {

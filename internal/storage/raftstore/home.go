@@ -59,7 +59,8 @@ type home struct {
 	verdict atomic.Pointer[Verdict]
 	saving  sync.Mutex // held while a state is saved
 
-	repaired atomic.Pointer[Repair]
+	repaired    atomic.Pointer[Repair]
+	purgeFailed atomic.Bool // see repairLog
 
 	mu       sync.Mutex // guards what follows and changes of current
 	manifest manifest
@@ -199,6 +200,7 @@ func (h *home) switchTo(s *state, applied uint64, meta *raft.SnapshotMeta) error
 		h.recordRepair(damage)
 	}
 
+	h.purgeFailed.Store(false)
 	old := h.current.Swap(s)
 	old.drop = func() error { return h.fs.RemoveAll(h.path(old.name)) }
 	old.release()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -82,7 +81,7 @@ func (f *logFiles) write(change func() error) error {
 func (f *logFiles) indexPath() string { return filepath.Join(f.dir, metadb.FileName) }
 
 func (f *logFiles) readSum() (uint32, error) {
-	content, err := os.ReadFile(f.indexPath())
+	content, err := readUncached(f.indexPath())
 	return crc32.Checksum(content, castagnoli), err
 }
 

@@ -294,6 +294,7 @@ func (s *Store) Close() error {
 	_ = s.proposals.inflight.Acquire(ctx, maxInflight) // out of patience: their callers learn ErrUnknownOutcome
 	cancel()
 	s.stop()
+	_ = s.repairLog() // a last try, because a damaged log prevents the next start
 	ended := s.leadership.shutdown()
 	// A state that is being sent to a peer which takes nothing more must not hold
 	// Raft's end up.

@@ -174,3 +174,17 @@ func TestRepairWithoutTheThirdNode(t *testing.T) {
 		s.nodes[followers[1]].mustStart(t)
 	})
 }
+
+func TestRepairAfterAConflict(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		err := leader.store.Apply(t.Context(), storage.Batch{Checks: []storage.Check{{Key: "absent", Version: 2}}})
+		if !errors.Is(err, storage.ErrConflict) {
+			t.Fatal(err)
+		}
+
+		p := s.nodes[s.followers(leader)[0]].running.Load()
+		raftstore.MarkDamaged(p.store)
+		time.Sleep(5 * time.Second)
+		noError(t, p.guard.CatchUp(t.Context()))
+	})
+}

@@ -2,6 +2,7 @@ package raftstore_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -157,6 +158,7 @@ func (s *simulation) forkFollower(t *testing.T, leader *simProcess) *simNode {
 		leader = s.awaitLeader(t)
 	}
 
+	noError(t, ahead.running.Load().store.Snapshot(t.Context()))
 	others[0].stop()
 	if err := s.put(leader, "last"); err != nil {
 		t.Fatal(err)
@@ -225,5 +227,59 @@ func TestCrashWhileAForkIsReplaced(t *testing.T) {
 				t.Fatalf("%s has no saved data", n.id)
 			}
 		}
+	})
+}
+
+func TestForkOnAVolumeOfAnEarlierRelease(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, _ *simProcess) {
+		s.trailingLogs = 10_000
+		for _, n := range s.nodes {
+			n.stop()
+			n.mustStart(t)
+		}
+
+		n := s.forkFollower(t, s.awaitLeader(t))
+		noError(t, raftstore.DropTimeline(n.disk))
+		for range 10 {
+			s.awaitLeader(t) // until the logs seem to match
+		}
+
+		n.mustStart(t)
+		s.rejoin(t, n.running.Load(), func() {})
+	})
+}
+
+func TestForkThatLacksATable(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		n := s.forkFollower(t, leader)
+		reconnect := s.network.disturb(&disturbance{links: s.linksOf(n), kind: refused, percent: 100})
+		n.mustStart(t)
+		p := n.running.Load()
+		mustContents(t, p.store) // opens the tables
+
+		const dir = "/node/state-000001/"
+		names, err := n.disk.List(dir)
+		noError(t, err)
+		table := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
+		noError(t, n.disk.Remove(dir+names[table]))
+
+		noError(t, p.store.Verify(t.Context()))
+		s.rejoin(t, p, reconnect)
+	})
+}
+
+func TestLostNodesReturnAfterARecovery(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, _ *simProcess) {
+		for _, n := range s.nodes {
+			n.stop()
+		}
+		s.nodes["a"].recover(t, `[{"id": "a", "address": "a:1"}]`)
+		s.awaitLeader(t) // writes
+
+		s.nodes["b"].mustStart(t)
+		s.nodes["c"].mustStart(t)
+		time.Sleep(20 * time.Second)
+		s.nodes["b"].stop()
+		s.nodes["c"].stop()
 	})
 }

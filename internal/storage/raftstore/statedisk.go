@@ -24,9 +24,10 @@ const (
 
 // trouble is what background work on a state has run into, such as a full disk.
 type trouble struct {
-	logger hclog.Logger
-	damage atomicError
-	jobs   atomic.Int64 // flushes and compactions in progress
+	logger   hclog.Logger
+	damage   atomicError  // found by a read
+	verified atomicError  // found by the last Verify, so that a passing I/O error does not last
+	jobs     atomic.Int64 // flushes and compactions in progress
 
 	mu     sync.Mutex
 	fresh  bool // since the last pause
@@ -55,8 +56,12 @@ func (t *trouble) listener() *pebble.EventListener {
 func (t *trouble) markDamaged(err error) {
 	if t.damage.Load() == nil {
 		t.damage.Store(err)
-		t.logger.Error("a file is damaged; this node needs another node's data; run 'vault operator doctor'", "error", err)
+		t.logDamage(err)
 	}
+}
+
+func (t *trouble) logDamage(err error) {
+	t.logger.Error("a file is damaged; this node needs another node's data; run 'vault operator doctor'", "error", err)
 }
 
 func (t *trouble) setStalled(since time.Time) {

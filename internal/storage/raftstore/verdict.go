@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 )
 
@@ -183,7 +184,7 @@ func (h *home) checkpoint(dir string) error {
 	if err := h.flush(s); err != nil { // the state has no write-ahead log
 		return err
 	}
-	if err := s.db.Checkpoint(saved.path(stateName(1))); err != nil {
+	if err := h.copyState(s, saved.path(stateName(1))); err != nil {
 		return err
 	}
 
@@ -193,6 +194,17 @@ func (h *home) checkpoint(dir string) error {
 		return err
 	}
 	return saved.writeManifest(manifest{Format: 1, State: stateName(1), Seq: 1, Snapshot: savedSnapshot(applied)})
+}
+
+// copyState copies what is left of a damaged state, which must not prevent its replacement.
+func (h *home) copyState(s *state, to string) error {
+	err := s.db.Checkpoint(to)
+	if err == nil || h.stateDamage() == nil {
+		return err
+	}
+
+	_, err = vfs.Clone(h.fs, h.fs, h.path(s.name), to, vfs.CloneTryLink, vfs.CloneSync)
+	return err
 }
 
 func savedSnapshot(index uint64) *raft.SnapshotMeta {

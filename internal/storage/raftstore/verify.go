@@ -40,15 +40,20 @@ func (s *Store) Verify(ctx context.Context) error {
 	}
 	defer st.release()
 
-	if err := s.home.verifyState(fs, st); isInconclusive(err) {
+	err = s.home.verifyState(fs, st)
+	if isInconclusive(err) {
 		return err
-	} else if err != nil {
-		st.trouble.markDamaged(err)
 	}
+	if err != nil {
+		st.trouble.logDamage(err)
+	}
+	st.trouble.verified.Store(err)
 
-	if err := s.verifyLog(fs); isInconclusive(err) {
+	err = s.verifyLog(fs)
+	if isInconclusive(err) {
 		return err
-	} else if err != nil {
+	}
+	if err != nil {
 		s.log.(*retryLog).markDamaged(err)
 	}
 	return s.logFiles().verifyIndex()
@@ -60,7 +65,7 @@ func isInconclusive(err error) bool {
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 
-// verifyLog checks the manifest and the log's entries.
+// verifyLog checks the manifest, the verdict and the log's entries.
 func (s *Store) verifyLog(fs vfs.FS) error {
 	if s.logFiles() == nil {
 		return nil
@@ -69,8 +74,13 @@ func (s *Store) verifyLog(fs vfs.FS) error {
 	if err := s.home.verifyManifest(fs); err != nil {
 		return damagedFile(s.home.path(manifestName), err)
 	}
+	if err := s.home.verifyVerdict(fs); err != nil {
+		return err
+	}
 	return s.log.(*retryLog).verifySegments(fs)
 }
+
+func (h *home) verifyVerdict(fs vfs.FS) error { return (&home{fs: fs, dir: h.dir}).loadVerdict() }
 
 func (h *home) verifyManifest(fs vfs.FS) error {
 	h.mu.Lock()

@@ -90,7 +90,16 @@ func TestDamageIsRepaired(t *testing.T) {
 	damageAndRepair(t, nodes, n, "state-*/MANIFEST-*", cutEnd)
 	damageAndRepair(t, nodes, n, "state-*/OPTIONS-*", overwriteAt(20))
 	damageAndRepair(t, nodes, n, "state-*/marker.manifest.*", os.Remove)
-	damageAndRepair(t, nodes, n, "raft/*.wal", overwriteAt(100))
+
+	// Under load, a follower always has an entry that it may not delete.
+	putOnLeader(t, nodes, "a", "1")
+	same(t, leader(t, nodes), nodes)
+	noError(t, overwriteAt(40)(largestFile(t, n, "raft/*.wal")))
+	noError(t, n.Verify(t.Context()))
+	poll.Within(t, limit, func() error {
+		putOnLeader(t, nodes, "a", "1")
+		return n.Damage()
+	})
 
 	n.stop()
 	n.start()
@@ -110,6 +119,8 @@ func TestSingleNodeRepairsItsLog(t *testing.T) {
 	damageAndRepair(t, nodes, n, "raft/*.wal", overwriteAt(100))
 	damageAndRepair(t, nodes, n, "raft/*.wal", os.Remove)
 	damageAndRepair(t, nodes, n, "manifest", overwriteAt(5))
+	noError(t, n.SetVerdict(raftstore.Verdict{}))
+	damageAndRepair(t, nodes, n, "verdict", overwriteAt(0))
 
 	n.stop()
 	n.start()
