@@ -88,7 +88,7 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or remove the cause that the error names\n" + backup
 	switch {
 	case s.Rival:
-		c.add(severity, "backup_failing", "vault write -f "+s.path("resume")+"  # after you have stopped the other cluster", "%s", s.Problem)
+		c.add(severity, "backup_failing", "vault write -f "+s.path("resume")+"  # after you have stopped the other cluster, if there is one", "%s", s.Problem)
 		return
 	case s.Failing:
 		c.add(Warning, "backup_failing", repair, "%s", s.Problem)

@@ -36,16 +36,25 @@ func (f Facts) checkFiles(c *Check, m Member) {
 	}
 }
 
+func (f Facts) oldestVerification() (age time.Duration) {
+	for _, m := range f.Members {
+		if m.Local != nil && m.Local.Files != nil {
+			age = max(age, m.Local.Files.Age)
+		}
+	}
+	return age
+}
+
 func (f Facts) checkRepairs(c *Check, m Member) {
 	if files := m.Local.Files; files != nil && files.Repaired != "" && files.RepairAge < fileNewsAge {
-		c.add(Warning, "data_repaired", "sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning expires after a day",
-			"Node %s has repaired itself, but its disk may be failing: %s", m.ID, files.Repaired)
+		c.add(Warning, "data_repaired", "sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning lasts a day, or until a restart",
+			"Node %s has repaired itself, but its disk may be failing. It found %s", m.ID, files.Repaired)
 	}
 }
 
 // adviseDamaged replaces the node only if the other voters have verified data, and a quorum by themselves.
 func (f Facts) adviseDamaged(m Member) string {
-	const wait = "# Run the doctor again in a minute: a node repairs most damage by itself. If the finding remains:\n"
+	const wait = "# Run the doctor again in a minute: the node may repair itself. If the finding remains:\n"
 
 	voters, healthy := 0, 0
 	for _, other := range f.Members {
@@ -63,7 +72,7 @@ func (f Facts) adviseDamaged(m Member) string {
 	if 2*healthy > voters && !hasOnlyCopy {
 		return wait + f.commands().replace(m, m.Local.Files.Dir)
 	}
-	return wait + "vault operator raft snapshot save backup.snap  # do not restart this node; then follow " + damageRunbook
+	return wait + "vault operator raft snapshot save backup.snap  # may fail too; before any restart, read " + damageRunbook
 }
 
 func (m Member) isHealthy() bool {

@@ -69,7 +69,7 @@ func (f Facts) checkPower(c *Check) {
 	if !f.Keys.Auto {
 		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
 	}
-	c.Summary = "Every node can unseal itself, and has verified its data files in the last day."
+	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
 }
 
 func (f Facts) checkSeals(c *Check, m Member) {

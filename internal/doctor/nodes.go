@@ -20,7 +20,9 @@ func (f Facts) checkNodes(c *Check) {
 	}
 	tolerance := ready - (voters/2 + 1)
 	quorum := fmt.Sprintf("%d of %d voters are ready", ready, voters)
-	if tolerance < 1 {
+	if tolerance < 0 && slices.ContainsFunc(f.Members, Member.hasStorageFault) {
+		quorum += ", and requests may already fail"
+	} else if tolerance < 1 {
 		quorum += ", and another failure may stop the cluster"
 	}
 	f.checkData(c)
@@ -49,6 +51,8 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 		return
 	case m.Sealed:
 		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorum)
+	case m.hasStorageFault():
+		c.add(severity, "node_not_ready", cmd.logs(m), "Node %s has a storage fault, so %s. It reports: %s", m.ID, quorum, m.Local.StorageFault)
 	case m.defect() != "":
 		c.add(severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorum)
 	case m.Autopilot == Warning:
@@ -79,6 +83,8 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 	}
 }
 
+func (m Member) hasStorageFault() bool { return m.Local != nil && m.Local.StorageFault != "" }
+
 // defect says why a running member could not take over, or is "".
 func (m Member) defect() string {
 	switch l := m.Local; {
@@ -86,7 +92,7 @@ func (m Member) defect() string {
 	case l.DataMissing:
 		return "has lost its data directory"
 	case l.StorageFault != "":
-		return "has a storage fault (" + l.StorageFault + ")"
+		return "has a storage fault"
 	case len(l.Audit) > 0 && !slices.ContainsFunc(l.Audit, func(d AuditDevice) bool { return d.Error == "" }):
 		return "cannot serve without a working audit device"
 	}

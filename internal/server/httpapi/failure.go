@@ -86,5 +86,8 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 		return http.StatusServiceUnavailable, "the client cancelled the request" + outcome
 	}
 	r.logger.Error("request failed", "request_id", id, "error", err)
+	if raftstore.IsDamage(err) {
+		return http.StatusInternalServerError, "a file on the server's disk is damaged: run \"vault operator doctor\", and search the log for request " + id
+	}
 	return http.StatusInternalServerError, "internal error: for details, search the server's log for request " + id
 }

@@ -144,7 +144,7 @@ func (d *diskMonitor) measure() {
 		return
 	}
 
-	d.full.Store(FullDisk(fmt.Sprintf("a disk is full (%v): %s on node %s has %d MiB free, but writes need %d MiB; free some space, or enlarge the volume",
+	d.full.Store(FullDisk(fmt.Sprintf("a disk is full: %v: %s on node %s has %d MiB free, but writes need %d MiB; free some space, or enlarge the volume",
 		syscall.ENOSPC, d.home.dir, d.nodeID, usage.AvailBytes>>20, writeReserve>>20)))
 }
 

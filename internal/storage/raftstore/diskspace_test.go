@@ -168,3 +168,39 @@ func TestTermIsNotSavedAtTheEnd(t *testing.T) {
 		t.Error("an entry was stored")
 	}
 }
+
+// brimful has no room but that of the reserve.
+type brimful struct {
+	vfs.FS
+	freed uint64
+}
+
+func (b *brimful) Remove(path string) error {
+	if info, err := b.Stat(path); err == nil && filepath.Base(path) == reserveName {
+		b.freed = uint64(info.Size())
+	}
+	return b.FS.Remove(path)
+}
+
+func (b *brimful) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: b.freed}, nil
+}
+
+func TestStartOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start := func(fs vfs.FS) error {
+		h, err := openHome(fs, dir, hclog.NewNullLogger())
+		if err != nil {
+			return err
+		}
+		return h.close()
+	}
+
+	if err := errors.Join(start(vfs.Default), start(&brimful{FS: vfs.Default})); err != nil {
+		t.Errorf("with the reserve: %v", err)
+	}
+	if err := start(&brimful{FS: vfs.Default}); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("without the reserve: %v", err)
+	}
+}

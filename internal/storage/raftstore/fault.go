@@ -103,8 +103,8 @@ func (s *Store) repairLog() error {
 	return nil
 }
 
-// isDamage reports whether a read has failed because of a file's content, or a bad sector.
-func isDamage(err error) bool {
+// IsDamage reports whether a read has failed because of a file's content, or a bad sector.
+func IsDamage(err error) bool {
 	if err == nil {
 		return false
 	}
@@ -113,7 +113,7 @@ func isDamage(err error) bool {
 
 // damagedFile names a file whose content is wrong.
 func damagedFile(path string, cause error) error {
-	return fmt.Errorf("%s is damaged: %w", path, cause)
+	return fmt.Errorf("damage in %s: %w", path, cause)
 }
 
 // replica implements raftfix.State.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -28,7 +29,8 @@ const (
 )
 
 // errCorrupt: what was read is not what was written.
-var errCorrupt = errors.New("raftstore: corrupt data; move this node's storage directory elsewhere and let the node join again")
+var errCorrupt = errors.New("raftstore: corrupt data; move this node's storage directory elsewhere and let the node join again, if the other nodes are healthy; " +
+	"otherwise see docs/operations/nodes.md#a-file-is-damaged")
 
 // manifest is the one file that says which state directory counts and where
 // Raft's log begins. It is replaced as a whole, so a received state and the
@@ -85,6 +87,9 @@ func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error)
 	if h.lock, err = fsys.Lock(h.path(lockName)); err != nil {
 		return nil, fmt.Errorf("raftstore: the storage directory %s is in use by another process: %w", dir, err)
 	}
+	if err := h.prepareSpace(); err != nil {
+		return nil, errors.Join(err, h.lock.Close())
+	}
 	if err := h.loadVerdict(); err != nil {
 		return nil, errors.Join(err, h.lock.Close())
 	}
@@ -119,6 +124,9 @@ func (h *home) load() error {
 		}
 	}
 	st, err := openState(h.fs, h.dir, m.State, !fresh, h.logger)
+	if !fresh && isUnreadableState(err) {
+		return fmt.Errorf("%w: %w", err, errCorrupt)
+	}
 	if err != nil {
 		return err
 	}
@@ -131,6 +139,15 @@ func (h *home) load() error {
 	h.manifest = m
 	h.current.Store(st)
 	return nil
+}
+
+// isUnreadableState reports whether Pebble has refused a state for its content. It marks only some of those errors.
+func isUnreadableState(err error) bool {
+	_, isSystemError := errors.AsType[syscall.Errno](err)
+	if isSystemError {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return err != nil
 }
 
 func (h *home) path(name string) string { return h.fs.PathJoin(h.dir, name) }

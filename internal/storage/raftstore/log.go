@@ -169,8 +169,8 @@ type memLog struct{ *raft.InmemStore }
 // Close implements io.Closer.
 func (memLog) Close() error { return nil }
 
-// checkLog refuses a log and a state that no crash can leave behind.
-func checkLog(log raft.LogStore, m manifest, applied uint64) error {
+// checkLog refuses a log and a state that no crash can leave behind. A recovery may start from the state alone.
+func checkLog(log raft.LogStore, m manifest, applied uint64, recovering bool) error {
 	first, err := log.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("raftstore: read the log: %w", err)
@@ -186,6 +186,7 @@ func checkLog(log raft.LogStore, m manifest, applied uint64) error {
 	switch {
 	case applied < max(m.Flushed, m.Received):
 		return fmt.Errorf("raftstore: the state ends at entry %d, but it had entry %d: %w", applied, max(m.Flushed, m.Received), errCorrupt)
+	case last == 0 && recovering:
 	case last < applied && applied > max(m.Received, snapshot):
 		return fmt.Errorf("raftstore: the log ends at entry %d, but entry %d was applied: %w", last, applied, errCorrupt)
 	case last > 0 && first > snapshot+1:

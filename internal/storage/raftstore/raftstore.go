@@ -120,7 +120,7 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 		cfg.Logger = hclog.NewNullLogger()
 	}
 	defer func() {
-		if pebble.IsCorruptionError(err) {
+		if pebble.IsCorruptionError(err) && !errors.Is(err, errCorrupt) {
 			err = fmt.Errorf("%w: %w", err, errCorrupt)
 		}
 		if t, ok := cfg.Transport.(raft.WithClose); ok && err != nil {
@@ -165,7 +165,7 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 	if err := raftfix.DropAbandonedLog(log, snapshots{h}); err != nil {
 		return nil, fmt.Errorf("raftstore: %w", err)
 	}
-	if err := checkLog(log, h.manifest, f.applied.Load()); err != nil {
+	if err := checkLog(log, h.manifest, f.applied.Load(), h.hasPeersFile()); err != nil {
 		return nil, err
 	}
 	if err := recoverPeers(h, f, log, raft.ServerID(cfg.NodeID)); err != nil {

@@ -55,7 +55,7 @@ func (r Reader) read(ctx context.Context, use func(*state) error) error {
 	}
 	defer st.release()
 	if err := use(st); err != nil {
-		if isDamage(err) { // Pebble does not report a bad sector
+		if IsDamage(err) { // Pebble does not report a bad sector
 			st.trouble.markDamaged(damagedFile(r.home.path(st.name), err))
 		}
 		return fmt.Errorf("raftstore: read: %w", err)

@@ -51,6 +51,11 @@ func recoverPeers(h *home, f *fsm, log logStore, self raft.ServerID) error {
 	return h.sync()
 }
 
+func (h *home) hasPeersFile() bool {
+	_, err := h.fs.Stat(h.path(peersName))
+	return err == nil
+}
+
 func (h *home) readPeers(self raft.ServerID) (raft.Configuration, error) {
 	file, err := h.fs.Open(h.path(peersName))
 	if err != nil {
@@ -149,11 +154,15 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
 	}
+
+	// The state may have entries that the log lacks. A new entry with such an index would be skipped as a replay.
+	meta.Index = max(meta.Index, f.applied.Load())
+	meta.Term = max(meta.Term, 1)
 	if meta.Index == 0 {
 		return errors.New("this node has no data; let it join the cluster instead")
 	}
 
-	if err := raftfix.SkipTerms(log); err != nil {
+	if err := raftfix.SkipTerms(log, meta.Term); err != nil {
 		return err
 	}
 
@@ -161,9 +170,6 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 		return err
 	}
 
-	// A state that was received may hold entries that the log lacks. An index that is given out again would pass for a
-	// repetition of theirs.
-	meta.Index = max(meta.Index, f.applied.Load())
 	st, err := h.acquire()
 	if err != nil {
 		return err

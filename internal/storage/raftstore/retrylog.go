@@ -273,8 +273,8 @@ func (l *retryLog) GetLog(index uint64, entry *raft.Log) error {
 	}
 
 	err := l.read(func(w checkedLog) error { return w.GetLog(index, entry) })
-	if isDamage(err) {
-		l.markDamaged(fmt.Errorf("entry %d of the Raft log is damaged", index))
+	if IsDamage(err) {
+		l.markDamaged(fmt.Errorf("damage in entry %d of the Raft log", index))
 	}
 	return err
 }

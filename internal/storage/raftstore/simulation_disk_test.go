@@ -37,7 +37,7 @@ func (d simDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	if d.node.full.Load() {
 		return vfs.DiskUsage{}, nil
 	}
-	return vfs.DiskUsage{AvailBytes: 1 << 40}, nil
+	return vfs.DiskUsage{}, vfs.ErrUnsupported // saves each run the reserve files
 }
 
 // writeUntilRefused returns the first error of a series of large writes.

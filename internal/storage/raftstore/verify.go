@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"reflect"
 	"slices"
 	"sync/atomic"
 	"syscall"
@@ -94,7 +93,7 @@ func (h *home) verifyManifest(fs vfs.FS) error {
 		return err
 	}
 
-	if stored.State != h.manifest.State || !reflect.DeepEqual(stored.Snapshot, h.manifest.Snapshot) {
+	if stored.State != h.manifest.State || stored.Flushed != h.manifest.Flushed {
 		return errors.New("it is not the one that this node wrote last")
 	}
 	return nil
@@ -154,7 +153,13 @@ func verifyTable(fs vfs.FS, path string) error {
 	if err != nil {
 		return errors.Join(err, readable.Close())
 	}
-	return errors.Join(table.ValidateBlockChecksums(), table.Close())
+	defer table.Close()
+
+	err = table.ValidateBlockChecksums()
+	if pebble.IsCorruptionError(err) { // its text has a wrong file number
+		return errors.New("a block's checksum is wrong")
+	}
+	return err
 }
 
 // verifyOpens opens a state a second time, without writing. Pebble takes a damaged end of its index for an interrupted write,

@@ -214,3 +214,35 @@ func TestStateThatWentBackIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// The steps of docs/operations/nodes.md for the last node.
+func TestRecoveryWithoutTheLog(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, 0)
+	n := nodes[0]
+
+	putOnLeader(t, nodes, "before", "1")
+	n.stop()
+	noError(t, os.Rename(filepath.Join(n.dir, "raft"), filepath.Join(t.TempDir(), "damaged")))
+	writePeersFile(t, n.dir, n)
+	n.start()
+
+	putOnLeader(t, nodes, "after", "2")
+	if got := dump(t, n); len(got) != 2 {
+		t.Errorf("the node has %v", got)
+	}
+}
+
+func TestMissingTableIsCalledCorrupt(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, 0)
+	n := nodes[0]
+
+	putOnLeader(t, nodes, "a", "1")
+	n.stop()
+	noError(t, os.Remove(largestFile(t, n, "state-*/*.sst")))
+
+	if _, err := raftstore.Open(raftstore.Config{Dir: n.dir, NodeID: n.id}); err == nil || !strings.Contains(err.Error(), "corrupt data") {
+		t.Errorf("the start reports: %v", err)
+	}
+}
