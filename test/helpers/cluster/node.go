@@ -216,7 +216,7 @@ func (n *Node) Pause() error {
 	if n.proc.Load() == nil {
 		return errors.New(n.Name + " does not run")
 	}
-	return n.proc.Load().pause()
+	return n.proc.Load().Pause()
 }
 
 // Resume lets a paused process go on.

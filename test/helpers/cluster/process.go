@@ -111,9 +111,9 @@ func (p *Process) Signal(sig syscall.Signal) error {
 	return nil
 }
 
-// pause sends SIGSTOP and waits until it has reached every thread, which the
+// Pause sends SIGSTOP and waits until it has reached every thread, which the
 // kernel does in its own time.
-func (p *Process) pause() error {
+func (p *Process) Pause() error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
