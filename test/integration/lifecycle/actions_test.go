@@ -48,6 +48,17 @@ func actions() []action {
 		{"remove a node", 2, removeNode, hasPeers},
 		{"skew the clock", 2, skewClock, nil},
 		{"install again", 2, installAgain, nil},
+		{"revert one volume", 3, revertOneVolume, hasPeers},
+		{"revert all volumes", 6, revertAllVolumes, nil},
+		{fillAction, 3, fillDisk, nil},
+		{"damage a file", 4, damageFile, nil},
+		{"step down", 2, stepDown, nil},
+		{"seal", 2, sealActiveNode, nil},
+		{"stop the cluster", 2, stopCluster, nil},
+		{"downgrade and upgrade", 2, downgradeAndUpgrade, nil},
+		{"generate a root token", 1, generateRoot, func(o *owner) bool { return o.keys.shares != nil }},
+		{"migrate the seal", 3, migrateSeal, func(o *owner) bool { return !o.keys.multiseal }},
+		{"edit a schedule", 2, editSchedule, hasBackup},
 	}
 }
 
@@ -61,8 +72,17 @@ func write(o *owner, c *choice) {
 
 func revoke(o *owner, _ *choice) {
 	backUpAll(o)
+	revokeToken(o)
+}
+
+// revokeToken revokes an application's token, if one is left.
+func revokeToken(o *owner) {
 	now := o.current()
 	i := slices.Index(now.Revoked[:], false)
+	if i < 0 {
+		return
+	}
+
 	o.retry("PUT", "auth/token/revoke", object{"token": o.tokens[i]}, nil)
 	now.Revoked[i] = true
 	o.history = append(o.history, now)
@@ -110,6 +130,7 @@ func rollBack(o *owner, c *choice) {
 		}
 		retireWriters(o, production)
 		o.keys, o.clusterID, o.tokens = to.keys, to.clusterID, to.tokens
+		o.assets = to.assets
 		for _, m := range o.nodes { // the snapshot may need other seals
 			m.stop()
 		}
@@ -126,6 +147,7 @@ func rollBack(o *owner, c *choice) {
 		recordFork(o)
 	}
 	o.restores++
+	o.client.forgetWrites()
 	o.history = append(o.history, to.contents)
 	o.settle()
 	if ensureSchedules(o); forced {
@@ -187,7 +209,7 @@ type lostNode struct {
 func powerOnLostNode(o *owner, _ *choice) {
 	m, lost := replaceTestCopy(o), o.lost
 	m.name, o.lost = lost.name, nil
-	o.site.must(errors.Join(os.Remove(m.data()), os.Rename(lost.disk, m.data())))
+	m.revertVolume(lost.disk)
 	for _, writer := range lost.writers {
 		delete(o.retired, writer)
 	}
@@ -218,8 +240,19 @@ func loseOneDisk(o *owner, c *choice) {
 		}
 		checkStaysEmpty(o, m)
 	}
+	rejoin(o, m)
+	if len(o.nodes) > 2 && c.of(2) == 0 {
+		loseMostDisks(o, o.nodes[1+c.of(len(o.nodes)-1)])
+	}
+}
+
+// rejoin makes a node with an empty disk a member again.
+func rejoin(o *owner, m *machine) {
+	i, others := slices.Index(o.nodes, m), o.without(m)
 	m.powerOff()
-	if o.nodes = others; len(others) == 1 {
+	o.nodes = others
+
+	if len(others) == 1 {
 		others[0].powerOff()
 		recoverQuorum(o, others[0])
 		o.settle()
@@ -229,9 +262,6 @@ func loseOneDisk(o *owner, c *choice) {
 	}
 	o.nodes = slices.Insert(others, i, m)
 	o.startAll()
-	if len(o.nodes) > 2 && c.of(2) == 0 {
-		loseMostDisks(o, o.nodes[1+c.of(len(o.nodes)-1)])
-	}
 }
 
 // loseMostDisks leaves one node with data. The others keep running, empty, while the owner recovers the quorum.
@@ -341,6 +371,7 @@ func replaceAllDisks(o *owner) {
 	if writers := retireWriters(o, production); len(o.nodes) == 1 {
 		o.lost = &lostNode{o.nodes[0].name, disk, o.keys, writers}
 	}
+	o.client.forgetWrites()
 	o.installation++
 }
 
@@ -400,7 +431,7 @@ func changeAddress(o *owner, c *choice) {
 }
 
 func addNode(o *owner, _ *choice) {
-	o.nodes = append(o.nodes, o.site.newMachine("vault"))
+	o.nodes = append(o.nodes, o.site.newNode())
 	o.startAll()
 }
 

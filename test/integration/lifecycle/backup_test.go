@@ -28,15 +28,16 @@ const (
 
 // schedule is a backup schedule that the owner gives to each of their clusters.
 type schedule struct {
-	site     *site
-	name     string
-	retain   int
-	params   object
-	promised int                       // index in owner.history of the last contents that the status reported as backed up
-	lastName string                    // of the snapshot that the status last reported
-	seen     map[string]storedSnapshot // at the last check of invariant 4
-	writers  [2]string                 // by role, the writer that the status last named
-	forked   bool                      // two copies of a cluster may each have stored data that the other lacks
+	site      *site
+	name      string
+	retain    int // the lowest that any copy of the cluster has
+	params    object
+	promised  int                       // index in owner.history of the last contents that the status reported as backed up
+	lastName  string                    // of the snapshot that the status last reported
+	seen      map[string]storedSnapshot // at the last check of invariant 4
+	writers   [2]string                 // by role, the writer that the status last named
+	abandoned map[string]bool           // snapshots with changes that a revert of all volumes undid
+	forked    bool                      // two copies of a cluster may each have stored data that the other lacks
 }
 
 // role is one of the two clusters that can reach the backups at a time.
@@ -97,6 +98,7 @@ func (s *schedule) hasSeveralClusters() bool {
 func newSchedule(o *owner, name string) *schedule {
 	// The directory and the bucket's endpoint depend on the server's process, so that machine.isolated can hide them.
 	s := &schedule{site: o.site, name: name, retain: 1, params: object{"storage_type": "local", "path_prefix": "/proc/self/cwd/backups"}}
+	s.abandoned = map[string]bool{}
 	if name == bucket {
 		s.retain, s.params = 2, object{"storage_type": "aws-s3", "aws_s3_bucket": o.site.bucket.Bucket, "path_prefix": bucketPrefix}
 		if o.setup.OnChange {
@@ -225,6 +227,7 @@ func backUp(o *owner, s *schedule) {
 	ensureSchedules(o)
 	o.site.await("back up to the "+s.name, func() error {
 		err := o.call("PUT", schedulesPath+"run/"+s.name, nil, nil)
+		stopClient(o) // or changes would always be waiting
 		if waiting := readStatus(o, s); err == nil {
 			return waiting
 		}
@@ -238,14 +241,42 @@ func backUpAll(o *owner) {
 	}
 }
 
-// backUpNewKeys returns when the owner may discard the old keys. The schedules must get there without a command too.
+// backUpNewKeys returns when the owner may discard the old keys. The schedules must get there without a command too,
+// but the status shows that only if the client has not written since.
 func backUpNewKeys(o *owner, c *choice) {
-	if c.of(2) == 0 {
+	byCommand := c.of(2) == 0
+	if byCommand || o.busy {
 		backUpAll(o)
 	}
 	for _, s := range o.schedules {
 		o.site.await("invariant 1: the "+s.name+" must get a snapshot with the new keys", func() error { return readStatus(o, s) })
 	}
+}
+
+// editSchedule changes some parameters. The others must keep their values, and a higher retain must apply.
+func editSchedule(o *owner, c *choice) {
+	s := o.schedules[c.of(len(o.schedules))]
+	lowest := s.retain
+	retain := lowest + c.of(3)
+	edit := object{"retain": retain, "interval": []string{"12h", "48h"}[c.of(2)]}
+	if s.name == bucket {
+		edit["on_change"] = []string{"0s", "1s"}[c.of(2)]
+	}
+	o.logf("    for the %s: %v", s.name, edit)
+
+	stopTestCopy(o) // it has the old parameters
+	o.retry("PUT", schedulesPath+"config/"+s.name, edit, nil)
+	maps.Copy(s.params, edit)
+	backUp(o, s)
+	checkRetention(o, s)
+
+	s.retain = retain
+	for range retain {
+		writeSecret(o, o.current())
+		backUp(o, s)
+		checkRetention(o, s)
+	}
+	s.retain = lowest // a restore may bring it back
 }
 
 func restoreBlock(server *s3test.Server, url string) string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"time"
 
@@ -26,6 +27,32 @@ func readCheck(o *owner, id string) doctor.Check {
 		check.Status = doctor.OK
 	}
 	return *check
+}
+
+// hasFinding reports whether the check has a finding with this code that names m.
+func hasFinding(check doctor.Check, code string, m *machine) bool {
+	name := regexp.MustCompile(m.name + `\b`)
+	return slices.ContainsFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == code && name.MatchString(f.Message) })
+}
+
+func awaitFinding(o *owner, id, code string, m *machine) {
+	o.t.Helper()
+	o.site.await("the report must have the finding "+code+" for "+m.name, func() error {
+		if check := readCheck(o, id); !hasFinding(check, code, m) {
+			return fmt.Errorf("%+v", check)
+		}
+		return nil
+	})
+}
+
+func awaitNoFinding(o *owner, id, code string, m *machine) {
+	o.t.Helper()
+	o.site.await("the report must drop the finding "+code+" for "+m.name, func() error {
+		if check := readCheck(o, id); hasFinding(check, code, m) {
+			return fmt.Errorf("%+v", check)
+		}
+		return nil
+	})
 }
 
 func awaitOK(o *owner, id string) (check doctor.Check) {

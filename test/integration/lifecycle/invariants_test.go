@@ -13,13 +13,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// checkInvariants checks invariants 1 to 4 of the package comment. The step's number selects the node that restarts,
+// checkInvariants checks all invariants of the package comment but 5. The step's number selects the node that restarts,
 // and whether the owner heeds a status that advises to resume.
 func checkInvariants(o *owner, step int) {
 	o.settle()
 	for _, s := range o.schedules {
 		_ = readStatus(o, s) // with changes waiting, the earlier promise applies
 	}
+	checkSameData(o)
 	checkUnchanged(o)
 	exerciseTestCopy(o)
 	for _, s := range o.schedules {
@@ -47,7 +48,7 @@ func checkUnchanged(o *owner) {
 	checkContents(o, o.active)
 	file, _ := saveSnapshot(o)
 	checkKeys(o, "a snapshot of the running cluster", file)
-	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.current(), o.keys, o.restores, o.installation})
+	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.assets, o.current(), o.keys, o.restores, o.installation})
 }
 
 func checkContents(o *owner, m *machine) {
@@ -134,6 +135,8 @@ func checkRetention(o *owner, s *schedule) {
 	for name, old := range s.seen {
 		switch _, exists := now[name]; {
 		case exists:
+		case s.abandoned[name]:
+			o.t.Fatalf("invariant 4: %s was deleted from the %s, although it has changes that the reverted volumes lack", name, s.name)
 		case o.retired[old.writer]:
 			o.t.Fatalf("invariant 4: %s was deleted from the %s after its cluster was stopped or restored", name, s.name)
 		case left[old.writer] < s.retain:

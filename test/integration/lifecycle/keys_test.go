@@ -19,6 +19,7 @@ type keys struct {
 	shares    []string // unseal keys or recovery keys; nil if nobody has any
 	seals     []seal
 	multiseal bool
+	oldSeal   *seal // the disabled auto seal, during a migration to shamir
 }
 
 type seal struct {
@@ -43,6 +44,10 @@ func (k keys) manualShares() []string {
 func staticKey(id int) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, id))) }
 
 func (k keys) blocks() (text string) {
+	if k.oldSeal != nil {
+		return keys{seals: []seal{*k.oldSeal}}.blocks()
+	}
+
 	if k.multiseal {
 		text = "enable_multiseal = true\n"
 	} else if !k.has("static") {
@@ -76,12 +81,14 @@ func (k *keys) replaceSeal(i int, with ...seal) {
 	k.seals = slices.Concat(k.seals[:i], with, k.seals[i+1:])
 }
 
-// ceremony is the response of each step of a rekey or a seal change.
+// ceremony is the response of each step of a rekey, a seal change or a root token generation.
 type ceremony struct {
 	Nonce             string
 	Complete          bool
 	Keys              []string `json:"keys_base64"`
 	VerificationNonce string   `json:"verification_nonce"`
+	OTP               string
+	EncodedToken      string `json:"encoded_token"`
 }
 
 // submitShares enters shares until the operation is complete.
@@ -177,6 +184,31 @@ func reloadSeals(o *owner) {
 func rekey(o *owner, c *choice) {
 	replaceShares(o)
 	backUpNewKeys(o, c)
+}
+
+// generateRoot follows docs/operations/keys.md, uses the token, and revokes it.
+func generateRoot(o *owner, _ *choice) {
+	const path = "sys/generate-root/"
+	var first, last ceremony
+	o.site.await("invariant 1: the owner's keys must generate a root token", func() (err error) {
+		if err := o.call("DELETE", path+"attempt", nil, nil); err != nil {
+			return err
+		}
+		if err := o.call("PUT", path+"attempt", nil, &first); err != nil {
+			return err
+		}
+		last, err = submitShares(o, path+"update", first.Nonce, o.keys.shares)
+		return err
+	})
+
+	var decoded struct{ Data struct{ Token string } }
+	o.retry("PUT", "sys/decode-token", object{"encoded_token": last.EncodedToken, "otp": first.OTP}, &decoded)
+	root := decoded.Data.Token
+
+	for _, m := range o.nodes {
+		o.site.await("use the root token", func() error { return m.call(root, "GET", "secret/canary", nil, nil) })
+	}
+	o.retry("PUT", "auth/token/revoke", object{"token": root}, nil)
 }
 
 func addSeal(o *owner, c *choice) {

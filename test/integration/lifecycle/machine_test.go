@@ -33,6 +33,8 @@ type site struct {
 	processes *cluster.Supervisor
 	machines  []*machine
 	releases  []func()
+
+	mountsVolumes bool // each node gets a file system of its own, which can be filled
 }
 
 func newSite(t *testing.T, binary string) *site {
@@ -89,7 +91,7 @@ func (s *site) cli(token string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), poll.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, s.binary, args...)
-	cmd.Env = append(append(cluster.CleanEnv(), s.bucket.Environ()...), "HOME="+s.dir, "VAULT_TOKEN="+token)
+	cmd.Env = append(append(cluster.CleanEnv(), s.bucket.Environ()...), "HOME="+s.dir, "VAULT_ADDR=http://127.0.0.1:0", "VAULT_TOKEN="+token)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("vault %s: %w\n%s", strings.Join(args, " "), err, out)
@@ -101,6 +103,7 @@ func (s *site) cli(token string, args ...string) (string, error) {
 type machine struct {
 	site              *site
 	name, dir         string
+	binary            string
 	port, clusterPort int
 	skew              time.Duration
 	isolated          bool // reaches neither the bucket nor the backup directory
@@ -109,12 +112,13 @@ type machine struct {
 
 func (s *site) newMachine(role string) *machine {
 	name, port := fmt.Sprintf("%s-%d", role, len(s.machines)), s.port()
-	m := &machine{site: s, name: name, dir: filepath.Join(s.dir, name), port: port, clusterPort: port + 1}
+	m := &machine{site: s, name: name, binary: s.binary, dir: filepath.Join(s.dir, name), port: port, clusterPort: port + 1}
 	s.must(os.MkdirAll(m.data(), 0o700))
 	s.machines = append(s.machines, m)
 	return m
 }
 
+func (m *machine) String() string      { return m.name }
 func (m *machine) addr() string        { return fmt.Sprintf("http://127.0.0.1:%d", m.port) }
 func (m *machine) clusterAddr() string { return fmt.Sprintf("127.0.0.1:%d", m.clusterPort) }
 func (m *machine) data() string        { return filepath.Join(m.dir, "data") }
@@ -147,7 +151,12 @@ storage "raft" {
 
 // start returns when the server responds.
 func (m *machine) start() {
-	cmd, bucket := exec.Command(m.site.binary, "server", "-config="+m.config()), m.site.bucket
+	m.launch()
+	m.site.await("start "+m.name, func() error { _, err := m.status(); return err })
+}
+
+func (m *machine) launch() {
+	cmd, bucket := exec.Command(m.binary, "server", "-config="+m.config()), m.site.bucket
 	if cmd.Dir = m.site.dir; m.isolated {
 		cmd.Dir, bucket = m.dir, m.site.spare
 	}
@@ -155,7 +164,6 @@ func (m *machine) start() {
 	var err error
 	m.process, err = m.site.processes.Start(cmd, m.log())
 	m.site.must(err)
-	m.site.await("start "+m.name, func() error { _, err := m.status(); return err })
 }
 
 func (m *machine) stop() {
@@ -182,6 +190,7 @@ func (m *machine) replaceDisk() string {
 type sealStatus struct {
 	Initialized, Sealed bool
 	ClusterID           string `json:"cluster_id"`
+	Migration           bool
 	Warnings            []string
 }
 
@@ -207,6 +216,8 @@ func hasStatus(err error, status int) bool {
 	return ok && e.status == status
 }
 
+func mentions(err error, text string) bool { return err != nil && strings.Contains(err.Error(), text) }
+
 // mayHaveApplied reports whether a request failed without being refused, as in an election.
 func mayHaveApplied(err error) bool {
 	e, responded := errors.AsType[*responseError](err)
@@ -217,15 +228,22 @@ type object = map[string]any
 
 // call sends one request. out may be nil, a *[]byte, or a target for JSON.
 func (m *machine) call(token, method, path string, body object, out any) error {
+	return m.callWithin(time.Minute, token, method, path, body, out)
+}
+
+// callWithin is call with a timeout. Any goroutine may use it.
+func (m *machine) callWithin(timeout time.Duration, token, method, path string, body object, out any) error {
 	var payload []byte
 	if body != nil {
 		payload, _ = json.Marshal(body)
 	}
 	req, err := http.NewRequest(method, m.addr()+"/v1/"+path, bytes.NewReader(payload))
-	m.site.must(err)
+	if err != nil {
+		return err
+	}
 	req.Header.Set("X-Vault-Token", token)
 	req.Close = true
-	resp, err := (&http.Client{Timeout: time.Minute}).Do(req)
+	resp, err := (&http.Client{Timeout: timeout}).Do(req)
 	if err != nil {
 		return err
 	}
@@ -242,6 +260,19 @@ func (m *machine) call(token, method, path string, body object, out any) error {
 		return json.Unmarshal(content, out)
 	}
 	return nil
+}
+
+// create repeats a request until it succeeds, or until it turns out that an attempt without a response did.
+func (m *machine) create(token string, r request) {
+	lost := false
+	m.site.await(r.path, func() error {
+		err := m.call(token, "PUT", r.path, r.data, nil)
+		if lost && mentions(err, "already") {
+			return nil
+		}
+		lost = lost || mayHaveApplied(err)
+		return err
+	})
 }
 
 // unseal fails while the server is sealed. Without shares, it relies on an auto seal.

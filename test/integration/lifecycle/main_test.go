@@ -8,16 +8,22 @@
 //  2. At most one cluster serves.
 //  3. A restore has every change that the status reported as backed up. It asks which snapshot to use only if there
 //     is a second cluster or a fork.
-//  4. No schedule has deleted another cluster's snapshot, or one from before a restore.
+//  4. No schedule has deleted another cluster's snapshot, one from before a restore, or one that reverted volumes lack.
 //
 // After the last action, and with the faults of faultPlans:
 //
 //  5. If sys/doctor says that the cluster survives the loss of a node, of power or of every disk, the owner causes
 //     that loss. Nothing that was reported as backed up is lost, and only a restore needs keys.
 //
+// At all times:
+//
+//  6. All serving nodes return the same data. A node with a reverted volume is checked from its first response.
+//  7. No acknowledged write is lost, unless the owner goes back to before it. A client writes during half of the actions.
+//
+// The data has secrets, tokens, a transit key, a CA, a lease and a namespace.
 // An action may be refused, if the refusal changes nothing and its advice works.
 //
-//	LIFECYCLE_MINUTES   start new runs for this long, instead of running the fixed seeds
+//	LIFECYCLE_MINUTES   start new runs for this long, instead of running the fixed plans
 //	LIFECYCLE_SEED      run only this seed, or with LIFECYCLE_MINUTES start at this seed
 //	LIFECYCLE_PARALLEL  number of concurrent runs with LIFECYCLE_MINUTES (default: 4)
 //	LIFECYCLE_SHRINK    if set, remove the steps that the failing run of LIFECYCLE_SEED does not need
@@ -39,14 +45,17 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) { testenv.Main(m) }
-
-// fixedSeeds together reach every action and scenario. After a change to the generator, choose new ones from the
-// output of make lifecycle, which lists each run's scenarios.
-var fixedSeeds = []int{44169, 13554, 25219, 11964}
+func TestMain(m *testing.M) {
+	if err := enterMountNamespace(); err != nil {
+		fmt.Fprintln(os.Stderr, "create a mount namespace, which needs root:", err)
+		os.Exit(1)
+	}
+	testenv.Main(m)
+}
 
 // The scenarios in which owners once lost everything.
 const (
@@ -58,10 +67,27 @@ const (
 	resumedAfterFork     = "restore that names no snapshot after a fork and a resume"
 )
 
-var scenarios = []string{rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode, emptyMajority, resumedAfterFork}
+// The scenarios with a disk that is old, full or damaged.
+const (
+	olderMajority    = "older majority serves before the newest volume starts"
+	reusedTerm       = "older majority serves after an election that it has forgotten"
+	revertedTogether = "volumes of different moments start together"
+	abandonedBackup  = "backups are newer than the reverted volumes"
+	fullActiveNode   = "active node has a full disk, and a quorum has room"
+	fullQuorum       = "no quorum has room"
+	repairedDamage   = "node repairs a damaged file"
+	fatalDamage      = "damaged node must be replaced"
+)
+
+var scenarios = []string{
+	rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode, emptyMajority, resumedAfterFork,
+	olderMajority, reusedTerm, revertedTogether, abandonedBackup, fullActiveNode, fullQuorum, repairedDamage, fatalDamage,
+}
 
 func TestLifecycle(t *testing.T) {
 	binary, total := serverBinary(t), &tally{}
+	former.Release(t, lastRelease) // concurrent runs would each build it
+
 	runSeed := func(seed int) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, binary, plans().Example(seed), total) })
 	}
@@ -83,13 +109,14 @@ func TestLifecycle(t *testing.T) {
 	case seed != 0:
 		runSeed(seed)
 	default:
-		for _, seed := range fixedSeeds {
-			wg.Go(func() { runSeed(seed) })
-		}
-		for name, p := range faultPlans() {
+		all := fixedPlans()
+		maps.Copy(all, faultPlans())
+		for name, p := range all {
 			wg.Go(func() { t.Run(name, func(t *testing.T) { run(t, binary, p, total) }) })
 		}
-		if wg.Wait(); !t.Failed() && total.counts["runs"] == len(fixedSeeds)+len(faultPlans()) {
+		wg.Wait()
+
+		if !t.Failed() && total.counts["runs"] == len(all) {
 			checkCoverage(t, total)
 		}
 	}
@@ -100,12 +127,12 @@ func TestLifecycle(t *testing.T) {
 func checkCoverage(t *testing.T, total *tally) {
 	for _, a := range actions() {
 		if total.counts["action: "+a.name] == 0 {
-			t.Errorf("no fixed seed has the action %q", a.name)
+			t.Errorf("no fixed plan has the action %q", a.name)
 		}
 	}
 	for _, name := range scenarios {
 		if total.counts["scenario: "+name] == 0 {
-			t.Errorf("no fixed seed has the scenario %q", name)
+			t.Errorf("no fixed plan has the scenario %q", name)
 		}
 	}
 }
@@ -146,7 +173,11 @@ type setup struct {
 type step struct {
 	Action string
 	Choice choice
+	Busy   bool // the client writes during the action
 }
+
+// The values of step.Busy. Quiet steps matter too: the client's writes would hide a change that the backup status overlooks.
+const quiet, busy = false, true
 
 type plan struct {
 	Setup  setup
@@ -164,11 +195,13 @@ func (c *choice) of(n int) int {
 	return digit
 }
 
+func (c *choice) flip() bool { return c.of(2) == 1 }
+
 const stepsPerRun = 16
 
 func plans() *rapid.Generator[plan] {
 	// The integers of rapid favour small values, which would override the weights. Its booleans are uniform.
-	uniform := rapid.Map(rapid.SliceOfN(rapid.Bool(), 24, 24), func(bits []bool) (c choice) {
+	uniform := rapid.Map(rapid.SliceOfN(rapid.Bool(), 30, 30), func(bits []bool) (c choice) {
 		for _, bit := range bits {
 			if c *= 2; bit {
 				c++
@@ -182,7 +215,8 @@ func plans() *rapid.Generator[plan] {
 	}
 	steps := rapid.Map(uniform, func(c choice) step {
 		name := names[c.of(len(names))]
-		return step{name, c}
+		isBusy := c.flip()
+		return step{name, c, isBusy}
 	})
 	return rapid.Custom(func(t *rapid.T) plan {
 		c := uniform.Draw(t, "setup")
@@ -195,8 +229,11 @@ func plans() *rapid.Generator[plan] {
 
 // run plays one plan. It reports a violation to t, and then keeps the servers' files.
 func run(t *testing.T, binary string, p plan, total *tally) {
-	o := newOwner(t, newSite(t, binary), p.Setup)
+	site := newSite(t, binary)
+	site.mountsVolumes = slices.ContainsFunc(p.Steps, func(s step) bool { return s.Action == fillAction })
+	o := newOwner(t, site, p.Setup)
 	defer func() {
+		o.client.stop()
 		o.site.close()
 		o.tally.add("runs", 1)
 		for name, n := range o.tally.counts {
@@ -218,13 +255,20 @@ func run(t *testing.T, binary string, p plan, total *tally) {
 		if at < 0 || all[at].possible != nil && !all[at].possible(o) {
 			continue
 		}
-		o.logf("%d: %s", i, s.Action)
+		o.logf("%d: %s (choice %d, busy: %t)", i, s.Action, s.Choice, s.Busy)
 		o.tally.add("actions", 1)
 		o.tally.add("action: "+s.Action, 1)
+
+		o.busy = s.Busy
+		startClient(o)
 		all[at].do(o, &s.Choice)
+		stopClient(o)
+		o.busy = false
+
 		checkInvariants(o, i)
 	}
 	p.Finish(o)
+	checkLeaseRevokes(o)
 }
 
 // tally counts runs, actions, refusals and scenarios.

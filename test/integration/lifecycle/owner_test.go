@@ -28,6 +28,7 @@ type contents struct {
 type savedSnapshot struct {
 	path, clusterID string
 	tokens          [tokenCount]string
+	assets          assets
 	contents        contents
 	keys            keys
 	restores        int // owner.restores at the time
@@ -45,6 +46,7 @@ type owner struct {
 	token     string
 	clusterID string
 	tokens    [tokenCount]string // of applications
+	assets    assets
 	keys      keys
 	history   []contents // the last entry is current
 	restores  int        // number of times that the data was replaced
@@ -54,8 +56,12 @@ type owner struct {
 	testCopy  *machine  // a second instance of the cluster, which has access to the backups
 	lost      *lostNode // may get power again
 
-	installation int             // number of times that all disks were replaced
+	installation int             // number of times that all disks were replaced or reverted
 	retired      map[string]bool // writers whose cluster was stopped or restored
+
+	client        client
+	busy          bool             // the client writes during this step
+	writtenBefore map[int][]string // by contents.Secret, the client's writes that were acknowledged before it
 
 	runLog
 }
@@ -69,8 +75,9 @@ type runLog struct {
 
 func newOwner(t *testing.T, s *site, setup setup) *owner {
 	o := &owner{t: t, site: s, setup: setup, retired: map[string]bool{}, runLog: runLog{started: time.Now()}}
+	o.writtenBefore = map[int][]string{}
 	for range setup.Nodes {
-		o.nodes = append(o.nodes, s.newMachine("vault"))
+		o.nodes = append(o.nodes, s.newNode())
 	}
 	for kind := range strings.SplitSeq(setup.Seals, "+") {
 		o.keys.seals = append(o.keys.seals, seal{kind: kind, name: kind, keyID: o.next()})
@@ -85,6 +92,20 @@ func newOwner(t *testing.T, s *site, setup setup) *owner {
 func (o *owner) next() int { o.serial++; return o.serial }
 
 func (o *owner) current() contents { return o.history[len(o.history)-1] }
+
+// without returns the other nodes.
+func (o *owner) without(nodes ...*machine) []*machine {
+	return slices.DeleteFunc(slices.Clone(o.nodes), func(m *machine) bool { return slices.Contains(nodes, m) })
+}
+
+// pickNode returns the active node for the digit 0, and otherwise a standby.
+func (o *owner) pickNode(c *choice) *machine {
+	return o.standbysFirst()[len(o.nodes)-1-c.of(len(o.nodes))]
+}
+
+func (o *owner) standbysFirst() []*machine { return append(o.without(o.active), o.active) }
+
+func (o *owner) quorum() int { return len(o.nodes)/2 + 1 }
 
 func (o *owner) logf(format string, args ...any) {
 	o.journal = append(o.journal, fmt.Sprintf("%s %5.1fs  ", time.Now().Format(time.TimeOnly), time.Since(o.started).Seconds())+fmt.Sprintf(format, args...))
@@ -197,6 +218,28 @@ func (o *owner) settle() {
 		}
 		return err
 	})
+	o.client.connect(o.nodes, o.token)
+}
+
+// awaitActive unseals some of the nodes, and waits until one of them is active.
+func (o *owner) awaitActive(why string, nodes []*machine) {
+	o.t.Helper()
+	o.site.await(why, func() error {
+		var errs []error
+		for _, m := range nodes {
+			errs = append(errs, m.unseal(o.keys.manualShares()))
+		}
+		if err := errors.Join(errs...); err != nil {
+			return err
+		}
+
+		i := slices.IndexFunc(nodes, (*machine).isActive)
+		if i < 0 {
+			return fmt.Errorf("none of %v is active", nodes)
+		}
+		o.active = nodes[i]
+		return nil
+	})
 }
 
 // findActive checks invariant 2. It fails at once on a second cluster ID. Two active nodes may be an election between two requests.
@@ -267,15 +310,7 @@ func install(o *owner) {
 		root := initialize(o)
 		o.site.await("unseal the new cluster", func() error { return first.unseal(o.keys.manualShares()) })
 		for _, r := range firstRequests() {
-			lost := false
-			o.site.await(r.path, func() error {
-				err := first.call(root, "PUT", r.path, r.data, nil)
-				if lost && err != nil && strings.Contains(err.Error(), "already in use") {
-					return nil
-				}
-				lost = lost || mayHaveApplied(err)
-				return err
-			})
+			first.create(root, r)
 		}
 	}
 	o.settle()
@@ -284,6 +319,7 @@ func install(o *owner) {
 		o.retry("PUT", "auth/token/create-orphan", object{"policies": []string{"default"}}, &resp)
 		o.tokens[i] = resp.Auth.Token
 	}
+	createAssets(o)
 	writeSecret(o, contents{})
 	for _, s := range o.schedules {
 		if len(s.snapshots()) > 0 && s.name == directory {
@@ -295,28 +331,12 @@ func install(o *owner) {
 
 // writeSecret changes the secret of a cluster that has c.
 func writeSecret(o *owner, c contents) {
+	acknowledged := o.client.takeWrites()
+	o.tally.add("acknowledged writes of the client", len(acknowledged))
+	written := slices.Concat(o.writtenBefore[c.Secret], acknowledged)
+
 	c.Secret = o.next()
+	o.writtenBefore[c.Secret] = written
 	o.retry("PUT", "secret/canary", object{"value": c.Secret}, nil)
 	o.history = append(o.history, c)
-}
-
-// readContents logs in as the administrator, and reads what the model describes.
-func readContents(o *owner, m *machine) (c contents) {
-	m.site.t.Helper()
-	m.site.await("invariant 1: the administrator must be able to log in and read on "+m.name, func() error {
-		var secret struct{ Data struct{ Value int } }
-		token, err := m.login()
-		if err == nil {
-			err = m.call(token, "GET", "secret/canary", nil, &secret)
-		}
-		c.Secret = secret.Data.Value
-		for i := 0; i < tokenCount && err == nil; i++ {
-			err = m.call(o.tokens[i], "GET", "auth/token/lookup-self", nil, nil)
-			if c.Revoked[i] = hasStatus(err, http.StatusForbidden); c.Revoked[i] {
-				err = nil
-			}
-		}
-		return err
-	})
-	return c
 }

@@ -1,0 +1,93 @@
+//go:build integration
+
+package lifecycle
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+const (
+	fillAction = "fill a disk"
+
+	// fullDiskAllowance is how many bytes a cluster may still accept when no quorum has room.
+	fullDiskAllowance = 256 << 10
+)
+
+// fillDisk fills one node's volume or all, and frees them again. No node restarts.
+func fillDisk(o *owner, c *choice) {
+	full := []*machine{o.pickNode(c)}
+	if fillsAll := c.of(3) == 2; fillsAll {
+		full = o.nodes
+	}
+	o.logf("    of %v, while %s is active", full, o.active)
+
+	wasActive := slices.Contains(full, o.active)
+	for _, m := range full {
+		m.fillVolume()
+	}
+
+	healthy := o.without(full...)
+	if len(healthy) > 0 {
+		o.awaitActive("a node with a full disk must hand over", healthy)
+	}
+	for _, m := range full {
+		awaitFinding(o, doctor.Resources, "disk_space", m)
+	}
+
+	if len(healthy) < o.quorum() {
+		o.reached(fullQuorum)
+		checkRefusesWrites(o, full)
+	} else {
+		if wasActive {
+			o.reached(fullActiveNode)
+		}
+		checkAcceptsWrites(o)
+	}
+
+	o.logf("    free the space")
+	watchReads(o, full, func() {
+		for _, m := range full {
+			m.freeVolume()
+		}
+		for _, m := range full {
+			awaitNoFinding(o, doctor.Resources, "disk_space", m)
+		}
+		awaitCaughtUp(o)
+	})
+	checkAcceptsWrites(o)
+}
+
+// checkAcceptsWrites writes more than a full disk would allow.
+func checkAcceptsWrites(o *owner) {
+	for range 3 {
+		o.retry("PUT", "secret/padding", object{"value": strings.Repeat("x", fullDiskAllowance/2)}, nil)
+	}
+	o.retry("DELETE", "secret/padding", nil, nil)
+	writeSecret(o, o.current())
+}
+
+func checkRefusesWrites(o *owner, full []*machine) {
+	const size = 32 << 10
+	accepted := 0
+	o.site.await("a write must fail with an error that names the full disk", func() error {
+		err := o.call("PUT", "secret/padding", object{"value": strings.Repeat("x", size)}, nil)
+		if err == nil {
+			accepted += size
+			if accepted > fullDiskAllowance {
+				o.t.Fatalf("the cluster accepted %d bytes, although no quorum has room", accepted)
+			}
+			return errors.New("it succeeded")
+		}
+
+		namesDisk := slices.ContainsFunc(full, func(m *machine) bool { return mentions(err, m.data()) })
+		if namesDisk && mentions(err, "no space left on device") {
+			o.refused("write to a full disk", err)
+			return nil
+		}
+		return err
+	})
+}
