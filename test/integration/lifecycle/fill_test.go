@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/doctor"
 )
@@ -15,6 +16,8 @@ const (
 
 	// fullDiskAllowance is how many bytes a cluster may still accept when no quorum has room.
 	fullDiskAllowance = 256 << 10
+	// fullDiskDelay is how long the leader may take to learn that a standby's disk is full. It polls every second.
+	fullDiskDelay = 5 * time.Second
 )
 
 // fillDisk fills one node's volume or all, and frees them again. No node restarts.
@@ -36,6 +39,7 @@ func fillDisk(o *owner, c *choice) {
 	}
 	for _, m := range full {
 		awaitFinding(o, doctor.Resources, "disk_space", m)
+		awaitFinding(o, doctor.Nodes, "node_not_ready", m)
 	}
 
 	if len(healthy) < o.quorum() {
@@ -73,10 +77,17 @@ func checkAcceptsWrites(o *owner) {
 func checkRefusesWrites(o *owner, full []*machine) {
 	const size = 32 << 10
 	accepted := 0
+	knownAt := time.Now()
+	if !slices.Contains(full, o.active) {
+		knownAt = knownAt.Add(fullDiskDelay)
+	}
+
 	o.site.await("a write must fail with an error that names the full disk", func() error {
 		err := o.call("PUT", "secret/padding", object{"value": strings.Repeat("x", size)}, nil)
 		if err == nil {
-			accepted += size
+			if time.Now().After(knownAt) {
+				accepted += size
+			}
 			if accepted > fullDiskAllowance {
 				o.t.Fatalf("the cluster accepted %d bytes, although no quorum has room", accepted)
 			}
