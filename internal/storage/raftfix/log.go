@@ -158,14 +158,15 @@ func predatesRecovery(entryTerm, currentTerm uint64) bool {
 
 // SkipTerms raises the stored term for a quorum recovery. The survivors may have missed the last terms, and would use them again.
 // Raft and the inbox would then take one history's entries for the other's. known is a term that a new log no longer has.
-func SkipTerms(log Log, known uint64) error {
-	term, err := log.GetUint64([]byte(termKey))
+func SkipTerms(log Log, known uint64) (term uint64, err error) {
+	stored, err := log.GetUint64([]byte(termKey))
 	if err != nil {
-		return fmt.Errorf("read the term: %w", err)
+		return 0, fmt.Errorf("read the term: %w", err)
 	}
 
-	if err := log.SetUint64([]byte(termKey), max(term, known)+recoveryTermGap); err != nil {
-		return fmt.Errorf("raise the term: %w", err)
+	term = max(stored, known) + recoveryTermGap
+	if err := log.SetUint64([]byte(termKey), term); err != nil {
+		return 0, fmt.Errorf("raise the term: %w", err)
 	}
-	return nil
+	return term, nil
 }

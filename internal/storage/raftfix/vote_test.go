@@ -44,7 +44,7 @@ func TestVoteForAnUnknownVoter(t *testing.T) {
 
 					n.stop() // forgets the leader
 					if c.recovered {
-						if err := SkipTerms(n.log, 0); err != nil {
+						if _, err := SkipTerms(n.log, 0); err != nil {
 							t.Fatal(err)
 						}
 					}

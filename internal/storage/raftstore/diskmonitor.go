@@ -156,8 +156,13 @@ func (f FullDisk) Unwrap() error { return syscall.ENOSPC }
 
 // watchSpace runs until ctx is done. It is apart from watchProgress, because a measurement can hang with the disk.
 func (d *diskMonitor) watchSpace(ctx context.Context) {
-	for awaitTick(ctx) {
+	for wasFull := d.full.Load() != nil; awaitTick(ctx); {
 		d.measure()
+		isFull := d.full.Load() != nil
+		if wasFull {
+			d.home.ensureReserve()
+		}
+		wasFull = isFull
 	}
 }
 

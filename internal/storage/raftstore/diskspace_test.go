@@ -169,38 +169,43 @@ func TestTermIsNotSavedAtTheEnd(t *testing.T) {
 	}
 }
 
-// brimful has no room but that of the reserve.
+// brimful has no room until its reserve is deleted.
 type brimful struct {
 	vfs.FS
-	freed uint64
+	freed bool
 }
 
-func (b *brimful) Remove(path string) error {
-	if info, err := b.Stat(path); err == nil && filepath.Base(path) == reserveName {
-		b.freed = uint64(info.Size())
+func (b *brimful) GetDiskUsage(string) (vfs.DiskUsage, error) { return vfs.DiskUsage{}, nil }
+
+func (b *brimful) RemoveAll(path string) error {
+	if info, err := b.Stat(path); err == nil && info.Size() == reserveSize {
+		b.freed = true
 	}
-	return b.FS.Remove(path)
+	return b.FS.RemoveAll(path)
 }
 
-func (b *brimful) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: b.freed}, nil
+func (b *brimful) Create(path string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if !b.freed {
+		return nil, syscall.ENOSPC
+	}
+	return b.FS.Create(path, category)
 }
 
 func TestStartOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	start := func(fs vfs.FS) error {
-		h, err := openHome(fs, dir, hclog.NewNullLogger())
+	start := func() error {
+		h, err := openHome(&brimful{FS: vfs.Default}, dir, hclog.NewNullLogger())
 		if err != nil {
 			return err
 		}
 		return h.close()
 	}
 
-	if err := errors.Join(start(vfs.Default), start(&brimful{FS: vfs.Default})); err != nil {
+	if err := errors.Join(lead(t, Config{Dir: dir}).Close(), start()); err != nil {
 		t.Errorf("with the reserve: %v", err)
 	}
-	if err := start(&brimful{FS: vfs.Default}); !errors.Is(err, syscall.ENOSPC) {
+	if err := start(); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("without the reserve: %v", err)
 	}
 }

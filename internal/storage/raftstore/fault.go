@@ -74,6 +74,9 @@ func (s *Store) logDamage() error {
 // repairLog replaces a damaged manifest, verdict or log file, and needs no peer: once the state is durable, the log can be emptied.
 // The last file remains while writes continue, so a follower then asks for a snapshot, which empties its log.
 func (s *Store) repairLog() error {
+	s.repairing.Lock()
+	defer s.repairing.Unlock()
+
 	damage := s.logDamage()
 	if damage == nil {
 		return nil
@@ -85,15 +88,16 @@ func (s *Store) repairLog() error {
 
 	fs := s.home.slowFS(context.Background())
 	if s.home.verifyVerdict(fs) != nil {
-		if err := s.home.writeVerdict(s.Verdict()); err != nil {
+		if err := s.home.writeVerdict(); err != nil {
 			return err
 		}
 	}
 
 	if s.verifyLog(fs) != nil {
-		if err := errors.Join(s.limit.purge(), s.verifyLog(fs)); err != nil {
+		purgeErr := s.limit.purge()
+		if err := s.verifyLog(fs); err != nil {
 			s.home.purgeFailed.Store(true)
-			return err
+			return errors.Join(err, purgeErr)
 		}
 	}
 

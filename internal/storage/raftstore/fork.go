@@ -42,7 +42,7 @@ func (h *home) applyLogTo(dir string, log raft.LogStore) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, saved.close(), h.fs.RemoveAll(saved.path(reserveName))) }()
+	defer func() { err = errors.Join(err, saved.close()) }()
 
 	f, err := newFSM(saved, h.logger)
 	if err != nil {

@@ -45,6 +45,8 @@ type manifest struct {
 	Snapshot *raft.SnapshotMeta `json:"snapshot,omitempty"`
 	// Flushed is an applied index that the state had on the disk. With a damaged index, Pebble may open an older state silently.
 	Flushed uint64 `json:"flushed,omitempty"`
+	// RecoveredTerm is the term after the last quorum recovery. The next one may have lost the log, which has the current term.
+	RecoveredTerm uint64 `json:"recovered_term,omitempty"`
 }
 
 // home owns the folder: the lock, the manifest and the state directories.
@@ -59,6 +61,7 @@ type home struct {
 	sending sending
 	hasher  hasher
 	verdict atomic.Pointer[Verdict]
+	judging sync.Mutex // held while the verdict is written
 	saving  sync.Mutex // held while a state is saved
 
 	repaired    atomic.Pointer[Repair]
@@ -86,9 +89,6 @@ func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error)
 	h := &home{fs: fsys, dir: dir, logger: logger}
 	if h.lock, err = fsys.Lock(h.path(lockName)); err != nil {
 		return nil, fmt.Errorf("raftstore: the storage directory %s is in use by another process: %w", dir, err)
-	}
-	if err := h.prepareSpace(); err != nil {
-		return nil, errors.Join(err, h.lock.Close())
 	}
 	if err := h.loadVerdict(); err != nil {
 		return nil, errors.Join(err, h.lock.Close())
@@ -123,6 +123,11 @@ func (h *home) load() error {
 			}
 		}
 	}
+
+	if err := h.useReserve(); err != nil {
+		return err
+	}
+
 	st, err := openState(h.fs, h.dir, m.State, !fresh, h.logger)
 	if !fresh && isUnreadableState(err) {
 		return fmt.Errorf("%w: %w", err, errCorrupt)

@@ -94,6 +94,7 @@ type Store struct {
 	logger     hclog.Logger
 	stop       context.CancelFunc // ends what waits to write
 	running    sync.WaitGroup     // the goroutines that start runs
+	repairing  sync.Mutex         // held by repairLog
 	watcher    atomic.Pointer[storage.Watcher]
 }
 
@@ -171,6 +172,8 @@ func open(cfg Config, fs vfs.FS, openLog func(ctx context.Context, logger hclog.
 	if err := recoverPeers(h, f, log, raft.ServerID(cfg.NodeID)); err != nil {
 		return nil, err
 	}
+	h.ensureReserve()
+
 	if cfg.Transport == nil {
 		_, cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(cfg.NodeID))
 	}

@@ -155,6 +155,12 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 		return fmt.Errorf("read the log: %w", err)
 	}
 
+	// Without the terms of its last entries, this node would lose the election to one with older data.
+	lostLog := last == 0 && f.applied.Load() > max(meta.Index, h.manifest.Received)
+	if lostLog && len(members.Servers) > 1 {
+		return errors.New("this node has lost its log, so the file must list no other node; let the others join empty afterwards")
+	}
+
 	// The state may have entries that the log lacks. A new entry with such an index would be skipped as a replay.
 	meta.Index = max(meta.Index, f.applied.Load())
 	meta.Term = max(meta.Term, 1)
@@ -162,9 +168,11 @@ func replaceMembers(h *home, f *fsm, log logStore, members raft.Configuration) e
 		return errors.New("this node has no data; let it join the cluster instead")
 	}
 
-	if err := raftfix.SkipTerms(log, meta.Term); err != nil {
+	term, err := raftfix.SkipTerms(log, max(meta.Term, h.manifest.RecoveredTerm))
+	if err != nil {
 		return err
 	}
+	h.manifest.RecoveredTerm = term // stored with the snapshot
 
 	if err := f.applyLog(log); err != nil {
 		return err

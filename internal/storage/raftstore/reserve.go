@@ -2,8 +2,8 @@ package raftstore
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
-	"syscall"
 )
 
 // Opening the state writes a few files, and Pebble panics if they do not fit. A pod that cannot start cannot be entered to
@@ -14,29 +14,36 @@ const (
 	startSpace  = 128 << 10
 )
 
-// prepareSpace creates the reserve, or uses it up if the disk is full.
-func (h *home) prepareSpace() error {
+// useReserve deletes the reserve if the disk is full, and returns an error if a start still has no room.
+func (h *home) useReserve() error {
 	path := h.path(reserveName)
-	usage, err := h.fs.GetDiskUsage(h.dir)
-	if err != nil { // some file systems cannot tell
+	if hasRoom(h.fs, path, reserveSize) == nil {
 		return nil
 	}
 
-	if usage.AvailBytes < reserveSize {
-		_ = h.fs.Remove(path) // an earlier start may have used it
-		if hasRoom(h.fs, path, startSpace) != nil {
-			return fmt.Errorf("raftstore: cannot start, because the disk of %s is full; free some space, or enlarge the volume: %w", h.dir, syscall.ENOSPC)
-		}
-		return nil
+	// Only a write can tell, because root may use blocks that do not count as free.
+	if err := errors.Join(h.fs.RemoveAll(path), h.writeFiller(startSpace), h.fs.RemoveAll(path)); err != nil {
+		return fmt.Errorf("raftstore: cannot start, because the disk of %s is full; free some space, or enlarge the volume: %w", h.dir, err)
+	}
+	return nil
+}
+
+// ensureReserve creates the reserve, if the disk is known to have room.
+func (h *home) ensureReserve() {
+	if usage, err := h.fs.GetDiskUsage(h.dir); err != nil || usage.AvailBytes < writeReserve {
+		return
+	}
+	if info, err := h.fs.Stat(h.path(reserveName)); err == nil && info.Size() == reserveSize {
+		return
 	}
 
-	info, err := h.fs.Stat(path)
-	exists := err == nil && info.Size() == reserveSize
-	if exists || usage.AvailBytes < writeReserve {
-		return nil
+	if err := h.writeFiller(reserveSize); err != nil {
+		h.logger.Warn("cannot reserve space for a start on a full disk", "error", err)
 	}
+}
 
-	content := make([]byte, reserveSize)
+func (h *home) writeFiller(size int) error {
+	content := make([]byte, size)
 	rand.Read(content) // a file system may compress zeros
-	return h.writeFile(path, string(content))
+	return h.writeFile(h.path(reserveName), string(content))
 }

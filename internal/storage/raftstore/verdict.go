@@ -75,7 +75,7 @@ func (s *Store) SetVerdict(v Verdict) error {
 	h := s.home
 	h.verdict.Store(&v)
 
-	if err := h.writeVerdict(v); err != nil {
+	if err := h.writeVerdict(); err != nil {
 		return fmt.Errorf("raftstore: store the result of comparing the nodes' data: %w", err)
 	}
 	if v.SuspectSince == 0 {
@@ -84,8 +84,11 @@ func (s *Store) SetVerdict(v Verdict) error {
 	return h.saveState(v.SuspectSince)
 }
 
-func (h *home) writeVerdict(v Verdict) error {
-	text, err := json.Marshal(v)
+func (h *home) writeVerdict() error {
+	h.judging.Lock()
+	defer h.judging.Unlock()
+
+	text, err := json.Marshal(h.verdict.Load())
 	if err != nil {
 		return err
 	}

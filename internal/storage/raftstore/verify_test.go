@@ -221,15 +221,22 @@ func TestRecoveryWithoutTheLog(t *testing.T) {
 	nodes := startCluster(t, 1, 0)
 	n := nodes[0]
 
-	putOnLeader(t, nodes, "before", "1")
-	n.stop()
-	noError(t, os.Rename(filepath.Join(n.dir, "raft"), filepath.Join(t.TempDir(), "damaged")))
-	writePeersFile(t, n.dir, n)
-	n.start()
+	for i, key := range []string{"first", "second"} {
+		putOnLeader(t, nodes, key, "1")
+		term := n.Term()
+		n.stop()
+		noError(t, os.RemoveAll(filepath.Join(n.dir, "raft")))
 
-	putOnLeader(t, nodes, "after", "2")
-	if got := dump(t, n); len(got) != 2 {
-		t.Errorf("the node has %v", got)
+		writePeersFile(t, n.dir, n, &node{id: "older", addr: "127.0.0.1:1"})
+		if _, err := raftstore.Open(raftstore.Config{Dir: n.dir, NodeID: n.id}); err == nil || !strings.Contains(err.Error(), "lost its log") {
+			t.Fatalf("with a second survivor: %v", err)
+		}
+
+		writePeersFile(t, n.dir, n)
+		n.start()
+		if got := dump(t, leader(t, nodes)); len(got) != i+1 || n.Term() < term+1000 {
+			t.Errorf("the node has %v in term %d, after term %d", got, n.Term(), term)
+		}
 	}
 }
 
