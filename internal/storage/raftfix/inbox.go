@@ -130,7 +130,7 @@ func (in *inbox) heartbeat(rpc raft.RPC) {
 	}
 
 	// A node that knows a leader may serve reads, so it must know of a fork first.
-	in.history.checkLeader(req.Term, decodeTimeline(req.Leader))
+	in.history.checkLeader(req.Term, decodeTimeline(*leaderField(req)))
 
 	select {
 	case in.mainLoop <- rpc:
@@ -186,7 +186,7 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 	}
 
 	shown := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no more
-	if forked := in.history.checkLeader(req.Term, decodeTimeline(req.Leader), shown); forked {
+	if forked := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), shown); forked {
 		return in.rejectFork(&req)
 	}
 

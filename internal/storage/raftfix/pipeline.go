@@ -63,7 +63,7 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	if err != nil {
 		return nil, err
 	}
-	req.Leader = own.since(req.PrevLogEntry).encode()
+	*leaderField(req) = own.since(req.PrevLogEntry).encode()
 
 	if err := p.transport.holdRemoval(p.follower, req); err != nil {
 		return nil, err

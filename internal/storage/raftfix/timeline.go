@@ -184,3 +184,15 @@ func decodeTimeline(b []byte) timeline {
 	}
 	return t
 }
+
+// leaderField returns the field that carries a leader's timeline.
+func leaderField(req *raft.AppendEntriesRequest) *[]byte {
+	//lint:ignore SA1019 the field is free because it is deprecated: Raft reads it only if Addr is empty
+	return &req.Leader
+}
+
+// candidateField returns the field that carries a candidate's timeline.
+func candidateField(req *raft.RequestVoteRequest) *[]byte {
+	//lint:ignore SA1019 as in leaderField
+	return &req.Candidate
+}

@@ -68,7 +68,7 @@ func TestForkFromAnEarlierRelease(t *testing.T) {
 	n := newNode(t)
 	request := func(term uint64, entries ...*raft.Log) raft.AppendEntriesRequest {
 		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("old"), Addr: []byte("old")}
-		return raft.AppendEntriesRequest{RPCHeader: header, Leader: header.Addr, Term: term, Entries: entries, LeaderCommitIndex: 2}
+		return raft.AppendEntriesRequest{RPCHeader: header, Term: term, Entries: entries, LeaderCommitIndex: 2}
 	}
 	first := &raft.Log{Index: 1, Term: 1}
 

@@ -87,13 +87,12 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		return err
 	}
 
-	// Raft reads the field Leader only if Addr is empty.
 	if lastIndex(req) == 0 {
 		heartbeat := *req
-		heartbeat.Leader = own.since(own.last).encode()
+		*leaderField(&heartbeat) = own.since(own.last).encode()
 		return t.Transport.AppendEntries(id, addr, &heartbeat, resp)
 	}
-	req.Leader = own.encode()
+	*leaderField(req) = own.encode()
 
 	if err := t.holdRemoval(id, req); err != nil {
 		return err
@@ -201,6 +200,6 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	own := *req // Raft shares req between goroutines
 	own.LeadershipTransfer = req.LeadershipTransfer && req.Term == t.inbox.transferTerm.Load()+1
-	own.Candidate = t.history().forElection().encode() // Raft reads it only if Addr is empty
+	*candidateField(&own) = t.history().forElection().encode()
 	return t.Transport.RequestVote(id, addr, &own, resp)
 }

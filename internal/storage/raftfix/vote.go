@@ -46,7 +46,7 @@ func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, e
 	}
 
 	// Terms of two histories say nothing about which is newer. An old disk must not undo what clients have done since.
-	switch own, theirs := in.history.forElection(), decodeTimeline(req.Candidate); {
+	switch own, theirs := in.history.forElection(), decodeTimeline(*candidateField(&req)); {
 	case own.supersedes(theirs):
 		req.LastLogTerm = 0
 	case theirs.supersedes(own):
