@@ -207,7 +207,7 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 	names, err := s.home.fs.List(s.home.dir)
 	slices.Sort(names)
-	if want := []string{lockName, manifestName, logName, stateName(1)}; err != nil || !slices.Equal(names, want) {
+	if want := []string{lockName, manifestName, logName, reserveName, stateName(1)}; err != nil || !slices.Equal(names, want) {
 		t.Errorf("the folder holds %v, %v; want %v", names, err, want)
 	}
 }
