@@ -159,10 +159,15 @@ func approveSeals(o *owner) {
 			o.refused("seal change without key holders", err)
 			replaceShares(o)
 		}
-		if err == nil {
-			_, err = submitShares(o, "sys/seals/update", c.Nonce, o.keys.shares)
-			lost = lost || mayHaveApplied(err)
+		if err != nil {
+			return err
 		}
+		if c.Nonce == "" {
+			return errors.New("there is no change to approve, so the active node has not reloaded its seals yet")
+		}
+
+		_, err = submitShares(o, "sys/seals/update", c.Nonce, o.keys.shares)
+		lost = lost || mayHaveApplied(err)
 		return err
 	})
 }
