@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -69,10 +70,11 @@ func (f *logFiles) write(change func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	_ = f.compareSum() // the next checksum would include any damage
+	// The next checksum would include any damage. Both reads use the page cache, because an election waits for them.
+	_ = f.compareSum(os.ReadFile)
 	err := change()
 
-	sum, sumErr := f.readSum()
+	sum, sumErr := f.readSum(os.ReadFile)
 	f.sum = sum
 	f.hasSum = err == nil && sumErr == nil
 	return err
@@ -80,18 +82,18 @@ func (f *logFiles) write(change func() error) error {
 
 func (f *logFiles) indexPath() string { return filepath.Join(f.dir, metadb.FileName) }
 
-func (f *logFiles) readSum() (uint32, error) {
-	content, err := readUncached(f.indexPath())
+func (f *logFiles) readSum(read func(string) ([]byte, error)) (uint32, error) {
+	content, err := read(f.indexPath())
 	return crc32.Checksum(content, castagnoli), err
 }
 
 // compareSum records damage, and returns an error only if it could not check.
-func (f *logFiles) compareSum() error {
+func (f *logFiles) compareSum(read func(string) ([]byte, error)) error {
 	if !f.hasSum {
 		return fmt.Errorf("raftstore: the last write to %s failed", f.indexPath())
 	}
 
-	sum, err := f.readSum()
+	sum, err := f.readSum(read)
 	switch {
 	case isInconclusive(err):
 		return err
@@ -110,7 +112,7 @@ func (f *logFiles) verifyIndex() error {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.compareSum()
+	return f.compareSum(readUncached)
 }
 
 // indexDamage returns the damage that nothing repairs. The node must be replaced.
