@@ -85,6 +85,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		return
 	}
 	o.FullDisk = cmp.Or(findFullDisk(status.Warnings), o.FullDisk)
+	o.Damaged = strings.Contains(strings.Join(status.Warnings, " "), "a data file is damaged")
 	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
 	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal, SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal}
 	for _, s := range status.Seals {

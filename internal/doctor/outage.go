@@ -8,6 +8,7 @@ type Outage struct {
 	Err                            error // the cause, if no other field has it
 	Uninitialized, Removed, Sealed bool
 	NoLeader, AuditFails, Denied   bool
+	Damaged                        bool      // a data file of this node
 	Keys                           Keys      // zero if unknown
 	FailingSeals                   []Reading // of this node
 	FullDisk                       string    // the server's sentence about a full disk, or ""
@@ -25,6 +26,8 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md", "This node was removed from the cluster")
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
+	case o.Damaged && o.Sealed: // the damage may be in its keys
+		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook, "This node is sealed, and may be unable to read its keys")
 	case o.Sealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:
 		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal", "This node stays sealed until one of its seals works")
 	case o.Sealed:
@@ -42,6 +45,9 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Unknown, "permission_denied", "vault login", "Permission denied: the report needs a valid token with the read capability on sys/doctor")
 	default:
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
+	}
+	if o.Damaged {
+		power.add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook, "A data file of this node is damaged")
 	}
 	if o.FullDisk != "" {
 		r.Check(Resources).add(Critical, "disk_space", "df -h  # on every node; then free space, or enlarge the volume", "%s", o.FullDisk)

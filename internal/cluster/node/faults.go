@@ -49,6 +49,8 @@ func (n *Node) FaultWarning() string {
 	switch storageErr, auditErr := n.StorageFault(), n.faults.auditFault(); {
 	case errors.Is(storageErr, syscall.ENOSPC):
 		problem = "the data disk is full"
+	case storageErr != nil && n.Member().Store.Damage() != nil:
+		problem = "a data file is damaged"
 	case storageErr != nil:
 		problem = "the storage has a fault"
 	case audit.IsDiskFull(auditErr):

@@ -27,7 +27,7 @@ func TestFullDiskIsNamed(t *testing.T) {
 			t.Errorf("%s reveals the directory: %s", path, body)
 		}
 	}
-	peers[0].want(200, "/private/data is full: no space left on device), so 0 of 3", "GET", "sys/doctor", root, "")
+	peers[0].want(200, "0 of 3 voters are ready, and requests may already fail. It reports: the disk of /private/data is full", "GET", "sys/doctor", root, "")
 
 	faults[0].auditFull.Store(true)
 	peers[0].want(500, "audit file's disk is full", "GET", "secret/data/a", "", "")

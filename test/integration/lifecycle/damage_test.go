@@ -125,29 +125,16 @@ func startDamaged(m *machine) (refusal error) {
 	return refusal
 }
 
-// awaitDamageReported accepts an error too, because the damage may be in the keyring or in the administrator's token.
+// awaitDamageReported uses the CLI, which also reports on a node that cannot serve. The damage may be in its keyring.
 func awaitDamageReported(o *owner, m *machine, file string) {
-	report := func() error {
-		if err := m.unseal(o.keys.manualShares()); err != nil {
-			return err
-		}
-
-		var resp struct{ Data doctor.Report }
-		if err := o.call("GET", "sys/doctor", nil, &resp); err != nil {
-			return err
-		}
-		if check := resp.Data.Check(doctor.Power); !hasFinding(*check, "data_damaged", m) {
-			return fmt.Errorf("the power check is %v, without data_damaged", check.Status)
-		}
-		return nil
-	}
-
 	o.site.await(m.name+" must report its damaged table", func() error {
-		err := report()
-		if mentions(err, "corrupt") || wasCompacted(file) {
+		_ = m.unseal(o.keys.manualShares())
+
+		_, err := o.site.cli(o.token, "operator", "doctor", "-address="+m.addr(), "-format=json")
+		if mentions(err, `"data_damaged"`) || wasCompacted(file) {
 			return nil
 		}
-		return err
+		return fmt.Errorf("the doctor: %v", err)
 	})
 }
 
