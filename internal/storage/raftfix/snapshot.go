@@ -68,7 +68,7 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 	forked := in.history.checkLeader(req.Term, theirs)
 
 	if !forked && !in.repairsState(end) {
-		known, err := in.hasEntry(end, req.Term)
+		known, err := in.hasEntry(end, req.Term, theirs)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func (in *inbox) restore(req raft.InstallSnapshotRequest, received Received, t t
 }
 
 // hasEntry reports whether this node's log or snapshot includes an entry of the leader of leaderTerm.
-func (in *inbox) hasEntry(entry position, leaderTerm uint64) (bool, error) {
+func (in *inbox) hasEntry(entry position, leaderTerm uint64, leader timeline) (bool, error) {
 	term, err := termAt(in.log.Log, entry.index)
 	if err != nil || term != 0 {
 		return term == entry.term, err
@@ -137,7 +137,8 @@ func (in *inbox) hasEntry(entry position, leaderTerm uint64) (bool, error) {
 	}
 
 	if entry.index < snapshot.index { // the index alone proves nothing: a quorum recovery can give it to another entry
-		return leaderTerm == in.verifiedTerm, nil
+		theirs, _ := leader.at(snapshot.index) // a repair can arrive before the leader has verified anything
+		return theirs.term == snapshot.term || leaderTerm == in.verifiedTerm, nil
 	}
 	return entry == snapshot, nil
 }

@@ -83,6 +83,40 @@ func TestForkFromAnEarlierRelease(t *testing.T) {
 	}
 }
 
+// A new leader may have applied less than a follower's snapshot includes. Its repair must not delete that follower's log.
+func TestRepairFromBeforeTheSnapshotIsIgnored(t *testing.T) {
+	n := newNode(t)
+	in := n.transport.inbox
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")}
+	leader := timeline{epochs: []epoch{{first: 1, term: 1}}, last: 10}
+
+	install := func(term, index uint64) {
+		_, err := in.install(raft.InstallSnapshotRequest{
+			RPCHeader:       header,
+			SnapshotVersion: raft.SnapshotVersionMax,
+			Term:            term,
+			LastLogIndex:    index,
+			LastLogTerm:     1,
+			Configuration:   raft.EncodeConfiguration(raft.Configuration{}),
+			Peers:           leader.encode(),
+		}, testReceived{n.snapshots, nil})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	install(1, 9)
+	_, err := in.append(raft.AppendEntriesRequest{RPCHeader: header, Term: 1, PrevLogEntry: 9, PrevLogTerm: 1, Entries: []*raft.Log{{Index: 10, Term: 1}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	install(2, 5)
+	if last, err := n.log.LastIndex(); last != 10 || err != nil {
+		t.Errorf("the log ends at %d, want 10: %v", last, err)
+	}
+}
+
 func FuzzTimeline(f *testing.F) {
 	f.Add([]byte("\x00\x01\x03\x02\x01\x01\x00\x02\x02\xac\x02"), uint64(2))
 
