@@ -188,7 +188,7 @@ func dropLedgers(ctx context.Context, store storage.Store) error {
 	})
 }
 
-// Whatever preceded a revert, a restore gets production's newest snapshot, or is refused while production warns.
+// After a revert, a restore gets production's newest snapshot. Otherwise it must refuse, and production must warn.
 func TestRandomReverts(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(10) {
