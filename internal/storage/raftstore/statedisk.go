@@ -29,6 +29,8 @@ type trouble struct {
 	verified atomicError  // found by the last Verify, so that a passing I/O error does not last
 	jobs     atomic.Int64 // flushes and compactions in progress
 
+	manifest atomic.Pointer[string] // path of the MANIFEST that Pebble appends to; nil until its first write
+
 	mu     sync.Mutex
 	fresh  bool // since the last pause
 	logged time.Time
@@ -45,6 +47,7 @@ func (t *trouble) listener() *pebble.EventListener {
 		DataCorruption:  func(i pebble.DataCorruptionInfo) { t.markDamaged(damagedFile(i.Path, i.Details)) },
 		WriteStallBegin: func(pebble.WriteStallBeginInfo) { t.setStalled(time.Now()) },
 		WriteStallEnd:   func() { t.setStalled(time.Time{}) },
+		ManifestCreated: func(i pebble.ManifestCreateInfo) { t.manifest.Store(&i.Path) },
 		FlushBegin:      func(pebble.FlushInfo) { t.jobs.Add(1) },
 		FlushEnd:        func(pebble.FlushInfo) { t.jobs.Add(-1) },
 		CompactionBegin: func(pebble.CompactionInfo) { t.jobs.Add(1) },

@@ -1,8 +1,10 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/record"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
@@ -113,12 +116,18 @@ func (h *home) verifyState(fs vfs.FS, s *state) error {
 	// Only opening the directory checks Pebble's other files. That also fails if a flush or a compaction interferes.
 	for range reopenAttempts {
 		tables := tableNames(s.db)
-		err := verifyOpens(fs, dir, tables)
-		if err == nil || isInconclusive(err) {
+		check := func() error {
+			return cmp.Or(verifyOpens(fs, dir, tables), verifyRecords(fs, s.trouble.manifest.Load()))
+		}
+		if err := check(); err == nil || isInconclusive(err) {
 			return err
 		}
 
 		time.Sleep(reopenPause)
+		err := check()
+		if err == nil || isInconclusive(err) {
+			return err
+		}
 		if s.trouble.jobs.Load() == 0 && slices.Equal(tables, tableNames(s.db)) {
 			return damagedFile(dir, err)
 		}
@@ -179,6 +188,34 @@ func verifyOpens(fs vfs.FS, dir string, tables []string) error {
 		return errors.New("its MANIFEST does not list the current tables")
 	}
 	return nil
+}
+
+// verifyRecords checks that the open MANIFEST, if any, ends with a whole record. A start would ignore all records after a torn one.
+func verifyRecords(fs vfs.FS, path *string) error {
+	if path == nil {
+		return nil
+	}
+
+	file, err := fs.Open(*path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	records := record.NewReader(file, 0)
+	for {
+		next, err := records.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("read its MANIFEST: %w", err)
+		}
+
+		if _, err := io.Copy(io.Discard, next); err != nil {
+			return fmt.Errorf("read its MANIFEST: %w", err)
+		}
+	}
 }
 
 // slowFS reads from the disk instead of the page cache, with pauses. It takes no locks.

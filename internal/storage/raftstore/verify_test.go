@@ -253,3 +253,37 @@ func TestMissingTableIsCalledCorrupt(t *testing.T) {
 		t.Errorf("the start reports: %v", err)
 	}
 }
+
+// The last record changes no table, but Pebble could not read the records that it appends later.
+func TestCutIndexWithTheSameTables(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, 0)
+	n := nodes[0]
+
+	putOnLeader(t, nodes, "a", "1")
+	noError(t, n.Flush())
+	noError(t, n.Flush())
+	noError(t, cutEnd(largestFile(t, n, "state-*/MANIFEST-*")))
+
+	noError(t, n.Verify(t.Context()))
+	if n.Damage() == nil {
+		t.Error("no damage was found")
+	}
+}
+
+// A power cut can tear the last record. Pebble then starts a new index at its next write.
+func TestTornIndexOfAnEarlierRunIsNoDamage(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, 0)
+	n := nodes[0]
+
+	putOnLeader(t, nodes, "a", "1")
+	noError(t, n.Flush())
+	noError(t, n.Flush())
+	n.stop()
+	noError(t, cutEnd(largestFile(t, n, "state-*/MANIFEST-*")))
+	n.start()
+
+	noError(t, n.Verify(t.Context()))
+	noError(t, n.Damage())
+}
