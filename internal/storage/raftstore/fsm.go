@@ -316,13 +316,19 @@ func (f *fsm) Restore(from io.ReadCloser) error {
 		return errors.New("raftstore: cannot restore, because the received state was discarded")
 	}
 
+	restore, err := readStaging(received.state.db)
+	if err != nil {
+		f.home.discard(received.state)
+		return err
+	}
+
 	received.state.folders.begin(received.applied)
 	if err := f.home.switchTo(received.state, received.applied, received.meta.Load()); err != nil {
 		received.state.release()
 		f.fail(err)
 		return err
 	}
-	f.staging.Store(0)
+	f.staging.Store(restore.id)
 	f.settled.Store(0)
 	f.paused.Store(nil)
 	f.replaced.Add(1)

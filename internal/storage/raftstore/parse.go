@@ -19,8 +19,9 @@ const (
 	streamHeader = len(streamMagic) + 8
 	streamFooter = 1 + 8 + sha256.Size
 
-	recordPair = 1
-	recordEnd  = 0
+	recordEnd     = 0
+	recordPair    = 1
+	recordStaging = 2 // the pairs after it belong to a restore in progress
 
 	// streamLimit bounds one key and one value of a stream.
 	streamLimit = storage.MaxBatch + versionSize
@@ -58,6 +59,7 @@ func ScanStream(r io.Reader, visit func(key string, value []byte) error) error {
 // count for nothing until finish returns without error.
 type parser struct {
 	pair    func(key, stored []byte) error // what it is given is valid during the call
+	staging func(record []byte) error      // nil: recordStaging is not allowed
 	sum     hash.Hash
 	buf     []byte // received, not yet understood
 	last    []byte // the last key: they ascend
@@ -131,6 +133,8 @@ func (p *parser) take(b []byte) (int, error) {
 		return p.takeEnd(b)
 	case b[0] == recordPair:
 		return p.takePair(b)
+	case b[0] == recordStaging && p.staging != nil:
+		return p.takeStaging(b)
 	}
 	return 0, fmt.Errorf("%w: unknown record", errStream)
 }
@@ -145,6 +149,20 @@ func (p *parser) takeEnd(b []byte) (int, error) {
 	}
 	p.ended = true
 	return streamFooter, nil
+}
+
+func (p *parser) takeStaging(b []byte) (int, error) {
+	const size = 1 + stagingSize
+	if len(b) < size {
+		return 0, nil
+	}
+
+	p.sum.Write(b[:size])
+	err := p.staging(b[1:size])
+
+	p.staging = nil
+	p.last = nil
+	return size, err
 }
 
 func (p *parser) takePair(b []byte) (int, error) {

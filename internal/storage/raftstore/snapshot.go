@@ -79,11 +79,12 @@ func (h *home) export(s *state) (io.ReadCloser, int64, error) {
 	}
 	r.sent = h.sending.begin()
 
-	// The stream lacks what a restore has staged, so the follower could not finish that restore. Raft tries again soon.
-	if now, err := readStaging(r.snap); err != nil || now.id != 0 {
-		return nil, 0, errors.Join(errors.New("raftstore: cannot send a snapshot while a restore is in progress"), err, r.Close())
+	// A restore may need this very follower to finish or abort. An earlier release rejects such a stream, and Raft tries again.
+	staged, err := r.includeStaged()
+	if err != nil {
+		return nil, 0, errors.Join(err, r.Close())
 	}
-	return r, size, nil
+	return r, size + staged, nil
 }
 
 // SetPeers implements raftfix.Snapshots.

@@ -14,13 +14,15 @@ import (
 // prefix that holds no data.
 type staging struct{ id, count uint64 }
 
+const stagingSize = 16 // encoded
+
 func (s staging) encode() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, s.id), s.count)
 }
 
 // readStaging returns zeros if no restore is under way.
 func readStaging(r pebble.Reader) (staging, error) {
-	v, err := readMeta(r, stagingKey, 16)
+	v, err := readMeta(r, stagingKey, stagingSize)
 	if err != nil {
 		return staging{}, fmt.Errorf("raftstore: read the record of the current restore: %w", err)
 	}

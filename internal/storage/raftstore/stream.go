@@ -23,6 +23,7 @@ type stateReader struct {
 	snap    *pebble.Snapshot
 	place   place
 	applied uint64
+	staging staging // if set, its pairs follow the data
 	iter    *pebble.Iterator
 	sum     hash.Hash
 	buf     bytes.Buffer
@@ -64,36 +65,69 @@ func newStateReader(s *state, stop *atomic.Bool) (_ *stateReader, size int64, er
 	if err != nil {
 		return nil, 0, err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, r.Close())
-		}
-	}()
 
-	size = int64(streamHeader + streamFooter)
-	for ok := r.iter.First(); ok; ok = r.iter.Next() {
-		v, err := r.iter.ValueAndErr()
-		if err != nil {
-			return nil, 0, fmt.Errorf("raftstore: measure the state: %w", err)
-		}
-		if stop.Load() {
-			return nil, 0, storage.ErrClosed
-		}
-		k := len(r.iter.Key()) - 1
-		size += int64(1 + uvarintLen(k) + k + uvarintLen(len(v)) + len(v))
-	}
-	if err := r.iter.Error(); err != nil {
-		return nil, 0, fmt.Errorf("raftstore: measure the state: %w", err)
+	size, err = r.measure(r.place)
+	if err != nil {
+		return nil, 0, errors.Join(err, r.Close())
 	}
 
 	r.begin()
-	return r, size, nil
+	return r, int64(streamHeader+streamFooter) + size, nil
+}
+
+// includeStaged adds what a restore in progress has staged, and returns by how much the stream grows. Call it before Read.
+func (r *stateReader) includeStaged() (size int64, err error) {
+	r.staging, err = readStaging(r.snap)
+	if err != nil || r.staging.id == 0 {
+		return 0, err
+	}
+
+	size, err = r.measure(place{prefix: r.place.other()})
+	return 1 + stagingSize + size, err
+}
+
+// measure returns the size of the records for the pairs in one place.
+func (r *stateReader) measure(at place) (size int64, err error) {
+	lower, upper := at.bounds("", "")
+	iter, err := r.snap.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	if err != nil {
+		return 0, fmt.Errorf("raftstore: measure the state: %w", err)
+	}
+	defer iter.Close()
+
+	for ok := iter.First(); ok; ok = iter.Next() {
+		v, err := iter.ValueAndErr()
+		if err != nil {
+			return 0, fmt.Errorf("raftstore: measure the state: %w", err)
+		}
+		if r.stop.Load() {
+			return 0, storage.ErrClosed
+		}
+
+		k := len(iter.Key()) - 1
+		size += int64(1 + uvarintLen(k) + k + uvarintLen(len(v)) + len(v))
+	}
+
+	if err := iter.Error(); err != nil {
+		return 0, fmt.Errorf("raftstore: measure the state: %w", err)
+	}
+	return size, nil
 }
 
 // begin emits the header, and moves to the first pair.
 func (r *stateReader) begin() {
 	r.valid = r.iter.First()
 	r.emit(binary.BigEndian.AppendUint64([]byte(streamMagic), r.applied))
+}
+
+// beginStaged moves from the end of the data to the first staged pair.
+func (r *stateReader) beginStaged() {
+	r.emit(append([]byte{recordStaging}, r.staging.encode()...))
+	r.staging = staging{}
+
+	r.place = place{prefix: r.place.other()} // without a floor, version 0 stays 0
+	r.iter.SetBounds(r.place.bounds("", ""))
+	r.valid = r.iter.First()
 }
 
 func (r *stateReader) emit(b []byte) {
@@ -148,6 +182,11 @@ func (r *stateReader) fill() {
 		r.err = fmt.Errorf("raftstore: stream the state: %w", err)
 		return
 	}
+	if r.staging.id != 0 {
+		r.beginStaged()
+		return
+	}
+
 	r.emit(binary.BigEndian.AppendUint64([]byte{recordEnd}, r.count))
 	r.buf.Write(r.sum.Sum(nil))
 	r.ended = true
@@ -174,18 +213,25 @@ func (r *stateReader) Close() error {
 // stateWriter fills an empty state from a stream. The state is valid only after fill has succeeded.
 type stateWriter struct {
 	*parser
-	state *state
-	batch *pebble.Batch
+	state  *state
+	batch  *pebble.Batch
+	prefix byte // of the next pair
 }
 
 func newStateWriter(s *state) *stateWriter {
-	w := &stateWriter{state: s, batch: s.db.NewBatch()}
+	w := &stateWriter{state: s, batch: s.db.NewBatch(), prefix: firstPrefix}
 	w.parser = newParser(w.put)
+	w.parser.staging = w.beginStaged
 	return w
 }
 
+func (w *stateWriter) beginStaged(record []byte) error {
+	w.prefix = secondPrefix
+	return w.batch.Set(stagingKey, record, nil)
+}
+
 func (w *stateWriter) put(key, stored []byte) error {
-	if err := setDeferred(w.batch, firstPrefix, key, stored); err != nil {
+	if err := setDeferred(w.batch, w.prefix, key, stored); err != nil {
 		return fmt.Errorf("raftstore: store a received snapshot: %w", err)
 	}
 	if w.batch.Len() > 1<<20 {
