@@ -8,14 +8,40 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// protocolIndex carries the question for a read index, one byte, and its answer, eight.
-// The answer is the index in big-endian, or 0 from a node that does not lead.
-//
-// A standby asks before every read, though many reads share a question. So this has a
-// connection and a form of its own: an HTTP request would cost several times as much.
-const protocolIndex = "strongroom-index/1"
+// A standby requests a read index before its reads, so these protocols are minimal: HTTP would cost several times as much.
+// docs/format/cluster.md specifies them.
+const (
+	protocolIndex   = "strongroom-index/2"
+	protocolIndexV1 = "strongroom-index/1" // of earlier releases
+)
+
+// indexResponse is an encoded storage.ReadIndex. It is zero from a node that does not lead.
+type indexResponse [24]byte
+
+// onWire returns the part that a protocol carries.
+func (r *indexResponse) onWire(protocol string) []byte {
+	if protocol == protocolIndexV1 {
+		return r[:8]
+	}
+	return r[:]
+}
+
+func (r *indexResponse) set(index storage.ReadIndex) {
+	binary.BigEndian.PutUint64(r[:], index.Index)
+	binary.BigEndian.PutUint64(r[8:], index.Epoch.Term)
+	binary.BigEndian.PutUint64(r[16:], index.Epoch.Began)
+}
+
+func (r *indexResponse) get() storage.ReadIndex {
+	return storage.ReadIndex{
+		Index: binary.BigEndian.Uint64(r[:]),
+		Epoch: storage.Epoch{Term: binary.BigEndian.Uint64(r[8:]), Began: binary.BigEndian.Uint64(r[16:])},
+	}
+}
 
 // indexTimeout bounds one answer.
 const indexTimeout = time.Second
@@ -23,11 +49,11 @@ const indexTimeout = time.Second
 // ErrNotLeading: the node that was asked does not lead.
 var ErrNotLeading = errors.New("cluster: the queried node is not the leader")
 
-// serveIndex answers p's questions until either side ends.
+// serveIndex responds to p's requests until either side closes.
 func (l *Listener) serveIndex(p *peer) {
 	defer p.Close()
 	var question [1]byte
-	var answer [8]byte
+	var response indexResponse
 	for {
 		if _, err := io.ReadFull(p, question[:]); err != nil || p.removed.Load() {
 			return
@@ -36,11 +62,12 @@ func (l *Listener) serveIndex(p *peer) {
 		index, err := l.cfg.ReadIndex(ctx)
 		cancel()
 		if err != nil {
-			index = 0
+			index = storage.ReadIndex{}
 		}
-		binary.BigEndian.PutUint64(answer[:], index)
+
+		response.set(index)
 		p.SetWriteDeadline(time.Now().Add(indexTimeout))
-		if _, err := p.Write(answer[:]); err != nil {
+		if _, err := p.Write(response.onWire(p.protocol)); err != nil {
 			return
 		}
 	}
@@ -55,7 +82,7 @@ type indexConn struct {
 
 // ReadIndex asks the node at addr for its read index, within a second. Errors:
 // ErrNotLeading; whatever keeps it from being asked.
-func (l *Listener) ReadIndex(ctx context.Context, addr string) (uint64, error) {
+func (l *Listener) ReadIndex(ctx context.Context, addr string) (storage.ReadIndex, error) {
 	ctx, cancel := context.WithTimeout(ctx, indexTimeout)
 	defer cancel()
 	c := &l.index
@@ -65,25 +92,26 @@ func (l *Listener) ReadIndex(ctx context.Context, addr string) (uint64, error) {
 		c.drop()
 	}
 	if c.peer == nil {
-		p, err := l.dial(ctx, addr, "", protocolIndex)
+		p, err := l.dial(ctx, addr, "", protocolIndex, protocolIndexV1)
 		if err != nil {
-			return 0, err
+			return storage.ReadIndex{}, err
 		}
 		c.addr, c.peer = addr, p
 	}
-	var answer [8]byte
+	var response indexResponse
 	setDeadline(ctx, c.peer)
 	_, err := c.peer.Write([]byte{'?'})
 	if err == nil {
-		_, err = io.ReadFull(c.peer, answer[:])
+		_, err = io.ReadFull(c.peer, response.onWire(c.peer.protocol))
 	}
 	if err != nil {
 		c.drop()
-		return 0, fmt.Errorf("cluster: ask %s for a read index: %w", addr, err)
+		return storage.ReadIndex{}, fmt.Errorf("cluster: ask %s for a read index: %w", addr, err)
 	}
-	index := binary.BigEndian.Uint64(answer[:])
-	if index == 0 {
-		return 0, ErrNotLeading
+
+	index := response.get()
+	if index.Index == 0 {
+		return storage.ReadIndex{}, ErrNotLeading
 	}
 	return index, nil
 }

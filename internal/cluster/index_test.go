@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // TestReadIndex: the answer is the asked node's; one that does not lead says so; a connection that was lost is made again; a removed node is
@@ -15,6 +17,7 @@ func TestReadIndex(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	epoch := storage.Epoch{Term: 7, Began: 1 << 60}
 	var index atomic.Uint64
 	var removed atomic.Bool
 	listen := func(id string, admit func(string) error) *Listener {
@@ -22,11 +25,11 @@ func TestReadIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := Listen(Config{Listen: "127.0.0.1:0", Identity: identity, Admit: admit, ReadIndex: func(context.Context) (uint64, error) {
+		l, err := Listen(Config{Listen: "127.0.0.1:0", Identity: identity, Admit: admit, ReadIndex: func(context.Context) (storage.ReadIndex, error) {
 			if i := index.Load(); i != 0 {
-				return i, nil
+				return storage.ReadIndex{Index: i, Epoch: epoch}, nil
 			}
-			return 0, errors.New("not leading")
+			return storage.ReadIndex{}, errors.New("not leading")
 		}})
 		if err != nil {
 			t.Fatal(err)
@@ -36,16 +39,28 @@ func TestReadIndex(t *testing.T) {
 	}
 	leader := listen("leader", func(string) error { return refuses(removed.Load()) })
 	other := listen("other", nil)
-	ask := func() (uint64, error) { return other.ReadIndex(t.Context(), leader.Addr().String()) }
+	ask := func() (storage.ReadIndex, error) { return other.ReadIndex(t.Context(), leader.Addr().String()) }
 	if _, err := ask(); !errors.Is(err, ErrNotLeading) {
 		t.Errorf("from a node that does not lead: %v", err)
 	}
 	for i := uint64(1); i < 100; i++ {
 		index.Store(i << 40)
-		if got, err := ask(); got != i<<40 || err != nil {
+		if got, err := ask(); got.Index != i<<40 || got.Epoch != epoch || err != nil {
 			t.Fatalf("%d, %v", got, err)
 		}
 	}
+
+	other.index.drop()
+	other.index.peer, err = other.dial(t.Context(), other.index.addr, "", protocolIndexV1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if got, err := ask(); got != (storage.ReadIndex{Index: index.Load()}) || err != nil {
+			t.Fatalf("with the protocol of earlier releases: %d, %v", got, err)
+		}
+	}
+
 	other.index.peer.Conn.Close() // as a broken network does
 	if _, err := ask(); err == nil {
 		t.Error("a lost connection answers")

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // The protocols a connection may carry, named in the TLS handshake (ALPN).
@@ -55,7 +57,7 @@ type Config struct {
 	Admit func(serial string) error
 	// ReadIndex answers the nodes that ask up to where a read must go; an error
 	// says that this node does not lead. nil never leads.
-	ReadIndex func(context.Context) (uint64, error)
+	ReadIndex func(context.Context) (storage.ReadIndex, error)
 	// Logger gets refused connections; nil is silence.
 	Logger hclog.Logger
 }
@@ -93,7 +95,7 @@ func Listen(cfg Config) (*Listener, error) {
 		cfg.Handler = http.NotFoundHandler()
 	}
 	if cfg.ReadIndex == nil {
-		cfg.ReadIndex = func(context.Context) (uint64, error) { return 0, ErrNotLeading }
+		cfg.ReadIndex = func(context.Context) (storage.ReadIndex, error) { return storage.ReadIndex{}, ErrNotLeading }
 	}
 	tcp, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
@@ -171,7 +173,7 @@ func (l *Listener) accept() {
 func (l *Listener) serveConn(c net.Conn) {
 	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
-	p, err := l.handshake(ctx, tls.Server(c, l.identity.Load().config(protocolRaft, protocolForward, protocolIndex, protocolRemoved)))
+	p, err := l.handshake(ctx, tls.Server(c, l.identity.Load().config(protocolRaft, protocolForward, protocolIndex, protocolIndexV1, protocolRemoved)))
 	if err == nil && p.protocol == protocolRemoved {
 		l.tellRemoved(ctx, p)
 		p.Close()
@@ -188,7 +190,7 @@ func (l *Listener) serveConn(c net.Conn) {
 	switch p.protocol {
 	case protocolRaft:
 		l.raft.push(p)
-	case protocolIndex:
+	case protocolIndex, protocolIndexV1:
 		l.running.Go(func() { l.serveIndex(p) }) // ends with the connection, at the latest with l
 	default:
 		l.forward.push(p)
@@ -240,7 +242,7 @@ func (l *Listener) handshake(ctx context.Context, c *tls.Conn) (*peer, error) {
 var sendBuffers = map[string]int{protocolRaft: 256 << 10, protocolForward: 64 << 10}
 
 // dial connects to addr; id, if not "", is who must answer.
-func (l *Listener) dial(ctx context.Context, addr, id, protocol string) (*peer, error) {
+func (l *Listener) dial(ctx context.Context, addr, id string, protocols ...string) (*peer, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
@@ -248,7 +250,7 @@ func (l *Listener) dial(ctx context.Context, addr, id, protocol string) (*peer, 
 	if err != nil {
 		return nil, fmt.Errorf("cluster: dial %s: %w", addr, err)
 	}
-	p, err := l.handshake(ctx, tls.Client(c, l.identity.Load().config(protocol)))
+	p, err := l.handshake(ctx, tls.Client(c, l.identity.Load().config(protocols...)))
 	if err == nil && id != "" && p.id != id {
 		err = fmt.Errorf("reached node %q, but expected node %q", p.id, id)
 	}

@@ -156,9 +156,9 @@ func (m *Member) CatchUp(ctx context.Context) error {
 func (m *Member) CaughtUp() bool { return m.reads.CaughtUp() }
 
 // serveReadIndex returns an index that covers every write acknowledged or read so far. It fails unless this node leads.
-func (m *Member) serveReadIndex(ctx context.Context) (uint64, error) {
+func (m *Member) serveReadIndex(ctx context.Context) (storage.ReadIndex, error) {
 	if !m.opened.Load() { // the port opens just before the store
-		return 0, storage.ErrNotLeader
+		return storage.ReadIndex{}, storage.ErrNotLeader
 	}
 	return m.reads.LeaderReadIndex(ctx)
 }

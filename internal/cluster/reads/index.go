@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // A standby serves linearizable reads with a read index: it gets the index from the leader, and waits until it has
@@ -35,12 +36,12 @@ type readIndex struct {
 
 type indexRequest struct {
 	answered chan struct{}
-	index    uint64
+	leader   storage.ReadIndex
 	err      error
 }
 
 // joinNextRequest returns the next request, which is sent only after this call begins.
-func (r *readIndex) joinNextRequest(ask func() (uint64, error)) *indexRequest {
+func (r *readIndex) joinNextRequest(ask func() (storage.ReadIndex, error)) *indexRequest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
@@ -54,7 +55,7 @@ func (r *readIndex) joinNextRequest(ask func() (uint64, error)) *indexRequest {
 	return q
 }
 
-func (r *readIndex) run(ask func() (uint64, error)) {
+func (r *readIndex) run(ask func() (storage.ReadIndex, error)) {
 	for {
 		r.mu.Lock()
 		q := r.next
@@ -64,7 +65,7 @@ func (r *readIndex) run(ask func() (uint64, error)) {
 		if q == nil {
 			return
 		}
-		q.index, q.err = ask()
+		q.leader, q.err = ask()
 		close(q.answered)
 	}
 }
@@ -87,40 +88,40 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	}
 
 	// An index means nothing in another history. This node may not have heard yet that its leader was reverted.
-	if q.index < before || !g.Store.Follows() {
+	if q.leader.Index < before || !g.Store.Follows(q.leader.Epoch) {
 		return ErrBehind
 	}
-	if g.Store.Applied() >= q.index {
+	if g.Store.Applied() >= q.leader.Index {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, lagLimit)
 	defer cancel()
-	return g.Store.WaitApplied(ctx, q.index)
+	return g.Store.WaitApplied(ctx, q.leader.Index)
 }
 
 // CaughtUp is like CatchUp, but waits up to a few seconds.
 func (g *Guard) CaughtUp() bool {
-	index, err := g.askLeader()
+	leader, err := g.askLeader()
 	if err != nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, 5*time.Second)
 	defer cancel()
 
-	for !g.Store.Follows() {
+	for !g.Store.Follows(leader.Epoch) {
 		if !wait.Pause(ctx, followPoll, nil) {
 			return false
 		}
 	}
-	return g.Store.WaitApplied(ctx, index) == nil
+	return g.Store.WaitApplied(ctx, leader.Index) == nil
 }
 
 // askLeader returns the leader's read index, which covers every write acknowledged or read so far.
-func (g *Guard) askLeader() (uint64, error) {
+func (g *Guard) askLeader() (storage.ReadIndex, error) {
 	id, addr, ok := g.Store.Leader()
 	if !ok || id == g.NodeID || g.Port == nil {
-		return 0, ErrBehind
+		return storage.ReadIndex{}, ErrBehind
 	}
 	return g.Port.ReadIndex(g.ctx, addr)
 }

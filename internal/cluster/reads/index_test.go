@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // TestReadIndexBatches: readers that come while a question is under way share the next
@@ -15,11 +17,11 @@ func TestReadIndexBatches(t *testing.T) {
 		var r readIndex
 		var asked atomic.Uint64
 		start := time.Now()
-		ask := func() (uint64, error) {
+		ask := func() (storage.ReadIndex, error) {
 			begun := uint64(time.Since(start))
 			asked.Add(1)
 			time.Sleep(time.Millisecond)
-			return begun, nil
+			return storage.ReadIndex{Index: begun}, nil
 		}
 		var wg sync.WaitGroup
 		for i := range 1000 {
@@ -28,8 +30,8 @@ func TestReadIndexBatches(t *testing.T) {
 				came := uint64(time.Since(start))
 				q := r.joinNextRequest(ask)
 				<-q.answered
-				if q.err != nil || q.index < came {
-					t.Errorf("a reader that came at %d was answered by the question of %d, %v", came, q.index, q.err)
+				if q.err != nil || q.leader.Index < came {
+					t.Errorf("a reader that came at %d was answered by the question of %d, %v", came, q.leader.Index, q.err)
 				}
 			})
 		}

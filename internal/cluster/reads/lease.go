@@ -65,12 +65,20 @@ func (g *Guard) TransferLeadership(ctx context.Context, id string) error {
 // VerifyLeader returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise it returns
 // storage.ErrNotLeader or storage.ErrClosed. It is free while the lease is valid, and otherwise costs one log entry.
 func (g *Guard) VerifyLeader(ctx context.Context) error {
-	_, err := g.LeaderReadIndex(ctx)
+	_, err := g.settledIndex(ctx)
 	return err
 }
 
 // LeaderReadIndex is VerifyLeader, and also returns the read index.
-func (g *Guard) LeaderReadIndex(ctx context.Context) (uint64, error) {
+func (g *Guard) LeaderReadIndex(ctx context.Context) (storage.ReadIndex, error) {
+	index, err := g.settledIndex(ctx)
+	if err != nil {
+		return storage.ReadIndex{}, err
+	}
+	return storage.ReadIndex{Index: index, Epoch: g.Store.Epoch()}, nil
+}
+
+func (g *Guard) settledIndex(ctx context.Context) (uint64, error) {
 	if err := g.ensureLease(ctx); err != nil {
 		return 0, err
 	}

@@ -5,6 +5,8 @@ package reads
 import (
 	"context"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Store is this node's copy of the replicated state.
@@ -16,15 +18,16 @@ type Store interface {
 	Confirm(ctx context.Context) error
 	// Settled waits until all committed entries are applied, and returns the index.
 	Settled(ctx context.Context) (uint64, error)
-	// Follows reports whether the state is known to be a prefix of the leader's history.
-	Follows() bool
+	// Follows reports whether the state is known to be a prefix of that leader's history.
+	Follows(leader storage.Epoch) bool
+	Epoch() storage.Epoch
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 }
 
 // Port is the cluster port.
 type Port interface {
-	ReadIndex(ctx context.Context, addr string) (uint64, error)
+	ReadIndex(ctx context.Context, addr string) (storage.ReadIndex, error)
 }
 
 type Config struct {

@@ -2,13 +2,23 @@ package raftfix
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
+
+var errMinority = errors.New("raftfix: the receiver keeps its data, because the leader's is from another history, with fewer voters; " +
+	"if the leader's volume was reverted by mistake, start all other nodes; otherwise replace the receiver")
+
+// leadership tells the leaders of two histories apart, if they have different numbers of voters.
+type leadership struct{ term, voters uint64 }
 
 // history keeps this node's timeline in step with its log and snapshots, and compares it with the leader's (ADR 46).
 type history struct {
@@ -16,9 +26,10 @@ type history struct {
 	state State
 
 	mu       sync.Mutex
-	timeline timeline  // committed covers only the snapshot and the state that came with it
-	incoming *timeline // of the snapshot that is being installed
-	forkedIn uint64    // the leader of this term has another history
+	timeline timeline   // committed covers only the snapshot and the state that came with it
+	incoming *timeline  // of the snapshot that is being installed
+	forkedIn uint64     // the leader of this term has another history
+	refused  leadership // the last one that got errMinority
 }
 
 // readTimeline returns the timeline of the snapshot and the log.
@@ -99,6 +110,11 @@ func (h *history) forElection() timeline {
 	if predatesRecovery(t.newest().term, h.raft.CurrentTerm()) {
 		return timeline{}
 	}
+	return h.withVoters(t)
+}
+
+func (h *history) withVoters(t timeline) timeline {
+	t.voters = uint64(len(votersOf(h.raft)))
 	return t
 }
 
@@ -156,27 +172,40 @@ func (h *history) restored() {
 	}
 }
 
-// checkLeader compares this node with parts of the timeline of the leader of term. A fork is remembered for that term.
-func (h *history) checkLeader(term uint64, parts ...timeline) (forked bool) {
+// checkLeader compares this node with the timeline of the leader of term, and with other parts of it. It remembers the result,
+// because a heartbeat shows too little. After an error, Raft must not see the request.
+func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (forked bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	own := h.currentLocked()
-	if term < h.raft.CurrentTerm() { // read second: a leader has only what was committed up to its term
-		return false
+	sender := leadership{term, leader.voters}
+	if sender == h.refused {
+		return false, errMinority
 	}
 
-	for _, theirs := range parts {
+	own := h.currentLocked()
+	if term < h.raft.CurrentTerm() { // read second: a leader has only what was committed up to its term
+		return false, nil
+	}
+
+	contradicts := func(theirs timeline) bool {
 		if theirs.newest().term == term { // the request may be late, but all later entries are in this epoch
 			theirs.last = math.MaxUint64
 		}
 		theirs.committed = theirs.last
-
-		if own.forksFrom(theirs) {
-			h.forkedIn = max(h.forkedIn, term)
-		}
+		return own.forksFrom(theirs)
 	}
-	return h.forkedIn == term
+	if !contradicts(leader) && !slices.ContainsFunc(parts, contradicts) {
+		return h.forkedIn == term, nil
+	}
+
+	if h.withVoters(own).outnumbers(leader.voters, term) {
+		h.refused = sender
+		return false, errMinority
+	}
+
+	h.forkedIn = max(h.forkedIn, term)
+	return h.forkedIn == term, nil
 }
 
 // Forked reports whether this node's data is from another history than its leader's. That leader then replaces it.
@@ -187,9 +216,20 @@ func (n *Node) Forked() bool {
 	return h.forkedIn != 0 && h.forkedIn >= n.CurrentTerm()
 }
 
-// Follows reports whether this node's state is known to be a prefix of the current leader's history.
-func (n *Node) Follows() bool {
-	return n.transport.inbox.history.current().newest().term == n.CurrentTerm() && !n.Forked()
+// Epoch returns the epoch of this node's last entry.
+func (n *Node) Epoch() storage.Epoch {
+	e := n.transport.inbox.history.current().newest()
+	return storage.Epoch{Term: e.term, Began: e.began}
+}
+
+// Follows reports whether this node's state is known to be a prefix of the history of the leader with that epoch.
+// The zero epoch stands for the leader that this node has last heard from.
+func (n *Node) Follows(leader storage.Epoch) bool {
+	own := n.transport.inbox.history.current().newest()
+	if leader.Term != 0 && own.differsFrom(epoch{term: leader.Term, began: leader.Began}) {
+		return false
+	}
+	return own.term == n.CurrentTerm() && !n.Forked()
 }
 
 // snapshotStore stores a timeline with each snapshot.

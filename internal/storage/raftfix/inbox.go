@@ -130,7 +130,10 @@ func (in *inbox) heartbeat(rpc raft.RPC) {
 	}
 
 	// A node that knows a leader may serve reads, so it must know of a fork first.
-	in.history.checkLeader(req.Term, decodeTimeline(*leaderField(req)))
+	if _, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(req))); err != nil {
+		rpc.Respond(nil, err)
+		return
+	}
 
 	select {
 	case in.mainLoop <- rpc:
@@ -186,7 +189,11 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 	}
 
 	shown := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no more
-	if forked := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), shown); forked {
+	forked, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), shown)
+	if err != nil {
+		return nil, err
+	}
+	if forked {
 		return in.rejectFork(&req)
 	}
 

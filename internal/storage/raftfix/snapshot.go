@@ -65,7 +65,10 @@ func (in *inbox) receive(rpc raft.RPC, req raft.InstallSnapshotRequest) {
 func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*raft.InstallSnapshotResponse, error) {
 	end := position{req.LastLogIndex, req.LastLogTerm}
 	theirs := snapshotTimeline(req.Peers, end)
-	forked := in.history.checkLeader(req.Term, theirs)
+	forked, err := in.history.checkLeader(req.Term, theirs)
+	if err != nil {
+		return nil, err
+	}
 
 	if !forked && !in.repairsState(end) {
 		known, err := in.hasEntry(end, req.Term, theirs)

@@ -35,6 +35,7 @@ type timeline struct {
 	epochs    []epoch
 	last      uint64 // index of the last entry
 	committed uint64 // the node has applied the entries up to here, or is about to
+	voters    uint64 // how many the node knows; set only to compare two nodes
 }
 
 // startingAt returns a timeline that knows only the term of its last entry.
@@ -124,7 +125,8 @@ func (t timeline) forksFrom(other timeline) bool {
 	return knowsOurs && knowsTheirs && ours.differsFrom(theirs)
 }
 
-// supersedes reports whether other contradicts what t has committed, and t had a leader more recently. Clients have then last used t.
+// supersedes reports whether other contradicts what t has committed, and t is the one to keep. That is usually the one
+// that had a leader more recently, because clients have last used it.
 //
 // A wrong clock costs Raft no safety. Without a revert, other can never be elected, and t has all that other could still commit.
 func (t timeline) supersedes(other timeline) bool {
@@ -134,10 +136,26 @@ func (t timeline) supersedes(other timeline) bool {
 	}
 
 	ours, theirs := t.newest(), other.newest()
-	if t.includes(theirs) || other.includes(ours) { // this needs no clock
+	switch {
+	case t.outnumbers(other.voters, theirs.term):
+		return true
+	case other.outnumbers(t.voters, ours.term):
+		return false
+	case t.includes(theirs) || other.includes(ours): // this needs no clock
 		return ours.term > theirs.term
 	}
 	return theirs.began != 0 && ours.began > theirs.began
+}
+
+// outnumbers reports whether a quorum of another history's voters is a minority of t's. Disks from before the cluster grew
+// can then elect a leader, although most nodes were not reverted. A quorum recovery before term has overruled that majority.
+func (t timeline) outnumbers(voters, term uint64) bool {
+	if voters == 0 || predatesRecovery(t.newest().term, term) {
+		return false
+	}
+
+	quorum := voters/2 + 1
+	return 2*quorum < t.voters
 }
 
 func (t timeline) includes(e epoch) bool {
@@ -150,6 +168,7 @@ func (t timeline) encode() []byte {
 	b := append(make([]byte, 0, 16+16*len(t.epochs)), timelineMagic...)
 	b = binary.AppendUvarint(b, t.last)
 	b = binary.AppendUvarint(b, t.committed)
+	b = binary.AppendUvarint(b, t.voters)
 
 	for _, e := range t.epochs {
 		b = binary.AppendUvarint(b, e.first)
@@ -174,12 +193,12 @@ func decodeTimeline(b []byte) timeline {
 		numbers = append(numbers, n)
 		rest = rest[size:]
 	}
-	if len(numbers)%3 != 2 {
+	if len(numbers) == 0 || len(numbers)%3 != 0 {
 		return timeline{}
 	}
 
-	t := timeline{last: numbers[0], committed: numbers[1]}
-	for e := range slices.Chunk(numbers[2:], 3) {
+	t := timeline{last: numbers[0], committed: numbers[1], voters: numbers[2]}
+	for e := range slices.Chunk(numbers[3:], 3) {
 		t.epochs = append(t.epochs, epoch{first: e[0], term: e[1], began: e[2]})
 	}
 	return t

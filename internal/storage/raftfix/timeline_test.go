@@ -18,7 +18,7 @@ func TestTimelineVector(t *testing.T) {
 	)
 	got.committed = 2
 
-	const want = "000103020101000202ac02"
+	const want = "00010302000101000202ac02"
 	if encoded := hex.EncodeToString(got.encode()); encoded != want {
 		t.Errorf("got %s, want %s", encoded, want)
 	}
@@ -73,12 +73,12 @@ func TestForkFromAnEarlierRelease(t *testing.T) {
 	first := &raft.Log{Index: 1, Term: 1}
 
 	resp, err := n.transport.inbox.append(request(1, first, &raft.Log{Index: 2, Term: 1}))
-	if err != nil || !resp.Success || !n.Follows() {
+	if err != nil || !resp.Success || !n.Follows(n.Epoch()) {
 		t.Fatalf("the first leader's entries: %+v, %v", resp, err)
 	}
 
 	resp, err = n.transport.inbox.append(request(2, first, &raft.Log{Index: 2, Term: 2}))
-	if err != nil || resp.Success || n.Follows() {
+	if err != nil || resp.Success || n.Follows(n.Epoch()) {
 		t.Errorf("a committed entry was replaced: %+v, %v", resp, err)
 	}
 }

@@ -72,7 +72,8 @@ func (t *transport) history() *history {
 // A deposed leader's goroutines keep reading the log while its successor rewrites it, so a request may mix the two logs. The term
 // rises before the log changes. If it has not risen after Raft built the request, the request is sound.
 func (t *transport) check(term uint64) (timeline, error) {
-	own := t.history().current()
+	h := t.history()
+	own := h.withVoters(h.current())
 	if t.inbox.raft.CurrentTerm() != term {
 		return timeline{}, errDeposed
 	}

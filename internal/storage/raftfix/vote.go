@@ -78,13 +78,7 @@ func (in *inbox) expireLeader() error {
 // Raft uses the ID only for that check, and compares the logs again itself. No election needs the check for safety, except after
 // a quorum recovery: a node that was left out would bring the old cluster back.
 func (in *inbox) asVoter(candidate *raft.RPCHeader, theirs position) error {
-	var voters []raft.ServerID
-	for _, s := range in.raft.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter {
-			voters = append(voters, s.ID)
-		}
-	}
-
+	voters := votersOf(in.raft)
 	raftAccepts := len(voters) == 0 || slices.Contains(voters, raft.ServerID(candidate.ID))
 	if raftAccepts || predatesRecovery(theirs.term, in.raft.CurrentTerm()) {
 		return nil
@@ -99,4 +93,16 @@ func (in *inbox) asVoter(candidate *raft.RPCHeader, theirs position) error {
 		candidate.ID = []byte(voters[0])
 	}
 	return nil
+}
+
+func votersOf(r *raft.Raft) []raft.ServerID {
+	servers := r.GetConfiguration().Configuration().Servers
+
+	voters := make([]raft.ServerID, 0, len(servers))
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
+	return voters
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
@@ -25,8 +26,13 @@ func (s *Store) Fault() error {
 	return cmp.Or(s.disk.full.Load(), s.Damage(), s.disk.check(), s.home.stateFailure())
 }
 
-// Follows reports whether this node's state is undamaged, and known to be a prefix of the current leader's history.
-func (s *Store) Follows() bool { return s.home.stateDamage() == nil && s.raft.Follows() }
+// Epoch returns the epoch of this node's last entry.
+func (s *Store) Epoch() storage.Epoch { return s.raft.Epoch() }
+
+// Follows reports whether this node's state is undamaged, and known to be a prefix of that leader's history.
+func (s *Store) Follows(leader storage.Epoch) bool {
+	return s.home.stateDamage() == nil && s.raft.Follows(leader)
+}
 
 // Damage returns what a read or Verify has found, until it is repaired.
 func (s *Store) Damage() error {

@@ -159,7 +159,7 @@ func TestRepairWithoutTheThirdNode(t *testing.T) {
 		s.nodes[followers[1]].stop()
 
 		raftstore.MarkDamaged(damaged.store)
-		if damaged.store.Follows() {
+		if damaged.store.Follows(damaged.store.Epoch()) {
 			t.Error("a damaged node would serve reads")
 		}
 

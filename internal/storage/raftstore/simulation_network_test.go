@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 const (
@@ -276,7 +278,7 @@ func (g simGap) Read([]byte) (int, error) {
 }
 
 // ReadIndex implements reads.Port.
-func (t *simTransport) ReadIndex(ctx context.Context, addr string) (uint64, error) {
+func (t *simTransport) ReadIndex(ctx context.Context, addr string) (storage.ReadIndex, error) {
 	response := t.call(raft.ServerID(addr), func(leader *simProcess) raft.RPCResponse {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
@@ -285,9 +287,9 @@ func (t *simTransport) ReadIndex(ctx context.Context, addr string) (uint64, erro
 		return raft.RPCResponse{Response: index, Error: err}
 	})
 	if response.Error != nil {
-		return 0, response.Error
+		return storage.ReadIndex{}, response.Error
 	}
-	return response.Response.(uint64), nil
+	return response.Response.(storage.ReadIndex), nil
 }
 
 func (t *simTransport) AppendEntriesPipeline(id raft.ServerID, _ raft.ServerAddress) (raft.AppendPipeline, error) {

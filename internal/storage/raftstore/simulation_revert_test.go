@@ -1,6 +1,10 @@
 package raftstore_test
 
 import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/strongroom/strongroom/internal/cluster/reads"
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
@@ -281,5 +287,131 @@ func TestLostNodesReturnAfterARecovery(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		s.nodes["b"].stop()
 		s.nodes["c"].stop()
+	})
+}
+
+func TestDisksFromBeforeTheClusterGrew(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		for seed := range uint64(12) {
+			revertToSmallerCluster(t, seed)
+		}
+	})
+}
+
+// revertToSmallerCluster reverts a and b to when three of the five nodes were members. They run first, and then meet only c.
+func revertToSmallerCluster(t *testing.T, seed uint64) {
+	s := newSimulation(seed, 5)
+	defer s.stop()
+
+	all := s.ids
+	s.ids = all[:4]
+	noError(t, s.found())
+	s.ids = all
+
+	s.awaitLeader(t)
+	images := map[raft.ServerID]*vfs.MemFS{"a": cloneDisk(s.nodes["a"].disk), "b": cloneDisk(s.nodes["b"].disk)}
+
+	for _, id := range all[3:5] {
+		noError(t, s.awaitLeader(t).store.Raft().AddVoter(id, raft.ServerAddress(id), 0, 0).Error())
+	}
+	noError(t, s.put(s.awaitLeader(t), "kept"))
+	for range 1 + s.below(4) {
+		s.advance(t)
+	}
+
+	for _, n := range s.nodes {
+		n.stop()
+	}
+	time.Sleep(time.Second) // for messages in flight
+	s.history.forget()
+
+	for id, image := range images {
+		s.nodes[id].disk = image
+		s.nodes[id].mustStart(t)
+	}
+	for range s.below(12) {
+		_ = s.awaitLeader(t).guard.TransferLeadership(t.Context(), string(oneOf(s.random, all[:2]...))) // a failure only changes the run
+	}
+
+	for _, id := range all[2:5] {
+		s.nodes[id].mustStart(t)
+		time.Sleep(15 * time.Second)
+	}
+
+	for _, id := range all[:5] {
+		if _, found := mustContents(t, s.nodes[id].running.Load().store)["kept"]; !found {
+			t.Fatalf("seed %d: %s lacks a write that three of five disks had", seed, id)
+		}
+	}
+}
+
+// The paused node gets a read index before it hears from Raft. Its leader is back at the same index, in another history.
+func TestReadOfANodeThatWasPausedDuringARevert(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		n := s.forkFollower(t, leader)
+		reconnect := s.network.disturb(&disturbance{links: s.linksOf(n), kind: refused, percent: 100})
+		n.mustStart(t)
+		p := n.running.Load()
+
+		paused := pausedStore{p.store, s.leader()}
+		guard := reads.New(t.Context(), reads.Config{NodeID: string(p.id), Store: paused, Port: paused})
+		if err := guard.CatchUp(t.Context()); err == nil {
+			t.Error("the node may serve data from another history")
+		}
+
+		s.rejoin(t, p, reconnect)
+	})
+}
+
+// pausedStore still knows its leader, whose read index happens to be the store's applied index.
+type pausedStore struct {
+	*raftstore.Store
+	leader *simProcess
+}
+
+func (s pausedStore) Leader() (id, addr string, ok bool) { return string(s.leader.id), "", true }
+
+func (s pausedStore) ReadIndex(ctx context.Context, _ string) (storage.ReadIndex, error) {
+	index, err := s.leader.guard.LeaderReadIndex(ctx)
+	index.Index = s.Applied()
+	return index, err
+}
+
+// In the middle of a restore, the leader's quorum comes to depend on a node that needs its state.
+func TestForkIsReplacedDuringARestore(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		forked := s.forkFollower(t, leader)
+		leader = s.leader()
+		healthy := s.nodes[slices.DeleteFunc(s.followers(leader), func(id raft.ServerID) bool { return id == forked.id })[0]]
+
+		large := storage.Write{Key: "large", Value: make([]byte, 1<<20)} // fills an entry of the restore
+		noError(t, leader.store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{large}}))
+
+		backup, err := leader.store.Backup(t.Context())
+		noError(t, err)
+		stream, err := io.ReadAll(backup)
+		noError(t, errors.Join(err, backup.Close()))
+
+		const pause = 20 * time.Second
+		open := func() (io.Reader, error) {
+			return io.MultiReader(bytes.NewReader(stream), simGap{s.network, pause}), nil
+		}
+		restored := make(chan error, 1)
+		go func() { restored <- leader.store.Restore(t.Context(), open, nil) }()
+
+		time.Sleep(pause + time.Second) // a restore reads its stream twice
+		forked.mustStart(t)
+		time.Sleep(2 * time.Second)
+		healthy.stop()
+
+		select {
+		case err := <-restored:
+			noError(t, err)
+		case <-time.After(2 * pause):
+			t.Error("the restore does not finish")
+		}
+
+		s.history.forget()
+		healthy.mustStart(t)
 	})
 }
