@@ -50,7 +50,12 @@ func (n *Node) State() State {
 		}
 		return st
 	}
-	st.Initialized, st.Sealed, st.Active = true, m.Barrier.Sealed(), n.session.Load() != nil
+	st.Initialized, st.Sealed = true, m.Barrier.Sealed()
+
+	// The Session outlives a step-down, because Raft writes to disk before it announces the lost leadership.
+	leaderID, _, _ := m.Store.Leader()
+	st.Active = n.session.Load() != nil && leaderID == n.config.NodeID
+
 	stats := m.Store.Stats()
 	st.CommittedIndex, st.AppliedIndex = stats.CommitIndex, stats.AppliedIndex
 	if c, ok, err := m.Seal(); err == nil && ok {
