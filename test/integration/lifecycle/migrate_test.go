@@ -33,16 +33,18 @@ func migrateSeal(o *owner, c *choice) {
 		o.site.await("invariant 1: the owner's keys must unseal "+m.name+" with -migrate", func() error { return unsealToMigrate(o, m) })
 	}
 
-	remaining := o.without(migrating...)
-	o.site.await("the seal migration must complete", func() error {
+	remaining := o.without(migrating...) // still unsealed, so it can win any election
+	o.site.await("the seal migration must complete, and a node with the new seal must serve", func() error {
 		if slices.ContainsFunc(remaining, (*machine).isActive) {
 			if err := o.call("PUT", "sys/step-down", nil, nil); err != nil {
 				return err
 			}
 		}
-		return checkMigrated(migrating)
+		if err := checkMigrated(migrating); err != nil {
+			return err
+		}
+		return o.findActiveAmong(migrating)
 	})
-	o.awaitActive("a node with the new seal must serve", migrating)
 	backUpNewKeys(o, c)
 
 	o.restart(remaining...)

@@ -232,14 +232,17 @@ func (o *owner) awaitActive(why string, nodes []*machine) {
 		if err := errors.Join(errs...); err != nil {
 			return err
 		}
-
-		i := slices.IndexFunc(nodes, (*machine).isActive)
-		if i < 0 {
-			return fmt.Errorf("none of %v is active", nodes)
-		}
-		o.active = nodes[i]
-		return nil
+		return o.findActiveAmong(nodes)
 	})
+}
+
+func (o *owner) findActiveAmong(nodes []*machine) error {
+	i := slices.IndexFunc(nodes, (*machine).isActive)
+	if i < 0 {
+		return fmt.Errorf("none of %v is active", nodes)
+	}
+	o.active = nodes[i]
+	return nil
 }
 
 // findActive checks invariant 2. It fails at once on a second cluster ID. Two active nodes may be an election between two requests.
