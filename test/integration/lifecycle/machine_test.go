@@ -55,6 +55,14 @@ func (s *site) close() {
 	s.processes.Close()
 }
 
+// logTails prints the end of each server's log, because CI keeps no files.
+func (s *site) logTails() {
+	for _, m := range s.machines {
+		process := cluster.Process{Log: m.log()}
+		s.t.Logf("the log of %s ends:\n%s", m, process.Tail())
+	}
+}
+
 func (s *site) must(err error) {
 	s.t.Helper()
 	if err != nil {

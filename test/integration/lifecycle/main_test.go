@@ -241,6 +241,7 @@ func run(t *testing.T, binary string, p plan, total *tally) {
 		}
 		if t.Failed() {
 			t.Logf("history:\n%s\nThe servers' logs and data are in %s", strings.Join(o.journal, "\n"), o.site.dir)
+			o.site.logTails()
 			return
 		}
 		os.RemoveAll(o.site.dir)
