@@ -5,6 +5,7 @@ package e2e_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -41,9 +42,30 @@ func operatorRemoved(t *testing.T, d *days) {
 	if got := d.secret(t, daysSpace, "follow-1"); len(got) == 0 {
 		t.Error("with the operator a Secret has gone")
 	}
+
+	// Helm deletes the operator's Role while the pod stops, so the pod usually cannot release its Lease.
+	// The new pod then waits up to 39 seconds for it: 30 until it expires, and one retry.
+	oldHolder := operatorLeaseHolder(t, d)
 	d.helm(t, "install", "vault-secrets-operator", "./charts/vault-secrets-operator", "-n", "vault-secrets-operator")
+	d.kubectl(t, "rollout", "status", "deployment/vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=60s")
+	poll.Within(t, soonPods, func() error {
+		if holder := operatorLeaseHolder(t, d); holder == oldHolder {
+			return fmt.Errorf("the holder of the operator's Lease is still %q", holder)
+		}
+		return nil
+	})
+
 	d.follows(t, 1+more)
 	d.pipe(t, followers(2, more), "delete", "-f", "-")
+}
+
+func operatorLeaseHolder(t *testing.T, d *days) string {
+	t.Helper()
+	var lease struct {
+		Spec struct{ HolderIdentity string }
+	}
+	d.object(t, "/apis/coordination.k8s.io/v1/namespaces/vault-secrets-operator/leases/vault-secrets-operator", &lease)
+	return lease.Spec.HolderIdentity
 }
 
 // logins counts the tokens of a role that live.
