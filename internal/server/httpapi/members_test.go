@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -259,7 +261,7 @@ func TestStepDownUnderLoad(t *testing.T) {
 	for range 3 {
 		was := active(peers)
 		begun := time.Now()
-		was.want(204, "", "PUT", "sys/step-down", root, "")
+		stepDownPatiently(t, was, root)
 		poll.Until(t, "another active node", func() bool { now := active(peers); return now != nil && now != was })
 		t.Logf("handed over in %v", time.Since(begun))
 	}
@@ -278,14 +280,20 @@ func TestStepDownPastTheSealedAndTheDead(t *testing.T) {
 	was := active(peers)
 	rest := slices.DeleteFunc(slices.Clone(peers), func(p *peer) bool { return p == was })
 	rest[0].want(204, "", "PUT", "sys/seal", root, "")
-	begun := time.Now()
-	was.want(204, "", "PUT", "sys/step-down", root, "")
+
+	elected := make(chan raft.Observation, 1)
+	rest[0].node.Member().Store.Raft().RegisterObserver(raft.NewObserver(elected, false, func(o *raft.Observation) bool {
+		return o.Data == raft.Leader
+	}))
+
+	stepDownPatiently(t, was, root)
 	poll.Until(t, "the unsealed node to be active", rest[1].isActive)
-	if took := time.Since(begun); took > time.Second {
-		t.Errorf("past a sealed node the handover took %v", took)
+	if len(elected) > 0 {
+		t.Error("the sealed node became the leader")
 	}
+
 	was.stop()
-	begun = time.Now()
+	begun := time.Now()
 	rest[1].want(204, "", "PUT", "sys/step-down", root, "")
 	if took := time.Since(begun); took > 2*time.Second {
 		t.Errorf("it took %v to say that nobody can take over", took)

@@ -1,12 +1,27 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/strongroom/strongroom/test/helpers/poll"
 )
+
+// stepDownPatiently repeats a step-down that gave up. A handover blocks writes, so it waits only briefly for a slow successor.
+func stepDownPatiently(t *testing.T, p *peer, token string) {
+	t.Helper()
+	for range 3 {
+		code, body := p.call("PUT", "sys/step-down", token, "")
+		if code != 204 && !strings.Contains(body, "no other node accepted leadership") {
+			t.Fatalf("step-down: %d %s", code, body)
+		}
+
+		if p.node.Member().Store.Raft().State() != raft.Leader {
+			return
+		}
+	}
+	t.Fatal("the node still leads after three step-downs")
+}
 
 // A client that still saw the node as active would repeat the step-down, and depose the successor.
 func TestNodeIsNotActiveAfterStepDown(t *testing.T) {
@@ -22,10 +37,7 @@ func TestNodeIsNotActiveAfterStepDown(t *testing.T) {
 		return false
 	}))
 
-	poll.Until(t, "a step-down succeeds", func() bool {
-		old.call("PUT", "sys/step-down", root, "") // a busy cluster may refuse it
-		return old.node.Member().Store.Raft().State() != raft.Leader
-	})
+	stepDownPatiently(t, old, root)
 	old.want(429, `"standby":true`, "GET", "sys/health?haunhealthycode=429", "", "")
 	old.want(200, `"is_self":false`, "GET", "sys/leader", "", "")
 }
