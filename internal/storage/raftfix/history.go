@@ -9,21 +9,23 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-var errMinority = errors.New("raftfix: the receiver keeps its data, because the leader's is from another history, with fewer voters; " +
-	"if the leader's volume was reverted by mistake, start all other nodes; otherwise replace the receiver")
+var errMinority = errors.New("the follower refuses different data from a leader with fewer voters, probably because a volume was reverted; " +
+	"see docs/operations/backup.md#volume-snapshots")
 
 // leadership tells the leaders of two histories apart, if they have different numbers of voters.
 type leadership struct{ term, voters uint64 }
 
 // history keeps this node's timeline in step with its log and snapshots, and compares it with the leader's (ADR 46).
 type history struct {
-	raft  *raft.Raft
-	state State
+	raft   *raft.Raft
+	state  State
+	logger hclog.Logger
 
 	mu       sync.Mutex
 	timeline timeline   // committed covers only the snapshot and the state that came with it
@@ -110,7 +112,7 @@ func (h *history) forElection() timeline {
 	if predatesRecovery(t.newest().term, h.raft.CurrentTerm()) {
 		return timeline{}
 	}
-	return h.withVoters(t)
+	return t
 }
 
 func (h *history) withVoters(t timeline) timeline {
@@ -200,6 +202,7 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 	}
 
 	if h.withVoters(own).outnumbers(leader.voters, term) {
+		h.logger.Error("not following the leader", "term", term, "error", errMinority)
 		h.refused = sender
 		return false, errMinority
 	}
@@ -214,6 +217,21 @@ func (n *Node) Forked() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.forkedIn != 0 && h.forkedIn >= n.CurrentTerm()
+}
+
+// Refusal returns why this node has no leader, if it has refused the latest one.
+func (n *Node) Refusal() error {
+	h := n.transport.inbox.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if h.refused.term == 0 || h.refused.term < n.CurrentTerm() {
+		return nil
+	}
+	if leader, _ := n.LeaderWithID(); leader != "" {
+		return nil
+	}
+	return errMinority
 }
 
 // Epoch returns the epoch of this node's last entry.

@@ -113,7 +113,7 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 
-	history := &history{state: c.State, timeline: timeline}
+	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline}
 	log := &logStore{Log: c.Log, history: history}
 	fsm := newStateMachine(c.FSM, history)
 	in, err := newInbox(c, log, fsm)

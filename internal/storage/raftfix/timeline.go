@@ -35,7 +35,7 @@ type timeline struct {
 	epochs    []epoch
 	last      uint64 // index of the last entry
 	committed uint64 // the node has applied the entries up to here, or is about to
-	voters    uint64 // how many the node knows; set only to compare two nodes
+	voters    uint64 // how many the node knows; set only to compare a leader with a follower
 }
 
 // startingAt returns a timeline that knows only the term of its last entry.
@@ -125,8 +125,7 @@ func (t timeline) forksFrom(other timeline) bool {
 	return knowsOurs && knowsTheirs && ours.differsFrom(theirs)
 }
 
-// supersedes reports whether other contradicts what t has committed, and t is the one to keep. That is usually the one
-// that had a leader more recently, because clients have last used it.
+// supersedes reports whether other contradicts what t has committed, and t had a leader more recently. Clients have then last used t.
 //
 // A wrong clock costs Raft no safety. Without a revert, other can never be elected, and t has all that other could still commit.
 func (t timeline) supersedes(other timeline) bool {
@@ -136,12 +135,7 @@ func (t timeline) supersedes(other timeline) bool {
 	}
 
 	ours, theirs := t.newest(), other.newest()
-	switch {
-	case t.outnumbers(other.voters, theirs.term):
-		return true
-	case other.outnumbers(t.voters, ours.term):
-		return false
-	case t.includes(theirs) || other.includes(ours): // this needs no clock
+	if t.includes(theirs) || other.includes(ours) { // this needs no clock
 		return ours.term > theirs.term
 	}
 	return theirs.began != 0 && ours.began > theirs.began
@@ -149,6 +143,8 @@ func (t timeline) supersedes(other timeline) bool {
 
 // outnumbers reports whether a quorum of another history's voters is a minority of t's. Disks from before the cluster grew
 // can then elect a leader, although most nodes were not reverted. A quorum recovery before term has overruled that majority.
+//
+// Voters ignore this. A real majority needs no votes from the other history, and a single old disk must not win them.
 func (t timeline) outnumbers(voters, term uint64) bool {
 	if voters == 0 || predatesRecovery(t.newest().term, term) {
 		return false

@@ -23,7 +23,7 @@ func (s *Store) Fault() error {
 	if s.raft.Forked() {
 		return errForked
 	}
-	return cmp.Or(s.disk.full.Load(), s.Damage(), s.disk.check(), s.home.stateFailure())
+	return cmp.Or(s.raft.Refusal(), s.disk.full.Load(), s.Damage(), s.disk.check(), s.home.stateFailure())
 }
 
 // Epoch returns the epoch of this node's last entry.

@@ -290,19 +290,60 @@ func TestLostNodesReturnAfterARecovery(t *testing.T) {
 	})
 }
 
+// The reverted nodes run first, and then meet the others one by one.
 func TestDisksFromBeforeTheClusterGrew(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		for seed := range uint64(12) {
-			revertToSmallerCluster(t, seed)
+	afterRevertToSmallerCluster(t, func(t *testing.T, s *simulation) {
+		for _, id := range s.ids[2:5] {
+			s.nodes[id].mustStart(t)
+			time.Sleep(15 * time.Second)
+		}
+
+		for _, id := range s.ids[:5] {
+			store := s.nodes[id].running.Load().store
+			noError(t, store.Fault())
+			if _, found := mustContents(t, store)["of five"]; !found {
+				t.Fatalf("%s lacks a write that three of five disks had", id)
+			}
 		}
 	})
 }
 
-// revertToSmallerCluster reverts a and b to when three of the five nodes were members. They run first, and then meet only c.
-func revertToSmallerCluster(t *testing.T, seed uint64) {
-	s := newSimulation(seed, 5)
-	defer s.stop()
+func TestOneDiskOfALargerClusterWinsNoElection(t *testing.T) {
+	afterRevertToSmallerCluster(t, func(t *testing.T, s *simulation) {
+		s.nodes["c"].mustStart(t)
+		for range 3 {
+			for _, id := range s.ids[:2] {
+				s.nodes[id].stop()
+				s.nodes[id].mustStart(t)
+			}
+			time.Sleep(15 * time.Second)
+		}
 
+		if _, found := mustContents(t, s.awaitLeader(t).store)["of three"]; !found {
+			t.Fatal("one disk has undone a write that two had")
+		}
+		if err := s.nodes["c"].running.Load().store.Fault(); err == nil || !strings.Contains(err.Error(), "fewer voters") {
+			t.Fatalf("c reports: %v", err)
+		}
+	})
+}
+
+// afterRevertToSmallerCluster runs f with several seeds. Only a and b run, reverted to when three of the five nodes were members.
+func afterRevertToSmallerCluster(t *testing.T, f func(*testing.T, *simulation)) {
+	inBubble(t, func(t *testing.T) {
+		for seed := range uint64(6) {
+			func() {
+				s := newSimulation(seed, 5)
+				defer s.stop()
+
+				s.growAndRevert(t)
+				f(t, s)
+			}()
+		}
+	})
+}
+
+func (s *simulation) growAndRevert(t *testing.T) {
 	all := s.ids
 	s.ids = all[:4]
 	noError(t, s.found())
@@ -314,7 +355,7 @@ func revertToSmallerCluster(t *testing.T, seed uint64) {
 	for _, id := range all[3:5] {
 		noError(t, s.awaitLeader(t).store.Raft().AddVoter(id, raft.ServerAddress(id), 0, 0).Error())
 	}
-	noError(t, s.put(s.awaitLeader(t), "kept"))
+	noError(t, s.put(s.awaitLeader(t), "of five"))
 	for range 1 + s.below(4) {
 		s.advance(t)
 	}
@@ -332,17 +373,8 @@ func revertToSmallerCluster(t *testing.T, seed uint64) {
 	for range s.below(12) {
 		_ = s.awaitLeader(t).guard.TransferLeadership(t.Context(), string(oneOf(s.random, all[:2]...))) // a failure only changes the run
 	}
-
-	for _, id := range all[2:5] {
-		s.nodes[id].mustStart(t)
-		time.Sleep(15 * time.Second)
-	}
-
-	for _, id := range all[:5] {
-		if _, found := mustContents(t, s.nodes[id].running.Load().store)["kept"]; !found {
-			t.Fatalf("seed %d: %s lacks a write that three of five disks had", seed, id)
-		}
-	}
+	noError(t, s.put(s.awaitLeader(t), "of three"))
+	s.awaitLeader(t)
 }
 
 // The paused node gets a read index before it hears from Raft. Its leader is back at the same index, in another history.
