@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
+	"sync"
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
@@ -52,14 +54,13 @@ func differs(route *engine.Route, op engine.Operation, resp *engine.Response) er
 	if (streamed || isBare) != (resp.Raw != nil) {
 		return errors.New("its body stands in an envelope, or should")
 	}
-	book := schema.NewBook()
 	switch {
 	case streamed && stream != "*/*" && resp.Raw.ContentType != string(stream):
 		return fmt.Errorf("its media type is %s", resp.Raw.ContentType)
 	case streamed, isBare && resp.Raw.ContentType != "application/json":
 		return nil
 	case isBare:
-		return book.Check(book.Of(bare.Data), resp.Raw.Body)
+		return checkSchema(bare.Data, resp.Raw.Body)
 	}
 	top, atTop := answer.(engine.TopLevel)
 	if atTop != resp.TopLevel {
@@ -72,5 +73,22 @@ func differs(route *engine.Route, op engine.Operation, resp *engine.Response) er
 	if err != nil {
 		return err
 	}
-	return book.Check(book.Of(answer), text)
+	return checkSchema(answer, text)
+}
+
+// books has a pool of schema books for each response type. Deriving a schema takes longer than serving most requests.
+var books sync.Map
+
+// checkSchema returns an error if the JSON text does not match the declared response.
+func checkSchema(declared any, text []byte) error {
+	if _, ok := declared.(schema.Either); ok { // its schema depends on its value
+		book := schema.NewBook()
+		return book.Check(book.Of(declared), text)
+	}
+
+	entry, _ := books.LoadOrStore(reflect.TypeOf(declared), &sync.Pool{New: func() any { return schema.NewBook() }})
+	pool := entry.(*sync.Pool)
+	book := pool.Get().(*schema.Book)
+	defer pool.Put(book)
+	return book.Check(book.Of(declared), text)
 }
