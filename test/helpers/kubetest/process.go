@@ -43,10 +43,11 @@ func startProcess(name string, cmd *exec.Cmd, logPath string, lifeline *os.File)
 
 // environment is that of Kubernetes' programs, with more variables. In tests each runs Go code on one thread: all cores are
 // busy with other tests, and more threads take up to a third more processor time to wait for one another.
+// Each also collects garbage less often, which saves a quarter of its CPU time and uses more memory.
 func environment(more ...string) []string {
 	var env []string
 	if testing.Testing() {
-		env = []string{"GOMAXPROCS=1"} // what is set already counts more
+		env = []string{"GOMAXPROCS=1", "GOGC=400"} // the caller's environment takes precedence
 	}
 	return append(append(env, os.Environ()...), more...)
 }

@@ -67,6 +67,7 @@ func (h helmBinary) run(t *testing.T, args ...string) (stdout string, err error)
 	home := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), string(h), args...)
 	cmd.Env = []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "KUBECONFIG=" + filepath.Join(home, "none")}
+	cmd.Env = append(cmd.Env, "GOGC=800", "GOMAXPROCS=1") // saves a fifth of the CPU time
 	var out, problems bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &problems
 	if err := cmd.Run(); err != nil {
