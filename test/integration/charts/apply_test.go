@@ -30,18 +30,25 @@ const fieldManager = "argocd-controller"
 // syncer applies rendered objects as Argo CD does with ServerSideApply=true.
 type syncer struct{ client.Client }
 
-// testServerSideApply syncs every value set, and each chart over the objects of its releases. Argo CD must find no drift afterwards.
-func testServerSideApply(t *testing.T, cp *kubetest.ControlPlane, kubeVersion string) {
+func adminClient(t *testing.T, cp *kubetest.ControlPlane) client.Client {
+	t.Helper()
 	config, err := clientcmd.BuildConfigFromFlags("", cp.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
 	}
 	config.QPS = -1
+
 	log.SetLogger(klog.Background()) // or the client prints a stack trace
-	var s syncer
-	if s.Client, err = client.New(config, client.Options{}); err != nil {
+	c, err := client.New(config, client.Options{})
+	if err != nil {
 		t.Fatal(err)
 	}
+	return c
+}
+
+// testServerSideApply syncs every value set, and each chart over the objects of its releases. Argo CD must find no drift afterwards.
+func testServerSideApply(t *testing.T, cp *kubetest.ControlPlane, kubeVersion string) {
+	s := syncer{adminClient(t, cp)}
 	for _, c := range []chart{vault, operatorChart} {
 		for _, set := range c.sets(t) {
 			t.Run(string(c)+"/"+set, func(t *testing.T) {

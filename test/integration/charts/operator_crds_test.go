@@ -11,6 +11,10 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
@@ -25,7 +29,8 @@ const (
 type installation struct {
 	*testing.T
 	cp      *kubetest.ControlPlane
-	program string // the operator
+	client  client.Client // for polling, where kubectl costs too much CPU time
+	program string        // the operator
 	binary  helmBinary
 }
 
@@ -62,11 +67,16 @@ func (in installation) helm(command string, args ...string) (ranJob bool) {
 // runJob runs the Job, if it exists, with its own arguments and rights.
 func (in installation) runJob() bool {
 	in.Helper()
-	args := strings.Fields(in.kubectl("get", "job", upgradeJob, "--ignore-not-found", "-o", "jsonpath={.spec.template.spec.containers[0].args[*]}"))
-	if len(args) == 0 {
+	var job batchv1.Job
+	err := in.client.Get(in.Context(), client.ObjectKey{Namespace: operatorSpace, Name: upgradeJob}, &job)
+	if apierrors.IsNotFound(err) {
 		return false
 	}
-	args = append(args, "--kubeconfig="+impersonate(in.T, in.cp, operatorSpace, upgradeJob))
+	if err != nil {
+		in.Fatal(err)
+	}
+
+	args := append(job.Spec.Template.Spec.Containers[0].Args, "--kubeconfig="+impersonate(in.T, in.cp, operatorSpace, upgradeJob))
 	if out, err := exec.CommandContext(in.Context(), in.program, args...).CombinedOutput(); err != nil {
 		in.Fatalf("the Job: %v\n%s", err, out)
 	}
@@ -98,7 +108,8 @@ func TestOperatorDefinitionsUnderHelm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := installation{T: t, cp: kubetest.New(t), program: filepath.Join(bin, "strongroom-operator")}
+	cp := kubetest.New(t)
+	in := installation{T: t, cp: cp, client: adminClient(t, cp), program: filepath.Join(bin, "strongroom-operator")}
 	in.kubectl("create", "namespace", operatorSpace)
 	in.kubectl("create", "namespace", "longhorn-system")
 	withEachHelm(t, func(t *testing.T, h helmBinary) {
