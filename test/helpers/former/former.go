@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/test/helpers/filelock"
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
@@ -65,11 +66,22 @@ func keep(t testing.TB, commit, name string, build func() (path string)) string 
 		t.Fatal(err)
 	}
 	file := filepath.Join(cache, "strongroom", "released", commit, name)
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		t.Fatal(err)
+	}
+
+	// Without the lock, packages that run at the same time would each build it.
+	unlock, err := filelock.Acquire(t.Context(), file+".lock", func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
 	if _, err := os.Stat(file); err == nil {
 		return file
 	}
+
 	built := build()
-	err = errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), exec.Command("cp", built, file+".new").Run())
+	err = exec.Command("cp", built, file+".new").Run()
 	if kind := filepath.Ext(name); kind != "" {
 		replaced, globbed := filepath.Glob(filepath.Join(filepath.Dir(file), "*"+kind))
 		err = errors.Join(err, globbed)
