@@ -38,6 +38,8 @@ GOTEST = go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fails
 # Installs npm and a C compiler if they are missing, and runs a command with a recent Node.js.
 WITH_TOOLS := node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH
 ALL_TAGS   := -tags integration,release
+# Joins a list of patterns for -run or -skip.
+any-of = $(subst $() ,|,$(strip $1))
 
 # The following lists select the tests of make test-all and make test-release. tiers_test.go fails if they miss one.
 # Go starts packages in the order of its arguments, so slow ones come early.
@@ -53,6 +55,11 @@ INTEGRATION := \
 	./engine/database/... ./engine/ldap ./engine/ssh ./auth/ldap ./operator/template \
 	$(addprefix ./internal/,request/accessapi request/migrate storage/seal/awskms storage/seal/tpm) \
 	$(addprefix ./test/helpers/,mysqltest redistest s3test)
+
+# Slow tests in those packages to which the tag adds nothing. make test has run them, so test-integration skips them.
+UNTAGGED := \
+	^TestOperator$$ ^TestReportsAgreeWithReal ^TestExhaustive ^TestGarbageIsNotCharged$$ ^TestMemoryIsBounded$$ \
+	$(addprefix ^TestWatchedNamespaces$$/,killed emptied ^a_real_server$$ ^generate$$ ^namespace_deletion$$ ^lockout$$ ^export$$ ^replicas$$)
 
 # Packages whose goroutines share memory. Keep Kubernetes' clients out: the race detector would compile 500 more packages.
 RACE := \
@@ -156,7 +163,7 @@ test-race-extra:
 
 # e2e shares the CPU with other packages from start to end, so it needs a longer timeout.
 test-integration: ui/node_modules/.package-lock.json
-	@$(GOTEST) -count=1 -timeout 60m -tags integration $(INTEGRATION)
+	@$(GOTEST) -count=1 -timeout 60m -tags integration -skip '$(call any-of,$(UNTAGGED))' $(INTEGRATION)
 
 # This package runs alone. It keeps dozens of servers busy, which leaves other tests' Kubernetes nodes too little CPU time.
 test-faults:

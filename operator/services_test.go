@@ -9,6 +9,7 @@ import (
 )
 
 // These subtests of TestWatchedNamespaces need PostgreSQL, MariaDB or OpenLDAP.
+// Call them only from subtests that UNTAGGED in the Makefile does not list, or CI never runs them.
 
 func runEngineServiceSubtests(t *testing.T, w *world, r *realServer) {
 	t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
