@@ -63,9 +63,9 @@ UNTAGGED := \
 
 # Packages whose goroutines share memory. Keep Kubernetes' clients out: the race detector would compile 500 more packages.
 RACE := \
-	./internal/storage/raftstore ./internal/storage/raftfix ./internal/cluster/... ./internal/agent/... ./internal/csi/... ./internal/server \
-	$(addprefix ./internal/request/,gateway events loadedsnapshot stale) \
-	$(addprefix ./internal/storage/,schedule barrier bucket seal/kmsplugin storagetest vaultstorage) \
+	$(addprefix ./internal/,storage/raftstore storage/schedule request/gateway cluster/... agent/... server csi/...) \
+	$(addprefix ./internal/request/,events loadedsnapshot stale) \
+	$(addprefix ./internal/storage/,raftfix barrier bucket seal/kmsplugin storagetest vaultstorage) \
 	$(addprefix ./internal/core/,pluginmount quota token) \
 	$(addprefix ./internal/observe/,audit history inspect metrics) \
 	$(addprefix ./internal/,cli/mirror injector kube/registration kube/tlssecret pluginhost reconnect) \
