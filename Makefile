@@ -4,7 +4,7 @@
 # Suites that overlap take the CPU from each other's clusters.
 .NOTPARALLEL:
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-release test-rest test-extra need-root \
-	test-race test-race-api test-race-extra test-integration test-faults fuzz e2e vet lint lint-go lint-ui generated fmt generate \
+	test-race test-race-api test-race-sequential test-race-extra test-integration test-faults fuzz e2e vet lint lint-go lint-ui generated fmt generate \
 	bench simulation chaos lifecycle soak terraform takeover compare compare-scenarios compare-agent compare-clients plugins kubelogin cert-manager \
 	image package vulncheck bump need-tag release publish clean
 
@@ -71,6 +71,14 @@ RACE := \
 	$(addprefix ./internal/,cli/mirror injector kube/registration kube/tlssecret pluginhost reconnect) \
 	./operator/eventstream
 
+# Long tests in RACE that send one request at a time, or simulate days. make test runs them, and make test-release adds the race detector.
+SEQUENTIAL_PACKAGES := ./internal/storage/schedule ./internal/request/gateway ./internal/server
+SEQUENTIAL := \
+	^TestExtraSnapshots ^TestSelectionNeverLosesBackedUpWrites$$ ^TestThinning$$ ^TestFilesOfEarlierReleases$$ ^TestBusyStoreBacksOff$$ \
+	^TestLeaseLife$$ ^TestWrappedMarkupFitsInABatch$$ \
+	^TestCostWithoutATokenIsLinear$$ ^TestParameterRulesCoverEveryRoute$$ ^TestRecoverOfALargeHistoryIsOneCommit$$ \
+	^TestSimilarNamesStayApartInEveryAuthMethod$$ ^TestOpenAPIDocumentIsValid$$ ^TestPatchNullClearsEveryField$$ ^Test(Vault|OpenBao)Parameters$$
+
 # Packages that only make test-release runs with the race detector. They import Kubernetes' clients, take long, or share little memory.
 RACE_EXTRA := \
 	./operator ./cmd/... ./internal/cli ./engine/database/... ./auth/kubernetes ./auth/ldap ./auth/ldapconn \
@@ -82,8 +90,9 @@ RACE_EXTRA := \
 UNRACED := golang.org/x/crypto/blowfish $(addprefix crypto/internal/fips140/,bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem)
 # Kubernetes' clients compile faster without inlining. The tag pebblegozstd selects the zstd of releases, not the C library.
 # The skipped tests repeat one step thousands of times, and make test has run them.
+RACE_SKIP   = ^TestScaleOf ^TestExhaustive
 GOTEST_RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=50 $(GOTEST) -count=1 -race -tags integration,pebblegozstd \
-	'-gcflags=k8s.io/...=-l -dwarf=false' $(UNRACED:%=-gcflags=%=-race=false) -skip '^Test(ScaleOf|Exhaustive)'
+	'-gcflags=k8s.io/...=-l -dwarf=false' $(UNRACED:%=-gcflags=%=-race=false) -skip '$(call any-of,$(RACE_SKIP))'
 
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
@@ -151,6 +160,7 @@ test-extra: need-root
 		test-race-extra takeover compare terraform plugins kubelogin cert-manager fuzz simulation lifecycle chaos
 
 # Go's test cache does not see services, system packages or what a browser reads, so these targets never use it.
+test-race: RACE_SKIP += $(SEQUENTIAL)
 test-race:
 	@$(GOTEST_RACE) $(RACE)
 
@@ -158,7 +168,10 @@ test-race:
 test-race-api:
 	@$(GOTEST_RACE) -run '^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey|OnChangeWithSeaweedFS)' ./internal/server/httpapi
 
-test-race-extra:
+test-race-sequential:
+	@$(GOTEST_RACE) -run '$(call any-of,$(SEQUENTIAL))' $(SEQUENTIAL_PACKAGES)
+
+test-race-extra: test-race-sequential
 	@$(GOTEST_RACE) $(RACE_EXTRA)
 
 # e2e shares the CPU with other packages from start to end, so it needs a longer timeout.
