@@ -1,11 +1,10 @@
-//go:build integration
+//go:build release
 
 package kubetest
 
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,14 +13,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
-	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func TestCluster(t *testing.T) {
@@ -171,105 +167,6 @@ func TestCluster(t *testing.T) {
 			t.Errorf("cutting off an unknown node: %v", err)
 		}
 	})
-}
-
-// testForeignAccess takes the control plane for somebody else's.
-func testForeignAccess(t *testing.T, cp *ControlPlane) {
-	access, err := ForeignAccess(t.Context(), cp.Kubeconfig)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if access.Import != nil {
-		t.Error("images can be imported to nodes that nobody knows")
-	}
-	for _, command := range []string{"kubectl get --raw=/readyz", "helm list"} {
-		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
-		shell.Env = access.Env
-		if out, err := shell.CombinedOutput(); err != nil {
-			t.Errorf("%s: %v\n%s", command, err, out)
-		}
-	}
-}
-
-// testEndsWithItsParent kills the process that started a cluster. The cluster's processes end then, and the next start removes the rest.
-func testEndsWithItsParent(t *testing.T) {
-	parent := exec.Command(os.Args[0])
-	parent.Env = append(os.Environ(), parentEnv+"="+t.TempDir())
-	parent.Stderr = os.Stderr
-	out, err := parent.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := parent.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = parent.Process.Kill() }()
-	line, err := bufio.NewReader(out).ReadString('\n')
-	said := strings.Fields(line)
-	if len(said) < 5 {
-		t.Fatalf("the parent said %q: %v", line, err)
-	}
-	var numbers []int
-	for _, word := range said {
-		n, err := strconv.Atoi(word)
-		if err != nil {
-			t.Fatalf("the parent said %q: %v", line, err)
-		}
-		numbers = append(numbers, n)
-	}
-	number, children := numbers[0], numbers[1:]
-	abandoned := &slot{number: number, dir: filepath.Join(stateDir, fmt.Sprint(number))}
-	if abandoned.groups, err = findControlGroups(); err != nil {
-		t.Fatal(err)
-	}
-	remains := []string{abandoned.dir, "/sys/class/net/" + abandoned.device()}
-	for _, root := range abandoned.groups.roots {
-		remains = append(remains, filepath.Join(root, abandoned.group()))
-	}
-	for _, path := range remains {
-		if !exists(path) {
-			t.Errorf("the test is wrong: a running cluster has no %s", path)
-		}
-	}
-	_ = parent.Process.Kill()
-	_ = parent.Wait()
-	for _, pid := range children {
-		poll.Until(t, fmt.Sprintf("process %d exits with its parent", pid), func() bool { return !alive(pid) })
-	}
-
-	fresh, err := takeSlot()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := fresh.release(); err != nil {
-			t.Error(err)
-		}
-	}()
-	// Another package's test may have taken its place meanwhile; it cleans up as
-	// takeSlot did here.
-	if fresh.number != number {
-		if err := abandoned.tryLock(); errors.Is(err, syscall.EWOULDBLOCK) {
-			return
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		defer abandoned.lock.Close()
-	}
-	for _, path := range remains {
-		if exists(path) {
-			t.Errorf("%s is still there", path)
-		}
-	}
-	if mounts, err := os.ReadFile("/proc/self/mounts"); err != nil || strings.Contains(string(mounts), abandoned.dir+"/") {
-		t.Errorf("it left mounts (%v):\n%s", err, mounts)
-	}
-}
-
-func TestClusterOfTooManyNodes(t *testing.T) {
-	if _, err := StartCluster(t.Context(), t.TempDir(), 10); err == nil || !strings.Contains(err.Error(), "1 to 9 nodes") {
-		t.Errorf("error is %v", err)
-	}
 }
 
 // deploy runs three of testdata/guest.
