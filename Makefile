@@ -145,6 +145,7 @@ test: vet ## run gofmt, vet, and all tests that need neither root nor a system p
 
 test-all: need-root test test-rest ## run make test, all linters, the race detector and the integration tests; needs root on Debian
 
+test-release: export STRONGROOM_UI_AXE = all
 test-release: test-all test-extra ## run make test-all, then the tests with other projects, more race tests, fuzzing, simulation, lifecycle and chaos; needs root
 
 need-root:
@@ -175,6 +176,8 @@ test-race-extra: test-race-sequential
 	@$(GOTEST_RACE) $(RACE_EXTRA)
 
 # e2e shares the CPU with other packages from start to end, so it needs a longer timeout.
+# test/integration/ui/ui_test.go explains the variable.
+test-integration: export STRONGROOM_UI_AXE ?= sample
 test-integration: ui/node_modules/.package-lock.json
 	@$(GOTEST) -count=1 -timeout 60m -tags integration -skip '$(call any-of,$(UNTAGGED))' $(INTEGRATION)
 

@@ -4,6 +4,7 @@
 // browser/, where main.mjs lists them; each is a subtest here.
 //
 // STRONGROOM_UI_SHOTS names a folder that gets a picture of every page in both themes; STRONGROOM_UI_ONLY, a regular expression, picks steps.
+// STRONGROOM_UI_AXE=sample checks colour contrast only in the walk as root, and skips axe in the walk through a namespace.
 package ui_test
 
 import (

@@ -208,7 +208,12 @@ export async function retype(editor, what) {
 }
 
 // The rules that look at colours. All others find the same in both themes.
-const colourRules = { runOnly: { type: 'rule', values: ['color-contrast', 'link-in-text-block'] } }
+const colourRuleIds = ['color-contrast', 'link-in-text-block']
+const colourRules = { runOnly: { type: 'rule', values: colourRuleIds } }
+const otherRules = { rules: Object.fromEntries(colourRuleIds.map((id) => [id, { enabled: false }])) }
+
+/** Whether the costly accessibility checks run only where root walks through every page. */
+export const sampled = process.env.STRONGROOM_UI_AXE === 'sample'
 
 /** Has a page run axe's source, which its context keeps: sending that takes longer than all the rest. */
 async function bringAxe(page) {
@@ -230,10 +235,16 @@ export async function axe(page, name, rules = {}) {
   equal(found, [], `axe on ${name}`)
 }
 
-/** Runs axe on the page in both themes, checks that it fits the window, and takes its picture. `rules: false` skips axe. */
-export async function both(page, name, { fullPage = false, rules = true } = {}) {
+/**
+ * Runs axe on the page in both themes, checks that it fits the window, and takes its picture.
+ * `rules: false` skips axe, and `colours: false` skips its colour rules.
+ */
+export async function both(page, name, { fullPage = false, rules = true, colours = !sampled } = {}) {
+  const scans = colours ? { light: {}, dark: colourRules } : { light: otherRules }
+  const needsDark = (rules && colours) || shots
+
   await page.bringToFront() // Chromium may draw no frames of a page that is behind another
-  for (const theme of rules || shots ? ['light', 'dark'] : ['light']) {
+  for (const theme of needsDark ? ['light', 'dark'] : ['light']) {
     await page.evaluate(async (t) => {
       document.documentElement.dataset.theme = t
       const settled = async () => {
@@ -242,7 +253,7 @@ export async function both(page, name, { fullPage = false, rules = true } = {}) 
       }
       await Promise.race([settled(), new Promise((r) => setTimeout(r, 3000))])
     }, theme)
-    if (rules) await axe(page, `${name}, ${theme}`, theme === 'dark' ? colourRules : {})
+    if (rules && scans[theme]) await axe(page, `${name}, ${theme}`, scans[theme])
     if (shots) await page.screenshot({ path: join(shots, `${name}-${theme}.png`), fullPage })
   }
   const { wide, sideways } = await page.evaluate(() => {

@@ -1,7 +1,7 @@
 // Visits every page by following links and tabs. No page may show a raw error, have an accessibility fault, or be wider than a phone.
 import { readFileSync } from 'node:fs'
 import { noRawError, settled, trackRequests } from './faults.mjs'
-import { api, both, check, enter, equal, keys, setting } from './lib.mjs'
+import { api, both, check, enter, equal, keys, sampled, setting } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 /** The routes inside the shell, from the router's source: a new page is walked, or this test fails. */
@@ -25,9 +25,12 @@ function kindOf(href) {
   return { route, kind: mount === 'secret' || route.includes('$id') ? route : route.startsWith('/secrets') ? `/${mount}/${collection}${name ? '/one' : ''}` : path }
 }
 
-async function inspect(page, name) {
+/** The options of `both` for each walk. A namespace has the same pages as the root. */
+const axeOptions = { root: { colours: true }, user: {}, namespace: { rules: !sampled } }
+
+async function inspect(page, who, name) {
   await noRawError(page)
-  await both(page, name, { fullPage: true })
+  await both(page, name, { fullPage: true, ...axeOptions[who] })
   await page.setViewportSize({ width: 360, height: 720 })
   await both(page, `${name}-phone`, { fullPage: true, rules: false })
   await page.setViewportSize({ width: 1280, height: 820 })
@@ -35,7 +38,7 @@ async function inspect(page, name) {
 }
 
 /** Inspects the page with each of its tabs selected, and returns all links. */
-async function inspectTabs(page, name) {
+async function inspectTabs(page, who, name) {
   await settled(page)
   const links = []
   const seen = new Set()
@@ -45,7 +48,7 @@ async function inspectTabs(page, name) {
     if (!next && seen.size > 0) return links
     if (next) await page.getByRole('tab', { name: next, exact: true }).last().click()
     seen.add(next)
-    links.push(...await inspect(page, next ? `${name}-${next.replace(/\W+/g, '-')}` : name))
+    links.push(...await inspect(page, who, next ? `${name}-${next.replace(/\W+/g, '-')}` : name))
   }
 }
 
@@ -63,7 +66,7 @@ async function walk(who, token, namespace, note) {
     visited.add(route)
     await page.evaluate((to) => history.pushState(history.state, '', to), href) // the router follows, without a reload
     try {
-      queue.push(...await inspectTabs(page, `walk-${who}${kind.replace(/\W+/g, '-')}`))
+      queue.push(...await inspectTabs(page, who, `walk-${who}${kind.replace(/\W+/g, '-')}`))
     } catch (e) {
       faults.push(`${href}: ${e.message}`)
       await page.setViewportSize({ width: 1280, height: 820 })
