@@ -4,7 +4,7 @@
 # Suites that overlap take the CPU from each other's clusters.
 .NOTPARALLEL:
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-release test-rest test-extra need-root \
-	test-race test-race-api test-race-sequential test-race-extra test-integration test-faults test-harnesses fuzz e2e vet lint lint-go lint-ui generated fmt generate \
+	test-race test-race-api test-race-sequential test-race-extra test-integration test-faults test-harnesses test-go-install fuzz e2e vet lint lint-go lint-ui generated fmt generate \
 	bench simulation chaos lifecycle soak terraform takeover compare compare-scenarios compare-agent compare-clients plugins kubelogin cert-manager \
 	image package vulncheck bump need-tag release publish clean
 
@@ -158,7 +158,7 @@ test-rest: need-root
 # What make test-release adds to make test-all.
 test-extra: need-root
 	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) --no-print-directory --keep-going \
-		test-race-extra test-harnesses takeover compare terraform plugins kubelogin cert-manager fuzz simulation lifecycle chaos
+		test-race-extra test-harnesses test-go-install takeover compare terraform plugins kubelogin cert-manager fuzz simulation lifecycle chaos
 
 # Go's test cache does not see services, system packages or what a browser reads, so these targets never use it.
 test-race: RACE_SKIP += $(SEQUENTIAL)
@@ -188,6 +188,9 @@ test-faults:
 # Tests of our own tools: every mode of the benchmark, and the Kubernetes nodes that e2e runs on.
 test-harnesses:
 	@$(GOTEST) -count=1 $(ALL_TAGS) ./test/bench ./test/helpers/kubetest
+
+test-go-install:
+	@$(GOTEST) -count=1 $(ALL_TAGS) -run TestGoInstall ./test/integration/install
 
 fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by file or name
 	@.ci/fuzz '$(or $(FUZZTIME),10s)' '$(RUN)'

@@ -4,15 +4,12 @@
 package install_test
 
 import (
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
@@ -86,27 +83,6 @@ func TestFromGit(t *testing.T) {
 		t.Fatal(err)
 	}
 	u := newUser(t, root)
-
-	t.Run("go install", func(t *testing.T) {
-		bin := filepath.Join(t.TempDir(), "bin")
-		env := append(u.env, "GOBIN="+bin)
-		run(t, t.TempDir(), env, "go", "install", module+"/cmd/strongroom@"+release)
-		for _, name := range []string{"vault", "strongroom-operator"} { // that a cluster of tests expects
-			if err := os.Symlink("strongroom", filepath.Join(bin, name)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		t.Setenv(cluster.BinDirVariable, bin)
-		c := cluster.NewWith(t, cluster.Options{Config: "ui = true\n"})
-		page, err := http.Get(c.Nodes[0].Addr + "/ui/")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer page.Body.Close()
-		if text, err := io.ReadAll(page.Body); err != nil || !strings.Contains(string(text), `<script type="module"`) {
-			t.Errorf("the installed server has no web UI: %v\n%s", err, text)
-		}
-	})
 
 	t.Run("go get", func(t *testing.T) {
 		dir := t.TempDir()
