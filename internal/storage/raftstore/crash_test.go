@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"testing"
 
@@ -28,6 +29,8 @@ type world struct {
 	sample  sample
 	chances int // crashes so far, of which the sample has some
 	crashes []crash
+
+	everyBlock int // like every, for writes to a table: a large one takes hundreds, and no start reads it until it is complete
 }
 
 type crash struct {
@@ -51,7 +54,12 @@ func (w *world) MaybeError(op errorfs.Op) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ops++; w.rng.IntN(w.every) != 0 {
+
+	every := w.every
+	if op.Kind == errorfs.OpFileWrite && strings.HasSuffix(op.Path, ".sst") {
+		every = max(every, w.everyBlock)
+	}
+	if w.ops++; w.rng.IntN(every) != 0 {
 		return nil
 	}
 	if w.chances++; w.sample.has(w.chances - 1) {

@@ -253,7 +253,8 @@ func TestExhaustiveCrashesWhileRestoring(t *testing.T) {
 			}
 		}
 		w.mu.Lock()
-		w.crashes, w.every = nil, 5
+		w.crashes = nil
+		w.every, w.everyBlock = 2, 100
 		w.mu.Unlock()
 		if err := s.Restore(t.Context(), from(saved), nil); err != nil {
 			t.Fatal(err)
@@ -268,7 +269,7 @@ func TestExhaustiveCrashesWhileRestoring(t *testing.T) {
 		befores, afters = befores+before, afters+after
 		t.Logf("seed %d: %d crashes left what was before, %d what was restored", seed, before, after)
 	}
-	if !raceEnabled && (befores < 15 || afters < 3) { // by lot at every fifth operation: a beginning, three pieces and an end for each seed, on average
+	if !raceEnabled && (befores < 15 || afters < 3) { // at about every second operation: a beginning, three pieces and an end for each seed, on average
 		t.Errorf("%d crashes before and %d after", befores, afters)
 	}
 }
