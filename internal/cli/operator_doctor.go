@@ -85,7 +85,10 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		return
 	}
 	o.FullDisk = cmp.Or(findFullDisk(status.Warnings), o.FullDisk)
-	o.Damaged = strings.Contains(strings.Join(status.Warnings, " "), "a data file is damaged")
+	warnings := strings.Join(status.Warnings, " ")
+	o.Damaged = strings.Contains(warnings, "a data file is damaged")
+	o.RefusesLeader = strings.Contains(warnings, "the leader's data was refused")
+
 	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
 	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal, SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal}
 	for _, s := range status.Seals {

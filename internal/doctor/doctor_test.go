@@ -227,3 +227,13 @@ func TestDiskWarnsBeforeEviction(t *testing.T) {
 		}
 	}
 }
+
+// Advice about a lost quorum would lead the owner to recover the cluster from this node's data.
+func TestRefusedLeaderIsNoLostQuorum(t *testing.T) {
+	report := Outage{NoLeader: true, RefusesLeader: true}.Report(time.Now())
+
+	findings := report.Check(Nodes).Findings
+	if len(findings) != 1 || !strings.Contains(findings[0].Message, "reverted") {
+		t.Errorf("the findings are %+v", findings)
+	}
+}

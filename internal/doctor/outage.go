@@ -9,6 +9,7 @@ type Outage struct {
 	Uninitialized, Removed, Sealed bool
 	NoLeader, AuditFails, Denied   bool
 	Damaged                        bool      // a data file of this node
+	RefusesLeader                  bool      // its data is from another history, with more voters
 	Keys                           Keys      // zero if unknown
 	FailingSeals                   []Reading // of this node
 	FullDisk                       string    // the server's sentence about a full disk, or ""
@@ -26,6 +27,9 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md", "This node was removed from the cluster")
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
+	case o.RefusesLeader:
+		nodes.add(Critical, "no_leader", "vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#volume-snapshots",
+			"This node refuses different data from a leader with fewer voters, probably because a volume was reverted")
 	case o.Damaged && o.Sealed: // the damage may be in its keys
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook, "This node is sealed, and may be unable to read its keys")
 	case o.Sealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
 const (
@@ -49,6 +50,8 @@ func (n *Node) FaultWarning() string {
 	switch storageErr, auditErr := n.StorageFault(), n.faults.auditFault(); {
 	case errors.Is(storageErr, syscall.ENOSPC):
 		problem = "the data disk is full"
+	case errors.Is(storageErr, raftfix.ErrMinority):
+		problem = "the leader's data was refused"
 	case storageErr != nil && n.Member().Store.Damage() != nil:
 		problem = "a data file is damaged"
 	case storageErr != nil:

@@ -15,7 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-var errMinority = errors.New("the follower refuses different data from a leader with fewer voters, probably because a volume was reverted; " +
+// ErrMinority means that a node keeps its data, because its leader's quorum may be a minority of reverted nodes.
+var ErrMinority = errors.New("the follower refuses different data from a leader with fewer voters, probably because a volume was reverted; " +
 	"see docs/operations/backup.md#volume-snapshots")
 
 // leadership tells the leaders of two histories apart, if they have different numbers of voters.
@@ -31,7 +32,7 @@ type history struct {
 	timeline timeline   // committed covers only the snapshot and the state that came with it
 	incoming *timeline  // of the snapshot that is being installed
 	forkedIn uint64     // the leader of this term has another history
-	refused  leadership // the last one that got errMinority
+	refused  leadership // the last one that got ErrMinority
 }
 
 // readTimeline returns the timeline of the snapshot and the log.
@@ -182,7 +183,7 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 
 	sender := leadership{term, leader.voters}
 	if sender == h.refused {
-		return false, errMinority
+		return false, ErrMinority
 	}
 
 	own := h.currentLocked()
@@ -202,9 +203,9 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 	}
 
 	if h.withVoters(own).outnumbers(leader.voters, term) {
-		h.logger.Error("not following the leader", "term", term, "error", errMinority)
+		h.logger.Error("not following the leader", "term", term, "error", ErrMinority)
 		h.refused = sender
-		return false, errMinority
+		return false, ErrMinority
 	}
 
 	h.forkedIn = max(h.forkedIn, term)
@@ -231,7 +232,7 @@ func (n *Node) Refusal() error {
 	if leader, _ := n.LeaderWithID(); leader != "" {
 		return nil
 	}
-	return errMinority
+	return ErrMinority
 }
 
 // Epoch returns the epoch of this node's last entry.
