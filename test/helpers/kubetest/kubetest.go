@@ -263,7 +263,12 @@ func (cp *ControlPlane) RestartAPIServer(ctx context.Context) error {
 	last := len(cp.running) - 1
 	p := cp.running[last]
 	cp.running = slices.Insert(cp.running[:last], at, p) // where it was: what stands on it ends before it
-	return cp.wait(ctx, "/readyz")
+
+	if err := cp.wait(ctx, "/readyz"); err != nil {
+		checks, _ := cp.Kubectl(ctx, "get", "--raw=/readyz", "--request-timeout=10s").CombinedOutput() // fails, and names the checks
+		return fmt.Errorf("%w\n%s", err, checks)
+	}
+	return nil
 }
 
 // Kubectl prepares a kubectl command as the administrator; the caller sets its
