@@ -19,6 +19,9 @@ func stepDownPatiently(t *testing.T, p *peer, token string) {
 		if p.node.Member().Store.Raft().State() != raft.Leader {
 			return
 		}
+		if code == 204 {
+			t.Fatal("the step-down succeeded, but the node still leads")
+		}
 	}
 	t.Fatal("the node still leads after three step-downs")
 }
