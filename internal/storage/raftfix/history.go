@@ -30,6 +30,7 @@ type history struct {
 
 	mu       sync.Mutex
 	timeline timeline   // committed covers only the snapshot and the state that came with it
+	proven   uint64     // at the start, the log showed that the entries up to here are committed
 	incoming *timeline  // of the snapshot that is being installed
 	forkedIn uint64     // the leader of this term has another history
 	refused  leadership // the last one that got ErrMinority
@@ -82,6 +83,26 @@ func (t timeline) readUpTo(log Log, last uint64) (timeline, error) {
 	return t, nil
 }
 
+// provenCommit returns the index of the second-last membership change in a range of the log, or 0. It is committed,
+// because a leader waits for that before it appends the next. A crash thus never makes a node forget that its cluster grew.
+func provenCommit(log Log, after, last uint64) (uint64, error) {
+	changes := 0
+	for index := last; index > after; index-- {
+		var entry raft.Log
+		if err := log.GetLog(index, &entry); err != nil {
+			return 0, fmt.Errorf("read log entry %d: %w", index, err)
+		}
+
+		if entry.Type == raft.LogConfiguration {
+			changes++
+		}
+		if changes == 2 {
+			return index, nil
+		}
+	}
+	return 0, nil
+}
+
 // snapshotTimeline decodes the timeline of a snapshot that ends at p. An earlier release records none.
 func snapshotTimeline(encoded []byte, p position) timeline {
 	t := decodeTimeline(encoded)
@@ -124,7 +145,7 @@ func (h *history) withVoters(t timeline) timeline {
 func (h *history) currentLocked() timeline {
 	t := h.timeline
 	if h.incoming == nil { // otherwise the state may be that of either timeline
-		t.committed = min(t.last, max(t.committed, h.state.Applied(), h.raft.CommitIndex()))
+		t.committed = min(t.last, max(t.committed, h.proven, h.state.Applied(), h.raft.CommitIndex()))
 	}
 	return t
 }
@@ -171,6 +192,7 @@ func (h *history) restored() {
 
 	if h.incoming != nil {
 		h.timeline = *h.incoming
+		h.proven = 0
 		h.forkedIn = 0
 	}
 }

@@ -112,8 +112,12 @@ func Start(c Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	proven, err := provenCommit(c.Log, max(timeline.committed, c.State.Applied()), timeline.last)
+	if err != nil {
+		return nil, err
+	}
 
-	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline}
+	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline, proven: proven}
 	log := &logStore{Log: c.Log, history: history}
 	fsm := newStateMachine(c.FSM, history)
 	in, err := newInbox(c, log, fsm)

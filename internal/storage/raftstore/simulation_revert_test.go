@@ -331,31 +331,39 @@ func TestOneDiskOfALargerClusterWinsNoElection(t *testing.T) {
 // afterRevertToSmallerCluster runs f with several seeds. Only a and b run, reverted to when three of the five nodes were members.
 func afterRevertToSmallerCluster(t *testing.T, f func(*testing.T, *simulation)) {
 	inBubble(t, func(t *testing.T) {
-		for seed := range uint64(6) {
+		for seed := range uint64(8) {
 			func() {
 				s := newSimulation(seed, 5)
 				defer s.stop()
 
-				s.growAndRevert(t)
+				s.growAndRevert(t, seed >= 6)
 				f(t, s)
 			}()
 		}
 	})
 }
 
-func (s *simulation) growAndRevert(t *testing.T) {
+// After a crash, the other nodes have the growth only in their logs.
+func (s *simulation) growAndRevert(t *testing.T, crash bool) {
 	all := s.ids
 	s.ids = all[:4]
 	noError(t, s.found())
 	s.ids = all
 
-	s.awaitLeader(t)
+	leader := s.awaitLeader(t)
 	images := map[raft.ServerID]*vfs.MemFS{"a": cloneDisk(s.nodes["a"].disk), "b": cloneDisk(s.nodes["b"].disk)}
 
 	for _, id := range all[3:5] {
-		noError(t, s.awaitLeader(t).store.Raft().AddVoter(id, raft.ServerAddress(id), 0, 0).Error())
+		noError(t, leader.store.Raft().AddVoter(id, raft.ServerAddress(id), 0, 0).Error())
 	}
-	noError(t, s.put(s.awaitLeader(t), "of five"))
+	noError(t, s.put(leader, "of five"))
+	noError(t, s.converge())
+
+	if crash {
+		for _, id := range all[2:5] {
+			images[id] = cloneDisk(s.nodes[id].disk)
+		}
+	}
 	for range 1 + s.below(4) {
 		s.advance(t)
 	}
@@ -368,8 +376,10 @@ func (s *simulation) growAndRevert(t *testing.T) {
 
 	for id, image := range images {
 		s.nodes[id].disk = image
-		s.nodes[id].mustStart(t)
 	}
+	s.nodes["a"].mustStart(t)
+	s.nodes["b"].mustStart(t)
+
 	for range s.below(12) {
 		_ = s.awaitLeader(t).guard.TransferLeadership(t.Context(), string(oneOf(s.random, all[:2]...))) // a failure only changes the run
 	}
