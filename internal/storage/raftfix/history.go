@@ -163,6 +163,7 @@ func (h *history) deleted(from, to uint64) {
 
 	if to > h.timeline.committed {
 		h.timeline = h.timeline.upTo(max(from-1, h.timeline.committed))
+		h.proven = min(h.proven, h.timeline.last)
 	}
 }
 
