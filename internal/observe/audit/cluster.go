@@ -197,6 +197,14 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	done.Wait()
 	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Starts: []LogStart{}, Searched: []string{}}
 	p.summarize(ids, scans, q.Scope != nil)
+
+	for i, record := range p.Records { // here, because a peer may run an earlier release
+		p.Records[i], err = censor(record)
+		if err != nil {
+			return nil, fmt.Errorf("audit: search: %w", err)
+		}
+	}
+
 	// The local error must not hide another node's different failure, or show a tenant the server's files.
 	if localErr == nil || q.Scope != nil || slices.ContainsFunc(scans, func(s Scan) bool { return s.Failure != scans[0].Failure }) {
 		j.logScanError(localErr)

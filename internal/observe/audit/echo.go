@@ -61,13 +61,15 @@ func (r *recorder) eachValue(q *Request, visit func(string)) {
 			visit(item)
 		}
 	}
+
+	plain := q.exempt(q.Plain)
 	visit(q.ClientToken)
 	if isObject(q.Body) {
-		w := walker{r: r, plain: q.Plain, visit: withItems}
+		w := walker{r: r, plain: plain, visit: withItems}
 		w.append(nil, q.Body)
 	}
 	for name, values := range q.Query {
-		if !slices.Contains(q.Plain, name) {
+		if !slices.Contains(plain, name) {
 			withItems(strings.Join(values, ","))
 		}
 	}

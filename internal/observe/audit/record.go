@@ -69,6 +69,8 @@ type Request struct {
 	Body                    []byte              // what of it is no JSON object is not recorded
 	Query                   map[string][]string // that counts as parameters
 	Plain                   []string            // keys whose values are recorded in clear
+	// Outsider means that the caller may be from another namespace. This one's administrator chose Plain, so it does not apply.
+	Outsider bool
 }
 
 // Response is what was answered.
@@ -125,6 +127,10 @@ func (r *recorder) record(dst []byte, x *Exchange, resp *Response, fault string,
 		o.text("error", r.redactMessages(&x.Request, fault)[0])
 	}
 	o.close()
+
+	if !r.settings.raw {
+		o.b = replaceTokens(o.b, r.hash.append)
+	}
 	return append(o.b, '\n')
 }
 
@@ -310,6 +316,7 @@ func (o *object) request(x *Exchange) {
 	o.text("path", q.NamespacePath)
 	o.close()
 	o.text("path", q.Path)
+	o.callerOrigin(q)
 	o.requestData(q)
 	o.yes("data_omitted", x.DataOmitted)
 	o.text("snapshot_id", x.SnapshotID)
@@ -322,9 +329,20 @@ func (o *object) request(x *Exchange) {
 	o.close()
 }
 
+// callerOrigin marks a record whose plaintext a search may show to the namespace's administrator.
+func (o *object) callerOrigin(q *Request) {
+	switch {
+	case q.NamespacePath == "" || o.r.settings.raw:
+	case q.Outsider:
+		o.text("caller_origin", "outside")
+	default:
+		o.text("caller_origin", "inside")
+	}
+}
+
 // requestData is the body's members and the query's.
 func (o *object) requestData(q *Request) {
-	w := walker{r: o.r, plain: q.Plain}
+	w := walker{r: o.r, plain: q.exempt(q.Plain)}
 	if len(q.Query) == 0 {
 		if isObject(q.Body) {
 			o.key("data")
@@ -402,7 +420,7 @@ func (o *object) response(x *Exchange, p *Response) {
 		o.close()
 	case len(p.Data) > 0:
 		o.key("data")
-		w := walker{r: o.r, plain: p.Plain, keepNumbers: p.OwnNumbers}
+		w := walker{r: o.r, plain: x.Request.exempt(p.Plain), keepNumbers: p.OwnNumbers}
 		if lists(x.Request.Operation) {
 			w.elide = o.r.settings.elideLists
 			o.b = o.r.listings.append(o.b, p.Data, &w)

@@ -185,7 +185,7 @@ func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) err
 		if err != nil {
 			return err
 		}
-		line = bytes.TrimPrefix(line, []byte(prefix))
+		line = redactTokens(bytes.TrimPrefix(line, []byte(prefix))) // or filters could guess a token letter by letter
 		at, wanted, ok := q.matches(line)
 		switch {
 		case ok && !q.From.IsZero() && at.Before(q.From.Add(-slack)):

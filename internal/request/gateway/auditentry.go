@@ -75,7 +75,7 @@ func (v *visit) auditExchange() *audit.Exchange {
 	}
 	x := &audit.Exchange{SnapshotID: q.Snapshot.ID, SourcePath: q.Snapshot.SourcePath, Request: audit.Request{
 		ID: q.ID, Operation: string(op), Path: v.path, NamespaceID: v.Namespace, NamespacePath: v.Here.Path, ClientToken: q.Token,
-		Headers: q.Header, Body: q.Body, Query: v.query(), WrapTTL: q.WrapTTL,
+		Headers: q.Header, Body: q.Body, Query: v.query(), WrapTTL: q.WrapTTL, Outsider: v.mayBeOutsider(),
 	}}
 	if v.Token == nil && overPublicValues(v) {
 		x.Request.Body, x.Request.Query, x.DataOmitted = nil, nil, true
@@ -101,6 +101,19 @@ func (v *visit) auditExchange() *audit.Exchange {
 		x.Auth.Decided, x.Auth.Allowed = v.decided, v.allowed
 	}
 	return x
+}
+
+// mayBeOutsider reports whether the caller may belong to a namespace that the administrator of the request's cannot reach.
+func (v *visit) mayBeOutsider() bool {
+	switch {
+	case v.Here.Root():
+		return false
+	case v.Token != nil:
+		return v.Home.Here != v.Here
+	case v.req.Token != "": // refused, or not checked
+		return token.Namespace(v.req.Token) != v.Namespace
+	}
+	return v.route == nil || !v.route.Public
 }
 
 func mountClass(m *mount.Mounted) string {

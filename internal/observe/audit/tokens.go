@@ -1,0 +1,84 @@
+package audit
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// alwaysHashed reports whether a mount's settings cannot exempt a field of the requests to path, or of their responses.
+// A token with a custom ID has no known form, so only its field identifies it.
+func alwaysHashed(path, field string) bool {
+	switch {
+	case strings.HasPrefix(path, "cubbyhole/"):
+		return true
+	case strings.HasPrefix(path, "auth/token/"), strings.HasPrefix(path, "sys/wrapping/"):
+		return field == "id" || isTokenField(field)
+	case strings.HasPrefix(path, "sys/"), strings.HasPrefix(path, "identity/"):
+		return isTokenField(field)
+	}
+	return false
+}
+
+func isTokenField(field string) bool { return field == "token" || strings.HasSuffix(field, "_token") }
+
+// exempt returns those of a mount's non-HMAC keys that apply to q.
+func (q *Request) exempt(keys []string) []string {
+	if len(keys) == 0 || q.Outsider {
+		return nil
+	}
+	if q.NamespacePath != "" && strings.HasPrefix(q.Path, "sys/wrapping/") { // the response may have been wrapped for an outsider
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return alwaysHashed(q.Path, key) })
+}
+
+// generatedToken matches the tokens of this server, Vault and OpenBao, with a namespace's suffix.
+var generatedToken = regexp.MustCompile(`^(hv[sb]\.[\w-]{24,}|s\.[[:alnum:]]{24}\b|b\.[\w-]{64,})(\.[[:alnum:]]+)?`)
+
+// replaceTokens calls substitute for each generated token in a record, such as one in a path, metadata or an exempt field.
+// It returns record itself if there is none.
+func replaceTokens(record []byte, substitute func(dst []byte, token string) []byte) []byte {
+	var out []byte
+	copied := 0
+
+	for next := 0; ; {
+		dot := bytes.IndexByte(record[next:], '.') // much faster than an unanchored expression
+		if dot < 0 {
+			break
+		}
+		dot += next
+		next = dot + 1
+
+		start := tokenStart(record[:dot])
+		if start < copied {
+			continue
+		}
+		if token := generatedToken.Find(record[start:]); token != nil {
+			out = substitute(append(out, record[copied:start]...), string(token))
+			copied = start + len(token)
+			next = copied
+		}
+	}
+
+	if copied == 0 {
+		return record
+	}
+	return append(out, record[copied:]...)
+}
+
+// tokenStart returns the offset of the token prefix that text ends with, or -1.
+func tokenStart(text []byte) int {
+	last := len(text) - 1
+
+	switch {
+	case last < 1 || strings.IndexByte("sb", text[last]) < 0:
+		return -1
+	case bytes.HasSuffix(text[:last], []byte("hv")):
+		return last - 2
+	case strings.IndexByte(`"' /=:,`, text[last-1]) >= 0: // not the end of a word, or of the escape \b
+		return last
+	}
+	return -1
+}
