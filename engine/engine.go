@@ -30,6 +30,8 @@ type Env struct {
 	Mount     Mount
 	Logger    hclog.Logger    // never give it a secret
 	Databases DatabasePlugins // nil: the server runs no plugins
+	// Tenant means that the mount is outside the root namespace. Its settings must not expose the server's own credentials.
+	Tenant bool
 }
 
 // Mount says where and how an engine is mounted.
@@ -160,6 +162,8 @@ type Caller struct {
 	// Fill replaces the templates of policies in a text, such as {{identity.entity.name}}; false if one stands for nothing, or for
 	// text with wildcards or slashes. nil: they stand for nothing.
 	Fill func(text string) (string, bool)
+	// Tenant means that the token is not from the root namespace.
+	Tenant bool
 }
 
 // Response is what a handler answers; nil stands for 204 No Content.

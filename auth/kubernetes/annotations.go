@@ -18,13 +18,14 @@ const annotationPrefix = "vault.hashicorp.com/alias-metadata-"
 // readAnnotations returns the annotations of a verified service account. A login must fail if they cannot be read, because a deny
 // rule whose template has no value is skipped.
 func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint64, jwt string, who account) (map[string]string, error) {
-	reviewer, whose, err := m.reviewer(conf, jwt)
+	client := m.clientFor(conf, version)
+	reviewer, whose, err := m.reviewer(client, conf, jwt)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, m.clientFor(conf, version).Client, string(reviewer), who.Namespace, who.Name)
+	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, client.Client, string(reviewer), who.Namespace, who.Name)
 	refused, _ := errors.AsType[*kube.StatusError](err)
 	switch {
 	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // a new UID: it was recreated

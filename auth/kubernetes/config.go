@@ -86,8 +86,16 @@ func (m *Method) writeConfig(_ context.Context, req *engine.Request) (*engine.Re
 	if err := storage.PutJSON(req.Storage, configKey, c); err != nil {
 		return nil, err
 	}
-	own, _ := m.ownToken(c) // a login will say what is wrong with it
-	return auth.Warn(c.warnings(own)), nil
+
+	client := m.newClient(c, 0)
+	own, _ := m.ownToken(client) // a login reports the error
+	warnings := c.warnings(own)
+
+	expectsPodToken := m.pod.Host() != "" && c.ReviewerJWT == "" && !c.DisableLocal
+	if expectsPodToken && !client.getsPodToken {
+		warnings = append(warnings, noPodTokenWarning)
+	}
+	return auth.Warn(warnings), nil
 }
 
 func (c *config) validate() error {

@@ -27,6 +27,7 @@ import (
 type Method struct {
 	pod     kube.Pod
 	mount   engine.Mount
+	tenant  bool          // see ownCluster
 	timeout time.Duration // of one TokenReview
 
 	configs *storage.Cache[*config]
@@ -45,7 +46,7 @@ func Factory(env engine.Env) (engine.Engine, error) { return New(env, kube.InPod
 // New makes the method for a mount with the pod's files elsewhere.
 func New(env engine.Env, pod kube.Pod) *Method {
 	return &Method{
-		pod: pod, mount: env.Mount, timeout: reviewTimeout,
+		pod: pod, mount: env.Mount, tenant: env.Tenant, timeout: reviewTimeout,
 		configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", auth.FromJSON[role]("kubernetes role")),
 	}
 }

@@ -99,7 +99,7 @@ func (m *Method) published(ctx context.Context, conf *config, version uint64, jw
 // askKeys asks the API server, and keeps what it answers.
 func (m *Method) askKeys(ctx context.Context, conf *config, version uint64, jwt string) (jose.JSONWebKeySet, error) {
 	c := m.clientFor(conf, version)
-	reviewer, whose, err := m.reviewer(conf, jwt)
+	reviewer, whose, err := m.reviewer(c, conf, jwt)
 	if err != nil {
 		return jose.JSONWebKeySet{}, err
 	}

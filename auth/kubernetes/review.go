@@ -24,6 +24,7 @@ const reviewTimeout = kube.Timeout // of a whole TokenReview
 type client struct {
 	version uint64
 	*kube.Client
+	getsPodToken bool
 }
 
 // review asks the API server whose token jwt is. Logins with the same token at
@@ -52,7 +53,7 @@ func (m *Method) review(ctx context.Context, conf *config, version uint64, jwt, 
 // ask sends one TokenReview and judges the answer.
 func (m *Method) ask(ctx context.Context, conf *config, version uint64, jwt, audience string) (account, error) {
 	c := m.clientFor(conf, version)
-	reviewer, whose, err := m.reviewer(conf, jwt)
+	reviewer, whose, err := m.reviewer(c, conf, jwt)
 	if err != nil {
 		return account{}, err
 	}
@@ -116,8 +117,8 @@ func (w whose) blame() engine.Kind {
 
 // reviewer selects the token that creates the TokenReview: the configured one, or else the pod's, or else the caller's.
 // The pod's token replaces a configured one of the same account that expires, because Kubernetes renews only the pod's.
-func (m *Method) reviewer(conf *config, jwt string) (auth.Secret, whose, error) {
-	own, err := m.ownToken(conf)
+func (m *Method) reviewer(c *client, conf *config, jwt string) (auth.Secret, whose, error) {
+	own, err := m.ownToken(c)
 	switch {
 	case conf.ReviewerJWT != "" && !conf.prefersPodToken.Get(string(own), nil, func() bool { return outlives(own, conf.ReviewerJWT) }):
 		return conf.ReviewerJWT, configured, nil
@@ -129,9 +130,9 @@ func (m *Method) reviewer(conf *config, jwt string) (auth.Secret, whose, error) 
 	return auth.Secret(jwt), callers, nil
 }
 
-// ownToken is the pod's token, or "" where there is none or it is not to be used.
-func (m *Method) ownToken(conf *config) (auth.Secret, error) {
-	if conf.DisableLocal {
+// ownToken returns the pod's token, or "" if there is none or c must not send it.
+func (m *Method) ownToken(c *client) (auth.Secret, error) {
+	if !c.getsPodToken {
 		return "", nil
 	}
 	b, err := os.ReadFile(m.pod.TokenFile)
@@ -164,8 +165,17 @@ func (m *Method) clientFor(conf *config, version uint64) *client {
 	if m.client != nil {
 		m.client.Close()
 	}
-	m.client = &client{version, kube.New(kube.Config{URL: conf.Host, CA: m.authority(conf), RoundTrip: m.roundTrip})}
+	m.client = m.newClient(conf, version)
 	return m.client
+}
+
+func (m *Method) newClient(conf *config, version uint64) *client {
+	if own, ok := m.ownCluster(conf); ok && m.tenant {
+		return &client{version: version, Client: kube.New(own), getsPodToken: true}
+	}
+
+	configured := kube.Config{URL: conf.Host, CA: m.authority(conf), RoundTrip: m.roundTrip}
+	return &client{version: version, Client: kube.New(configured), getsPodToken: !conf.DisableLocal && !m.tenant}
 }
 
 // authority returns the configured CA, or else the pod's, or else nothing for the system's. For the pod's own API server,

@@ -23,13 +23,14 @@ func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint6
 	if err != nil { // including an empty selector
 		return errNamespace()
 	}
-	reviewer, whose, err := m.reviewer(conf, jwt)
+	client := m.clientFor(conf, version)
+	reviewer, whose, err := m.reviewer(client, conf, jwt)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	set, err := m.clientFor(conf, version).NamespaceLabels(ctx, string(reviewer), who.Namespace)
+	set, err := client.NamespaceLabels(ctx, string(reviewer), who.Namespace)
 	if err != nil {
 		return m.explainNamespace(conf.Host, whose, err)
 	}

@@ -35,9 +35,12 @@ func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, err
 // writeConfig changes the parameters that are given and keeps the others, as Vault does.
 func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	var c config
-	if _, err := storage.GetJSON(ctx, req.Storage, configKey, &c); err != nil {
+	found, err := storage.GetJSON(ctx, req.Storage, configKey, &c)
+	if err != nil {
 		return nil, err
 	}
+
+	old := c
 	oldHost := strings.TrimRight(c.Host, "/")
 	if err := param.Update(req.Data, &c); err != nil {
 		return nil, err
@@ -53,6 +56,15 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
 		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: provide the token again, or set service_account_jwt="" to remove it`)
 	}
+
+	// The pod's permissions in Kubernetes belong to the server's owner.
+	usesPodToken := c.JWT == "" && !c.DisableLocal && b.isOwnCluster(host)
+	changes := !found || c != old
+	if usesPodToken && changes && req.Caller.Tenant {
+		return nil, engine.Invalidf("only the root namespace can let this engine use the token of the server's pod: " +
+			"set service_account_jwt, or write this config with a token of the root namespace")
+	}
+
 	var warnings []string
 	if strings.HasPrefix(host, "http://") {
 		warnings = append(warnings, "kubernetes_host does not use https, so tokens are sent unencrypted.")

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -35,7 +36,7 @@ func (m *Manager) typeOf(ns string, e Entry) (Type, bool) {
 }
 
 func (m *Manager) env(ns string, e Entry) engine.Env {
-	env := engine.Env{Mount: m.Describe(e), Logger: m.logger.Named(e.Type)}
+	env := engine.Env{Mount: m.Describe(e), Logger: m.logger.Named(e.Type), Tenant: ns != namespace.RootID}
 	if m.plugins != nil {
 		env.Databases = m.plugins.Databases(ns, e.UUID)
 	}

@@ -86,7 +86,7 @@ func (v *visit) warnIgnoredParams(out *Response) {
 
 // caller returns what engines may know about the caller.
 func (v *visit) caller() engine.Caller {
-	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta, Policies: v.Token.Policies}
+	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta, Policies: v.Token.Policies, Tenant: !v.Home.Here.Root()}
 	if v.Identity != nil {
 		c.EntityID = v.Identity.Entity.ID
 		c.Fill = func(text string) (string, bool) { return policy.Expand(text, v.Identity.Value) }
