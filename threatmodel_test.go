@@ -43,7 +43,7 @@ func goFiles(t *testing.T, visit func(path string, file *ast.File)) {
 }
 
 // testName is a test as pages name it: `folder.TestName`.
-var testName = regexp.MustCompile("`([a-z/0-9]*)\\.(Test\\w+)`")
+var testName = regexp.MustCompile("`([a-z/0-9-]*)\\.(Test\\w+)`")
 
 // testsOn are the tests that a page names, as "folder TestName".
 func testsOn(t *testing.T, page string) []string {

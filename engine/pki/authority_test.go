@@ -85,6 +85,10 @@ func TestLessonConstraintsOfAllAboveHold(t *testing.T) {
 	accepted(t, must(t, in, "PUT issue/any", with("common_name", "a.example.com", "ip_sans", "192.168.0.1")))
 	refused(t, in, "PUT issue/any", with("common_name", "a.example.org"), "would not be valid under issuer")
 	refused(t, in, "PUT issue/any", with("common_name", "a.example.com", "ip_sans", "10.1.2.3"), "would not be valid under issuer")
+
+	outside := first(request(t, named("a.example.org", "a.example.org")))
+	refused(t, in, "PUT sign-verbatim", with("csr", outside, "ttl", "1h"), "would not be valid under issuer")
+
 	narrow := below(t, withRoot(t), "permitted_email_addresses", "example.com", "permitted_uri_domains", ".example.com")
 	refused(t, narrow, "PUT issue/any", with("common_name", "me@example.org"), "would not be valid under issuer")
 	accepted(t, must(t, narrow, "PUT issue/any", with("common_name", "me@example.com")))

@@ -83,7 +83,13 @@ func TestLessonLockoutKeyedOnNormalisedName(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(15 * time.Minute)
+
+		time.Sleep(15*time.Minute - time.Second)
+		if err := guess("nobody", "wrong"); engine.KindOf(err) != engine.Denied {
+			t.Errorf("just before 15 minutes: %v", err)
+		}
+
+		time.Sleep(time.Second)
 		if err := guess("nobody", "wrong"); err == nil || !engine.IsBadLogin(err) {
 			t.Errorf("after 15 minutes: %v", err)
 		}

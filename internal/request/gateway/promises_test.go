@@ -57,4 +57,11 @@ func TestOnlyRootCreatesRootTokens(t *testing.T) {
 			s.Fails(engine.Invalid, "only a root token can grant", token, engine.Update, "auth/token/create", `{"policies":`+policies+`}`)
 		}
 	}
+
+	s.Must(s.Root, engine.Update, "auth/token/roles/root", `{"allowed_policies":"root"}`)
+	s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
+	admin := s.Grant("admin", `path "*" { capabilities = ["update", "sudo"] }`)
+
+	s.Fails(engine.Invalid, "only a root token can grant", admin, engine.Update, "auth/token/create/root", `{}`)
+	s.Fails(engine.Invalid, "only a root token can grant", admin, engine.Update, "team/auth/token/create", `{"policies":"root"}`)
 }
