@@ -3,6 +3,7 @@ package audit
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"strings"
 )
 
@@ -13,8 +14,11 @@ func redactTokens(record []byte) []byte {
 	return replaceTokens(record, func(dst []byte, _ string) []byte { return append(dst, redacted...) })
 }
 
+var anyHash = regexp.MustCompile(hashPrefix + `[0-9a-f]{64}`)
+
 // censor removes the plaintext that an earlier release may have recorded, but this one hashes.
-func censor(line []byte) ([]byte, error) {
+// For a tenant, it also removes what could reveal an outsider's values.
+func censor(line []byte, forTenant bool) ([]byte, error) {
 	line = redactTokens(line)
 
 	var record map[string]any
@@ -26,28 +30,42 @@ func censor(line []byte) ([]byte, error) {
 
 	request, response := member(record, "request"), member(record, "response")
 	path, _ := request["path"].(string)
-	mayBeOutsider := member(request, "namespace")["path"] != nil && request["caller_origin"] == nil
-	isSecret := func(field string) bool {
-		describesRawBody := field == "http_content_type" || field == "http_status_code"
-		if describesRawBody {
+	originUnknown := member(request, "namespace")["path"] != nil && request["caller_origin"] == nil
+
+	isSecret := func(field string, isText bool) bool {
+		switch {
+		case field == "http_content_type" || field == "http_status_code":
+			return false
+		case alwaysHashed(path, field):
+			return true
+		case !isText && !forTenant: // most plaintext numbers are the server's own
 			return false
 		}
-		return mayBeOutsider || alwaysHashed(path, field)
+		return originUnknown
 	}
-
 	inRequest := redactData(request, isSecret)
 	inResponse := redactData(response, isSecret)
-	if !inRequest && !inResponse {
+
+	isShared := request["caller_origin"] == "inside" && !isPrivate(path)
+	isOthers := forTenant && !isShared
+	if !inRequest && !inResponse && !isOthers {
 		return line, nil
 	}
 
-	if inRequest { // messages may quote the request
+	// Messages may quote the request, or what a role's template has read from the caller's entity.
+	mayQuoteEntity := isOthers && member(record, "auth")["entity_id"] != nil
+	if inRequest || mayQuoteEntity {
 		if record["error"] != nil {
 			record["error"] = redacted
 		}
 		delete(response, "warnings")
 	}
-	return json.Marshal(record)
+
+	line, err := json.Marshal(record)
+	if err != nil || !isOthers {
+		return line, err
+	}
+	return anyHash.ReplaceAllLiteral(line, []byte(redacted)), nil // a tenant's own requests show it the hashes of its guesses
 }
 
 // member returns the object in a member of o, or nil.
@@ -57,7 +75,7 @@ func member(o map[string]any, name string) map[string]any {
 }
 
 // redactData replaces the plaintext in o's data whose innermost field is secret. It reports whether there was any.
-func redactData(o map[string]any, isSecret func(field string) bool) (found bool) {
+func redactData(o map[string]any, isSecret func(field string, isText bool) bool) (found bool) {
 	var redact func(field string, value any) any
 	redact = func(field string, value any) any {
 		switch v := value.(type) {
@@ -70,8 +88,8 @@ func redactData(o map[string]any, isSecret func(field string) bool) (found bool)
 				v[i] = redact(field, item)
 			}
 		case string, json.Number:
-			text, _ := v.(string)
-			if isSecret(field) && !strings.HasPrefix(text, hashPrefix) {
+			text, isText := v.(string)
+			if isSecret(field, isText) && !strings.HasPrefix(text, hashPrefix) {
 				found = true
 				return redacted
 			}

@@ -113,6 +113,13 @@ func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan
 	}
 	s, err := k.devices.scan(ctx, r.Query)
 	j.logScanError(err)
+
+	for i, match := range s.Matches { // the other node may run an earlier release
+		s.Matches[i].Record, err = censor(match.Record, r.Query.Scope != nil)
+		if err != nil {
+			return Scan{}, err
+		}
+	}
 	return s, nil
 }
 
@@ -133,6 +140,10 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if q.Limit = cmp.Or(q.Limit, 100); q.Limit < 1 || q.Limit > maxFound {
 		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
+	if filters := []byte(" " + q.PathPrefix + " " + q.Name); len(redactTokens(filters)) < len(filters) {
+		return nil, invalidf("a filter contains text in the form of a token, which the log hashes: search for a shorter part")
+	}
+
 	if q.Scope == nil {
 		return j.searchNodes(ctx, k.devices, k.state.searchProof, q)
 	}
@@ -198,8 +209,8 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Starts: []LogStart{}, Searched: []string{}}
 	p.summarize(ids, scans, q.Scope != nil)
 
-	for i, record := range p.Records { // here, because a peer may run an earlier release
-		p.Records[i], err = censor(record)
+	for i, record := range p.Records { // a peer may run an earlier release
+		p.Records[i], err = censor(record, q.Scope != nil)
 		if err != nil {
 			return nil, fmt.Errorf("audit: search: %w", err)
 		}

@@ -23,19 +23,25 @@ func alwaysHashed(path, field string) bool {
 
 func isTokenField(field string) bool { return field == "token" || strings.HasSuffix(field, "_token") }
 
+// isPrivate reports whether a namespace's administrator must not see the data at path, whichever token asks for it.
+// An outsider's response can be wrapped in a token of the namespace.
+func isPrivate(path string) bool {
+	return strings.HasPrefix(path, "cubbyhole/") || strings.HasPrefix(path, "sys/wrapping/")
+}
+
 // exempt returns those of a mount's non-HMAC keys that apply to q.
 func (q *Request) exempt(keys []string) []string {
 	if len(keys) == 0 || q.Outsider {
 		return nil
 	}
-	if q.NamespacePath != "" && strings.HasPrefix(q.Path, "sys/wrapping/") { // the response may have been wrapped for an outsider
+	if q.NamespacePath != "" && isPrivate(q.Path) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return alwaysHashed(q.Path, key) })
 }
 
 // generatedToken matches the tokens of this server, Vault and OpenBao, with a namespace's suffix.
-var generatedToken = regexp.MustCompile(`^(hv[sb]\.[\w-]{24,}|s\.[[:alnum:]]{24}\b|b\.[\w-]{64,})(\.[[:alnum:]]+)?`)
+var generatedToken = regexp.MustCompile(`^((hv[sb]|b)\.[\w-]{64,}|(hv)?s\.[[:alnum:]]{24}\b)(\.[[:alnum:]]+)?`)
 
 // replaceTokens calls substitute for each generated token in a record, such as one in a path, metadata or an exempt field.
 // It returns record itself if there is none.

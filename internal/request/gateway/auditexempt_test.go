@@ -53,7 +53,10 @@ func TestTokensAreHashedDespiteExemptions(t *testing.T) {
 	s.Must(s.Root, engine.Update, "kv/a", `{"pin":"Bearer `+generated+`"}`)
 	s.Fails(engine.NotFound, "", s.Root, engine.Read, "auth/token/unknown/"+generated, "")
 
-	wantNotRecorded(t, c, custom, generated, "private-pin")
+	batch := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["default"],"type":"batch"}`).Auth.ClientToken
+	s.Must(s.Root, engine.Update, "kv/a", `{"pin":"`+batch+`"}`)
+
+	wantNotRecorded(t, c, batch, custom, generated, "private-pin")
 }
 
 func TestExemptionsApplyOnlyToTheNamespacesCallers(t *testing.T) {
