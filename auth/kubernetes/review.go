@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -215,6 +216,10 @@ func (m *Method) explain(host string, w whose, err error) error {
 		return &engine.Error{Kind: engine.Upstream, Err: err,
 			Text: "lookup failed: " + host + " did not return a TokenReview; check that kubernetes_host is a Kubernetes API server"}
 	}
+	if wrong, ok := errors.AsType[x509.HostnameError](err); ok && m.tenant && w == podsOwn {
+		return engine.Errorf(engine.Upstream, "lookup failed: the certificate of %s lacks the name %s, so it does not get the pod's token; "+
+			"omit kubernetes_host, or set token_reviewer_jwt", host, wrong.Host)
+	}
 	if _, ours := errors.AsType[*fs.PathError](err); ours {
 		return err
 	}
@@ -228,7 +233,7 @@ func judgeStatus(host string, status int, w whose) error {
 	case status == http.StatusUnauthorized && w == callers:
 		return engine.Errorf(kind, "permission denied: %s does not accept %s; the token may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
-		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster. Write the config with a valid token_reviewer_jwt, or omit that field to use the token of this server's pod", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster. Write the config with a valid token_reviewer_jwt, or omit that field if this server runs in that cluster", host, subject)
 	case status == http.StatusForbidden:
 		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to that token's service account", host, subject)
 	case status/100 == 3:

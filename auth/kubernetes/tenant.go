@@ -39,5 +39,5 @@ func (m *Method) ownCluster(conf *config) (kube.Config, bool) {
 	own.ServerName = apiServerName // another address, such as a load balancer's
 
 	trustsOnlyPodCA := bytes.Contains(ca, bytes.TrimSpace(usertext.PEM(conf.CACert))) // or has no CA
-	return own, trustsOnlyPodCA
+	return own, trustsOnlyPodCA && conf.ReviewerJWT == ""
 }

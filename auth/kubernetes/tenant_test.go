@@ -60,6 +60,7 @@ func TestTenantSendsThePodsTokenOnlyToItsAPIServer(t *testing.T) {
 		{"load balancer", own, balancer, object{"kubernetes_ca_cert": podCA}, podToken},
 		{"load balancer without a CA", own, balancer, object{"kubernetes_ca_cert": ""}, podToken},
 		{"another certificate of the cluster", own, kubelet, object{"kubernetes_ca_cert": ""}, ""},
+		{"the same with a reviewer's token", own, kubelet, object{"token_reviewer_jwt": sameAccount}, sameAccount},
 		{"foreign", own, foreign, object{}, caller},
 		{"foreign with both CAs", own, foreign, object{"kubernetes_ca_cert": podCA + foreign.ca()}, caller},
 		{"foreign without TLS", own, foreign, object{"kubernetes_host": plain.URL, "kubernetes_ca_cert": ""}, caller},

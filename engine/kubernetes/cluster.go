@@ -72,6 +72,10 @@ func (b *backend) resolveCluster(c *config) (endpoint, error) {
 		}
 		return e, nil
 	}
+	if c.ByTenant && c.JWT == "" {
+		return e, errTenant
+	}
+
 	e.url = b.pod.Host()
 	if e.ca == "" {
 		ca, err := os.ReadFile(b.pod.CAFile)

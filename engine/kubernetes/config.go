@@ -14,11 +14,17 @@ import (
 
 const configKey = "config"
 
+var errTenant = engine.Invalidf("only the root namespace can let this engine use the token of the server's pod: " +
+	"set service_account_jwt, or write the config with a token of the root namespace")
+
 type config struct {
 	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
 	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the default is the system's CAs."`
 	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the cluster that this server runs in, the default is the token of this server's pod."`
 	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
+
+	// ByTenant withholds the pod's token, even if a restore makes Host the pod's API server.
+	ByTenant bool `json:"by_tenant,omitempty" param:"-"`
 }
 
 // engineConfig names the configuration's response in the OpenAPI document.
@@ -59,10 +65,14 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 
 	// The pod's permissions in Kubernetes belong to the server's owner.
 	usesPodToken := c.JWT == "" && !c.DisableLocal && b.isOwnCluster(host)
-	changes := !found || c != old
-	if usesPodToken && changes && req.Caller.Tenant {
-		return nil, engine.Invalidf("only the root namespace can let this engine use the token of the server's pod: " +
-			"set service_account_jwt, or write this config with a token of the root namespace")
+	if !found || c != old || old.ByTenant {
+		c.ByTenant = req.Caller.Tenant
+	}
+	if usesPodToken && c.ByTenant {
+		return nil, errTenant
+	}
+	if usesPodToken && old.ByTenant && !req.Data.Has("kubernetes_ca_cert") {
+		c.CACert = "" // the tenant chose it
 	}
 
 	var warnings []string

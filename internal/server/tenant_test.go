@@ -23,7 +23,14 @@ func TestTenantCannotBorrowThePodsAccount(t *testing.T) {
 		POST team/k/config {} | as=$tenant
 		POST team/sys/auth/k {"type":"kubernetes"} | as=$tenant
 		POST team/auth/k/config {"kubernetes_host":"http://127.0.0.1:2"} | as=$tenant +token_reviewer_jwt
-		POST auth/kubernetes/config {"kubernetes_host":"http://127.0.0.1:2"} | -token_reviewer_jwt`)
+		POST auth/kubernetes/config {"kubernetes_host":"http://127.0.0.1:2"} | -token_reviewer_jwt
+		POST team/k/config {"kubernetes_host":"https://127.0.0.1:2"} | as=$tenant
+		POST team/k/roles/a {"service_account_name":"a","allowed_kubernetes_namespaces":"a"} | as=$tenant`)
+
+	t.Setenv("KUBERNETES_SERVICE_PORT", "2") // as after a restore into that cluster
+	s.play(`
+		GET team/k/config | -tenant
+		POST team/k/creds/a {} | 400 +root`)
 }
 
 func TestTenantsTokenSettingsStayInItsNamespace(t *testing.T) {
