@@ -50,7 +50,16 @@ func (c connector) Connect(ctx context.Context) (conn driver.Conn, err error) {
 			conn, err = nil, errProtocol
 		}
 	}()
-	return c.Connector.Connect(ctx)
+
+	conn, err = c.Connector.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := limitColumns(conn); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return conn, nil
 }
 
 func dial(ctx context.Context, network, addr string) (net.Conn, error) {
