@@ -72,7 +72,7 @@ func configure(s dbms.Settings) (*pgconn.Config, error) {
 	if config.ConnectTimeout, err = timeout(o["connect_timeout"]); err != nil {
 		return nil, err
 	}
-	config.DialFunc = (&net.Dialer{Timeout: config.ConnectTimeout, KeepAlive: 30 * time.Second}).DialContext
+	config.DialFunc = dialBounded(&net.Dialer{Timeout: config.ConnectTimeout, KeepAlive: 30 * time.Second})
 	config.LookupFunc = net.DefaultResolver.LookupHost
 	if config.ValidateConnect, err = role(o["target_session_attrs"]); err != nil {
 		return nil, err

@@ -58,6 +58,9 @@ func denied(err error) bool {
 
 // cause describes err without the settings of the connection.
 func cause(err error) string {
+	if errors.Is(err, errTooLarge) {
+		return errTooLarge.Error()
+	}
 	if strings.Contains(err.Error(), "server refused TLS connection") {
 		return "sslmode requires TLS, but the database does not support TLS"
 	}

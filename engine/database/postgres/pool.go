@@ -46,7 +46,7 @@ func (s session) Close() error {
 }
 
 // IsValid implements driver.Validator.
-func (s session) IsValid() bool { return !s.IsClosed() }
+func (s session) IsValid() bool { return !s.IsClosed() && s.received() <= retireAfter }
 
 // ResetSession implements driver.SessionResetter: before a connection is used again it
 // must answer, or else another is opened.

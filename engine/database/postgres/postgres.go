@@ -115,6 +115,9 @@ func (s *Server) within(ctx context.Context, secrets []string, do func(*pgconn.P
 		if err != nil {
 			c.(session).Close()
 		}
+		if err != nil && c.(session).received() > maxReceived { // the driver may report only a closed connection
+			return errTooLarge
+		}
 		return err
 	})
 	if err != nil {

@@ -1,0 +1,55 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// The driver keeps some rows, and every parameter that the peer reports. So the limit applies to a connection's whole life.
+const (
+	maxReceived = 16 << 20 // bytes
+	retireAfter = 1 << 20  // bytes after which the pool replaces a connection, so that normal use never reaches maxReceived
+)
+
+var errTooLarge = errors.New("the connection was closed at its limit of 16 MiB: use statements that return fewer rows")
+
+// boundedConn fails after the peer has sent maxReceived bytes.
+type boundedConn struct {
+	net.Conn
+	received atomic.Int64
+}
+
+func (c *boundedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if c.received.Add(int64(n)) > maxReceived {
+		return 0, errTooLarge
+	}
+	return n, err
+}
+
+func dialBounded(dialer *net.Dialer) pgconn.DialFunc {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dialer.DialContext(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return &boundedConn{Conn: conn}, nil
+	}
+}
+
+// received returns how many bytes the peer has sent.
+func (s session) received() int64 {
+	conn := s.Conn()
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	if bounded, ok := conn.(*boundedConn); ok {
+		return bounded.received.Load()
+	}
+	return 0
+}
