@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
 )
 
@@ -99,22 +100,40 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 
 // handshake starts LDAP on wire, with LDAPS or StartTLS if configured.
 func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
-	if ldaps {
+	if s.StartTLS && !ldaps {
+		if err := requestTLS(wire); err != nil {
+			return nil, err
+		}
+	}
+
+	encrypted := ldaps || s.StartTLS
+	if encrypted {
 		t := tls.Client(wire, secure)
 		if err := t.HandshakeContext(ctx); err != nil {
 			return nil, err
 		}
 		wire = t
 	}
-	conn := ldap.NewConn(wire, ldaps)
+
+	conn := ldap.NewConn(&checkedConn{Conn: wire}, encrypted)
 	conn.Start()
-	if s.StartTLS && !ldaps {
-		if err := conn.StartTLS(secure); err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-	}
 	return conn, nil
+}
+
+// startTLSRequest is the extended request of RFC 4511, section 4.14.1, with message ID 1.
+const startTLSRequest = "\x30\x1d\x02\x01\x01\x77\x18\x80\x16" + "1.3.6.1.4.1.1466.20037"
+
+// requestTLS asks the directory to start TLS. With the library's StartTLS, checkedConn would see only ciphertext.
+func requestTLS(wire net.Conn) error {
+	if _, err := wire.Write([]byte(startTLSRequest)); err != nil {
+		return err
+	}
+
+	response, err := ber.ReadPacket(&checkedConn{Conn: wire})
+	if err != nil {
+		return fmt.Errorf("read the response to StartTLS: %w", err)
+	}
+	return ldap.GetLDAPError(response)
 }
 
 // ResultCode returns the code of the directory's error response, or false if no response arrived.
