@@ -121,6 +121,9 @@ func (m *Method) authURL(ctx context.Context, req *engine.Request) (*engine.Resp
 	if err != nil || p.AuthURL == "" {
 		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url does not publish an authorization_endpoint")
 	}
+	if to.Scheme != "https" && to.Scheme != "http" { // a browser opens it, in a window with the web UI's origin
+		return nil, engine.Errorf(engine.Upstream, "the provider's authorization_endpoint is not an HTTP or HTTPS URL: check oidc_discovery_url")
+	}
 	state := random()
 	fl := &flow{role: name, redirect: redirect, nonce: random(), clientNonce: clientNonce, verifier: random(), ends: time.Now().Add(flowLife)}
 	answer := map[string]any{}

@@ -2,8 +2,11 @@ package jwt
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -179,6 +182,24 @@ func TestLessonLogHoldsNoToken(t *testing.T) {
 	for _, secret := range []string{"the-value", state, code, "eyJ", "ada", "access"} {
 		if strings.Contains(text, secret) {
 			t.Errorf("the log holds %q: %s", secret, text)
+		}
+	}
+}
+
+func TestBrowserIsSentOnlyToWebPages(t *testing.T) {
+	for endpoint, allowed := range map[string]bool{"http://127.0.0.1/login": true, "JavaScript:alert(1)//": false, "ssh://127.0.0.1": false} {
+		p := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			self := "http://" + r.Host
+			json.NewEncoder(w).Encode(object{"issuer": self, "jwks_uri": self, "authorization_endpoint": endpoint})
+		}))
+		t.Cleanup(p.Close)
+		f := mount(t)
+		f.must(engine.Update, "config", object{"oidc_discovery_url": p.URL, "oidc_client_id": "id", "oidc_client_secret": "secret"})
+		f.must(engine.Create, "role/dev", object{"user_claim": "sub", "allowed_redirect_uris": redirectURI})
+
+		_, err := f.DoQuery(engine.Update, "oidc/auth_url", object{"role": "dev", "redirect_uri": redirectURI}, nil)
+		if (err == nil) != allowed {
+			t.Errorf("%s: %v", endpoint, err)
 		}
 	}
 }
