@@ -16,6 +16,10 @@ var (
 	ErrEncrypted = errors.New("is an encrypted private key: decrypt it first, with openssl pkey -in FILE")
 )
 
+// maxPrivateKey fits an RSA key of 16,384 bits, in bytes. The time of a signature grows with the cube of the key's size,
+// and nothing can interrupt it.
+const maxPrivateKey = 10 << 10
+
 // Block is a PEM block with a normalized type: CERTIFICATE, not TRUSTED CERTIFICATE.
 type Block struct {
 	pem.Block
@@ -65,12 +69,14 @@ func whyUnreadable(part string) error {
 	return ErrDamaged
 }
 
-// normalizeBlock normalizes a block's type, and rejects blocks that must be converted first.
+// normalizeBlock normalizes a block's type, and rejects blocks that are too large or must be converted first.
 func normalizeBlock(read *pem.Block) (Block, error) {
 	b := Block{Block: *read}
 	switch {
 	case b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):
 		return b, ErrEncrypted
+	case strings.HasSuffix(b.Type, "PRIVATE KEY") && len(b.Bytes) > maxPrivateKey:
+		return b, errors.New("is too large for a private key: use a key of at most 16,384 bits")
 	case b.Type == "PKCS7" || b.Type == "CMS":
 		return b, errors.New("is PKCS #7: convert it first, with openssl pkcs7 -print_certs -in FILE")
 	case b.Type == "NEW CERTIFICATE REQUEST":

@@ -36,6 +36,8 @@ func derLabel(der []byte) string {
 		return "CERTIFICATE REQUEST"
 	case parses(x509.ParsePKIXPublicKey(der)):
 		return "PUBLIC KEY"
+	case len(der) > maxPrivateKey: // even parsing it as a key is slow
+		return ""
 	case parses(x509.ParsePKCS8PrivateKey(der)):
 		return "PRIVATE KEY"
 	case parses(x509.ParsePKCS1PrivateKey(der)):

@@ -141,3 +141,15 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestHugePrivateKeysAreRefused(t *testing.T) {
+	const rsa16384 = 9300 // bytes in PKCS #8
+	for _, label := range []string{"PRIVATE KEY", "RSA PRIVATE KEY", "OPENSSH PRIVATE KEY"} {
+		for size, allowed := range map[int]bool{rsa16384: true, 2 * rsa16384: false} {
+			plain, err := PlainPEM(string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: make([]byte, size)})))
+			if (err == nil) != allowed || (len(plain) > 0) != allowed {
+				t.Errorf("%s of %d bytes: %d bytes of PEM, %v", label, size, len(plain), err)
+			}
+		}
+	}
+}
