@@ -35,6 +35,13 @@ type Namespace struct {
 // Root says whether n is the root.
 func (n *Namespace) Root() bool { return n.Path == "" }
 
+// Tenant returns the name of the top-level namespace that holds n, or "" for the root.
+// Shares of a server-wide limit use it, because a tenant can create more namespaces.
+func (n *Namespace) Tenant() string {
+	name, _, _ := strings.Cut(n.Path, "/")
+	return name
+}
+
 // Holds says whether other is n or below it.
 func (n *Namespace) Holds(other *Namespace) bool { return strings.HasPrefix(other.Path, n.Path) }
 

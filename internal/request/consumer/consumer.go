@@ -54,6 +54,7 @@ type Resource struct {
 // Report is what one process of an operator tells by one login.
 type Report struct {
 	Namespace string // of the server, by id; paths are in it
+	Tenant    string // the top-level namespace that holds it; "" is the root
 	Reporter  string // who reports, by an id that outlives the token where there is one
 	Name      string // the same, for people
 	Cluster   string
@@ -83,6 +84,7 @@ type Registry struct {
 	mu        sync.Mutex
 	reporters map[reporterKey]*reporter
 	bytes     int
+	tenants   map[string]int // bytes, by Report.Tenant
 }
 
 type reporterKey struct{ namespace, id string }
@@ -93,6 +95,7 @@ type resourceKey struct{ cluster, kind, namespace, name string }
 
 // reporter is all that one login has reported in one namespace, by whichever instances.
 type reporter struct {
+	tenant    string
 	instances map[instanceKey]*instance
 	resources map[resourceKey]held
 	bytes     int
@@ -112,7 +115,7 @@ type held struct {
 
 // New makes an empty registry.
 func New(limits Limits) *Registry {
-	return &Registry{limits: limits, since: time.Now(), reporters: map[reporterKey]*reporter{}}
+	return &Registry{limits: limits, since: time.Now(), reporters: map[reporterKey]*reporter{}, tenants: map[string]int{}}
 }
 
 // Since is when the registry began to hold anything: with this node's leadership.
@@ -129,7 +132,7 @@ func (r *Registry) Report(report Report) Outcome {
 	key := reporterKey{report.Namespace, report.Reporter}
 	of := r.reporters[key]
 	if of == nil {
-		of = &reporter{instances: map[instanceKey]*instance{}, resources: map[resourceKey]held{}}
+		of = &reporter{tenant: report.Tenant, instances: map[instanceKey]*instance{}, resources: map[resourceKey]held{}}
 		r.reporters[key] = of
 	}
 	defer r.tidy(key, of)
@@ -186,15 +189,32 @@ func usable(paths []string, allowed func(string) bool) []string {
 	return kept
 }
 
+// hasRoom reports whether cost more bytes fit. A tenant gets half of the memory, because it can create any number of reporters.
+func (r *Registry) hasRoom(of *reporter, cost int) bool {
+	if of.tenant != "" && r.tenants[of.tenant]+cost > r.limits.All/2 {
+		return false
+	}
+	return r.bytes+cost <= r.limits.All
+}
+
+// charge counts cost bytes against the limits. A negative cost frees them.
+func (r *Registry) charge(of *reporter, cost int) {
+	of.bytes += cost
+	r.bytes += cost
+	r.tenants[of.tenant] += cost
+	if r.tenants[of.tenant] == 0 {
+		delete(r.tenants, of.tenant)
+	}
+}
+
 // begin adds an instance; nil: there is no room.
 func (r *Registry) begin(of *reporter, key instanceKey) *instance {
-	if len(of.instances) >= maxInstances || r.bytes+instanceCost > r.limits.All {
+	if len(of.instances) >= maxInstances || !r.hasRoom(of, instanceCost) {
 		return nil
 	}
 	in := &instance{checked: time.Now()}
 	of.instances[key] = in
-	of.bytes += instanceCost
-	r.bytes += instanceCost
+	r.charge(of, instanceCost)
 	return in
 }
 
@@ -209,13 +229,12 @@ func (r *Registry) put(of *reporter, in *instance, e Entry, report Report, now t
 	}
 	resource := &Resource{Cluster: report.Cluster, Entry: e, Reporter: report.Name, Reported: now}
 	cost := resource.cost()
-	if of.bytes+cost > r.limits.Reporter || r.bytes+cost > r.limits.All {
+	if of.bytes+cost > r.limits.Reporter || !r.hasRoom(of, cost) {
 		out.NoRoom++
 		return
 	}
 	of.resources[key] = held{resource, in, cost}
-	of.bytes += cost
-	r.bytes += cost
+	r.charge(of, cost)
 	in.held++
 	out.Accepted++
 }
@@ -242,8 +261,7 @@ func (r *Registry) recheck(of *reporter, in *instance, allowed func(string) bool
 func (r *Registry) forget(of *reporter, key resourceKey) {
 	h := of.resources[key]
 	delete(of.resources, key)
-	of.bytes -= h.cost
-	r.bytes -= h.cost
+	r.charge(of, -h.cost)
 	h.of.held--
 }
 
@@ -262,8 +280,7 @@ func (r *Registry) expire(of *reporter, now time.Time) int {
 		if !now.Before(in.expires) {
 			over[in] = true
 			delete(of.instances, key)
-			of.bytes -= instanceCost
-			r.bytes -= instanceCost
+			r.charge(of, -instanceCost)
 		}
 	}
 	if len(over) > 0 {

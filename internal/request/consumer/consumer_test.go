@@ -215,3 +215,23 @@ func BenchmarkFind(b *testing.B) {
 		})
 	}
 }
+
+func TestTenantLeavesRoomForOtherReports(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := consumer.New(consumer.Limits{Reporter: 10 << 10, All: 20 << 10})
+		accepted := func(tenant string, child int) int {
+			one := report("i", true, entry("x", "secret/data/x"))
+			one.Tenant, one.Namespace = tenant, fmt.Sprint(tenant, child)
+			return r.Report(one).Accepted
+		}
+		for child := range 100 {
+			accepted("a", child)
+		}
+		want(t, "the tenant", accepted("a", 100), 0)
+		want(t, "another tenant", accepted("b", 0), 1)
+
+		time.Sleep(consumer.Life)
+		_, _ = r.Sweep(t.Context())
+		want(t, "the tenant, after its reports have expired", accepted("a", 100), 1)
+	})
+}

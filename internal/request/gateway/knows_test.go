@@ -34,3 +34,16 @@ func TestTokenIsKnownWhileMountsChange(t *testing.T) {
 		t.Errorf("known: %v; changes that did not run: %d", known, len(racing.before))
 	}
 }
+
+func TestChildNamespacesBelongToOneTenant(t *testing.T) {
+	s := activetest.Start(t)
+	s.Must(s.Root, engine.Update, "sys/namespaces/a", `{}`)
+	s.Must(s.Root, engine.Update, "a/sys/namespaces/b", `{}`)
+
+	for prefix, want := range map[string]string{"": "", "a/": "a", "a/b/": "a"} {
+		raw := s.Must(s.Root, engine.Update, prefix+"auth/token/create", `{"policies":["default"]}`).Auth.ClientToken
+		if got, err := s.Session.TenantOf(t.Context(), raw); got != want || err != nil {
+			t.Errorf("a token of %q: %q, %v", prefix, got, err)
+		}
+	}
+}

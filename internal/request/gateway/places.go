@@ -181,6 +181,15 @@ func (g *Gateway) Knows(ctx context.Context, raw string) bool {
 	return err == nil
 }
 
+// TenantOf returns the top-level namespace that holds the token, or "" for the root namespace. It does not validate the token.
+func (g *Gateway) TenantOf(ctx context.Context, raw string) (string, error) {
+	tree, _, err := g.places.forest.Tree(ctx, g.store)
+	if err != nil {
+		return "", err
+	}
+	return cmp.Or(tree.ByID(token.Namespace(raw)), tree.Root()).Tenant(), nil
+}
+
 // lookup retries, so that a concurrent change of the mounts does not make a valid token look unknown.
 func (g *Gateway) lookup(ctx context.Context, raw string) (t *token.Token, err error) {
 	err = retry(ctx, func() error {

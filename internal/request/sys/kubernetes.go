@@ -85,7 +85,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 	}
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,
-		Cluster: in.Cluster, Instance: in.Instance, Reset: in.Reset, Entries: entries,
+		Tenant: c.Here.Tenant(), Cluster: in.Cluster, Instance: in.Instance, Reset: in.Reset, Entries: entries,
 		Allowed: func(path string) bool { return hasAnyCapability(c, path, "read", "create", "update") },
 	})
 	return &engine.Response{Data: reported{out, int(consumer.Period / time.Second), int(consumer.Life / time.Second)}}, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -28,6 +29,13 @@ const (
 // without a valid token have a separate budget, so they cannot block the others. It is safe for concurrent use.
 type Bodies struct {
 	known, anonymous places
+	tenants          sync.Map // top-level namespace to places: its share of known
+}
+
+// sender is who sent a large body.
+type sender struct {
+	known  bool   // has a valid token
+	tenant string // the token's top-level namespace; "" is the root
 }
 
 type places struct {
@@ -36,6 +44,15 @@ type places struct {
 }
 
 func newPlaces(size int64) places { return places{semaphore.NewWeighted(size), size} }
+
+// reserve waits for size bytes, or for the whole budget if that is smaller.
+func (p places) reserve(ctx context.Context, size int64) (release func(), err error) {
+	size = min(size, p.size)
+	if err := p.Acquire(ctx, size); err != nil {
+		return nil, err
+	}
+	return func() { p.Release(size) }, nil
+}
 
 // NewBodies sizes the budgets so that a node uses about memory bytes in total. 0 means DefaultMemory.
 func NewBodies(memory int64) *Bodies {
@@ -46,9 +63,36 @@ func NewBodies(memory int64) *Bodies {
 	return &Bodies{known: newPlaces(room * 3 / 4), anonymous: newPlaces(room / 8)}
 }
 
-// read reads a body of at most limit bytes. It calls known, which checks the token, only for a large body. patience is the
+// reserve waits for memory for a body. A tenant gets half of the budget, or one larger body, because it can keep its
+// requests waiting for its own server.
+func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release func(), err error) {
+	if !from.known {
+		return b.anonymous.reserve(ctx, size)
+	}
+	if from.tenant == "" {
+		return b.known.reserve(ctx, size)
+	}
+
+	share, _ := b.tenants.LoadOrStore(from.tenant, newPlaces(b.known.size/2))
+	releaseShare, err := share.(places).reserve(ctx, size)
+	if err != nil {
+		return nil, err
+	}
+
+	releaseMemory, err := b.known.reserve(ctx, size)
+	if err != nil {
+		releaseShare()
+		return nil, err
+	}
+	return func() {
+		releaseMemory()
+		releaseShare()
+	}, nil
+}
+
+// read reads a body of at most limit bytes. It calls identify, which checks the token, only for a large body. patience is the
 // read timeout of a large body, starting when its memory is reserved; 0 sets none. Call release after the request is served.
-func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, patience time.Duration, known func() bool) (body []byte, release func(), err error) {
+func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, patience time.Duration, identify func() sender) (body []byte, release func(), err error) {
 	release = func() {}
 	if r.Body == http.NoBody {
 		return nil, release, nil
@@ -65,13 +109,11 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		}
 		return begin.Bytes(), release, bodyReadError(err, tooLarge(limit))
 	}
-	places, over := b.known, tooLarge(limit)
-	if !known() {
-		places = b.anonymous
-		if limit > maxAnonymous {
-			limit = maxAnonymous
-			over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
-		}
+	from := identify()
+	over := tooLarge(limit)
+	if !from.known && limit > maxAnonymous {
+		limit = maxAnonymous
+		over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
 	}
 	if r.ContentLength > limit {
 		return nil, release, over
@@ -80,16 +122,16 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	if size < 0 { // unknown length
 		size = limit
 	}
-	size = min(size, places.size)
-	if places.Acquire(ctx, size) != nil {
+	reserved, err := b.reserve(ctx, from, size)
+	if err != nil {
 		return nil, release, engine.Errorf(engine.Unavailable, "the server does not have enough free memory for a request of this size right now; nothing was done, try again")
 	}
-	release = func() { places.Release(size) }
+	release = reserved
 	if patience > 0 {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
-		begin.Grow(int(size) - begin.Len() + bytes.MinRead)
+		begin.Grow(int(min(size, b.known.size)) - begin.Len() + bytes.MinRead)
 	}
 	_, err = begin.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(begin.Len())))
 	return begin.Bytes(), release, bodyReadError(err, over)

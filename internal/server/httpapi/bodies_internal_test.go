@@ -20,7 +20,7 @@ func TestAnonymousBodiesShareALimit(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			req := httptest.NewRequest("POST", "/", bytes.NewReader(body[:size]))
-			_, release, err = bodies.read(ctx, httptest.NewRecorder(), req, 32<<20, 0, func() bool { return hasToken })
+			_, release, err = bodies.read(ctx, httptest.NewRecorder(), req, 32<<20, 0, func() sender { return sender{known: hasToken} })
 			return release, err
 		}
 		var releaseLast func()
@@ -42,6 +42,38 @@ func TestAnonymousBodiesShareALimit(t *testing.T) {
 		releaseLast()
 		if _, err := read(maxAnonymous, false); err != nil {
 			t.Errorf("after a request has finished: %v", err)
+		}
+	})
+}
+
+func TestTenantLeavesMemoryForOtherBodies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bodies := NewBodies(DefaultMemory)
+		read := func(tenant string, announced int64) (release func(), err error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			req := httptest.NewRequest("POST", "/", bytes.NewReader(make([]byte, smallBody)))
+			req.ContentLength = announced
+			_, release, err = bodies.read(ctx, httptest.NewRecorder(), req, 32<<20, 0, func() sender { return sender{true, tenant} })
+			return release, err
+		}
+
+		releaseFirst, err := read("a", -1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := read("a", 16<<20); err == nil {
+			t.Error("the tenant got the rest of the budget")
+		}
+		for _, other := range []string{"", "b"} {
+			if _, err := read(other, 1<<20); err != nil {
+				t.Errorf("namespace %q: %v", other, err)
+			}
+		}
+
+		releaseFirst()
+		if _, err := read("a", -1); err != nil {
+			t.Errorf("after the tenant's request has finished: %v", err)
 		}
 	})
 }

@@ -196,7 +196,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	if forwarded {
 		patience = 0 // the forwarding node has already read the whole body
 	}
-	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() bool { return h.hasValidToken(x) })
+	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() sender { return h.senderOf(x) })
 	defer release()
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)
@@ -245,6 +245,20 @@ func redirectToCleanPath(w http.ResponseWriter, r *http.Request) bool {
 	w.Header().Set("Location", clean)
 	w.WriteHeader(http.StatusTemporaryRedirect) // 307 keeps the method, which may be LIST
 	return true
+}
+
+// senderOf decides whose budget x's body uses.
+func (h *Handler) senderOf(x *exchange) sender {
+	if !h.hasValidToken(x) {
+		return sender{}
+	}
+
+	s := cmp.Or(h.node.Session(), h.node.Reader())
+	if s == nil { // the leader is changing
+		return sender{known: true}
+	}
+	tenant, err := s.TenantOf(x.ctx, clientToken(x.r))
+	return sender{known: err == nil, tenant: tenant}
 }
 
 // hasValidToken reports whether x has a valid token, as far as this node can tell. Local paths take no token.
