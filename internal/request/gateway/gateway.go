@@ -97,7 +97,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		do = g.admission.help
 	}
 	var resp *Response
-	err := g.locks.retry(ctx, req.Operation, req.Path, func() (err error) {
+	err := g.locks.retry(ctx, req, func() (err error) {
 		defer recoverPanic(g.auditor.logger, req, &err)
 		resp, err = do(ctx, req, rec)
 		return err
@@ -143,6 +143,18 @@ func recoverPanic(logger hclog.Logger, req *Request, err *error) {
 		httplog.LogPanic(logger, value, "request_id", req.ID)
 		*err = engine.Errorf(engine.Internal, "internal error: see the server's log for request %s", req.ID)
 	}
+}
+
+// callEngine turns a panic in a revocation or background task into an error. An external system's response can cause one,
+// and the task would then crash each node that becomes active.
+func callEngine(logger hclog.Logger, mountPath string, do func() error) (err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			httplog.LogPanic(logger, value, "mount", mountPath)
+			err = engine.Errorf(engine.Internal, "internal error: see the server's log for the mount %s", mountPath)
+		}
+	}()
+	return do()
 }
 
 // serveOnce makes one attempt to serve req. The audit entry precedes the commit, so that no change goes unrecorded.

@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -47,4 +50,46 @@ func TestPanicIsLoggedAndRecorded(t *testing.T) {
 	if strings.Contains(dump(t, s.Store), "half-written") {
 		t.Error("the handler's write was committed")
 	}
+}
+
+// panicsLater is an engine whose first revocation and first background task panic.
+type panicsLater struct{ revocations, tasks atomic.Int64 }
+
+func (*panicsLater) Routes() []engine.Route {
+	return []engine.Route{{Path: "x", Write: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
+		req.Work.Add(time.Now().Unix(), "task")
+		return &engine.Response{Lease: &engine.Lease{TTL: time.Second, Revoke: []byte("{}")}}, nil
+	}}}
+}
+
+func (e *panicsLater) Revoke(context.Context, *engine.Request, []byte) error {
+	if e.revocations.Add(1) == 1 {
+		panic("malformed response")
+	}
+	return nil
+}
+
+func (e *panicsLater) Work(context.Context, engine.Committer, int64, string) error {
+	if e.tasks.Add(1) == 1 {
+		panic("malformed response")
+	}
+	return nil
+}
+
+func TestBackgroundPanicIsRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := &panicsLater{}
+		s := activetest.Start(t)
+		s.Session.Close()
+		s.Types = map[string]mount.Type{"p": {Factory: func(engine.Env) (engine.Engine, error) { return e, nil }}}
+		s.Reopen()
+		defer s.Session.Close()
+		s.Must(s.Root, engine.Update, "sys/mounts/p", `{"type":"p"}`)
+
+		s.Must(s.Root, engine.Update, "p/x", "")
+		time.Sleep(3 * time.Minute)
+		if e.revocations.Load() != 2 || e.tasks.Load() != 2 {
+			t.Errorf("%d revocations and %d tasks, want 2 of each", e.revocations.Load(), e.tasks.Load())
+		}
+	})
 }

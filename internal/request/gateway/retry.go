@@ -3,11 +3,12 @@ package gateway
 import (
 	"context"
 	"errors"
-	"hash/maphash"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -21,43 +22,74 @@ const (
 	// After lockedAttempts conflicts, new writes wait for it, each for at most longestYield.
 	lockedAttempts = 16
 	longestYield   = 250 * time.Millisecond
+	// longestHold is how long a request keeps the common lock, and how long new writes yield to it.
+	// Its handler may be waiting for a tenant's server.
+	longestHold = 2 * time.Second
 )
 
 var errContended = engine.Errorf(engine.Unavailable, "too many clients are writing the same data: try again")
 
 // retry repeats do after a conflict.
 func retry(ctx context.Context, do func() error) error {
-	for range attempts {
+	_, err := tryUpTo(ctx, attempts, do)
+	return err
+}
+
+// tryUpTo runs do at most n times. done is false if every attempt conflicted.
+func tryUpTo(ctx context.Context, n int, do func() error) (done bool, err error) {
+	for range n {
 		if err := do(); !errors.Is(err, storage.ErrConflict) {
-			return err
+			return true, err
 		}
 		if ctx.Err() != nil {
-			return ctx.Err()
+			return true, ctx.Err()
 		}
 	}
-	return errContended
+	return false, errContended
 }
 
 // pathLocks prevents starvation by serializing a path's requests after repeated conflicts. Requests for different paths can
 // conflict too, for example on the mount table, so after more conflicts a request also takes the common lock.
-// A client that always wins takes no lock, so as a last resort new writes wait for the holder of the common lock.
+// A client that always wins takes no lock, so as a last resort new writes wait for the starving request.
 type pathLocks struct {
-	seed     maphash.Seed
-	locks    [64]chan struct{} // capacity 1, full while locked; several paths share one
-	common   chan struct{}
-	starving atomic.Pointer[chan struct{}] // closed when the starving request finishes; nil: there is none
+	common   chan struct{}                   // capacity 1, full while locked
+	starving atomic.Pointer[<-chan struct{}] // closed when the starving request finishes, or after longestHold; nil: there is none
+
+	mu    sync.Mutex
+	paths map[lockKey]*pathLock // only those in use
+}
+
+// lockKey names a path's lock. Paths such as auth/token/renew-self are served in the token's namespace.
+type lockKey struct{ namespace, tokenNamespace, path string }
+
+type pathLock struct {
+	held  chan struct{} // capacity 1, full while locked
+	users int           // the holder and the waiters; guarded by pathLocks.mu
 }
 
 func newPathLocks() *pathLocks {
-	l := &pathLocks{seed: maphash.MakeSeed(), common: make(chan struct{}, 1)}
-	for i := range l.locks {
-		l.locks[i] = make(chan struct{}, 1)
-	}
-	return l
+	return &pathLocks{common: make(chan struct{}, 1), paths: map[lockKey]*pathLock{}}
 }
 
-func (l *pathLocks) lockFor(path string) chan struct{} {
-	return l.locks[maphash.String(l.seed, path)%uint64(len(l.locks))]
+// lockFor returns the lock of key. Call done after its last use.
+func (l *pathLocks) lockFor(key lockKey) (held chan struct{}, done func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lock := l.paths[key]
+	if lock == nil {
+		lock = &pathLock{held: make(chan struct{}, 1)}
+		l.paths[key] = lock
+	}
+	lock.users++
+
+	return lock.held, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		lock.users--
+		if lock.users == 0 {
+			delete(l.paths, key)
+		}
+	}
 }
 
 // yield waits for a starving request, if there is one.
@@ -71,39 +103,48 @@ func (l *pathLocks) yield() {
 }
 
 // retry is like the function retry, but takes more locks as conflicts repeat.
-func (l *pathLocks) retry(ctx context.Context, op engine.Operation, path string, do func() error) error {
-	if !op.Reads() {
+func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) error {
+	if !req.Operation.Reads() {
 		l.yield()
 	}
-	made := 0
-	var held []chan struct{}
-	defer func() {
-		if made > lockedAttempts {
-			close(*l.starving.Swap(nil))
-		}
-		for _, lock := range held {
-			<-lock
-		}
-	}()
-	return retry(ctx, func() error {
-		var next chan struct{}
-		switch made++; made {
-		case freeAttempts + 1:
-			next = l.lockFor(path)
-		case pathAttempts + 1:
-			next = l.common
-		case lockedAttempts + 1:
-			l.starving.Store(new(make(chan struct{})))
-			return do()
-		default:
-			return do()
-		}
-		select {
-		case next <- struct{}{}:
-			held = append(held, next)
-			return do()
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	})
+	if done, err := tryUpTo(ctx, freeAttempts, do); done {
+		return err
+	}
+
+	path, forget := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
+	defer forget()
+	if err := acquire(ctx, path); err != nil {
+		return err
+	}
+	defer func() { <-path }()
+	if done, err := tryUpTo(ctx, pathAttempts-freeAttempts, do); done {
+		return err
+	}
+
+	if err := acquire(ctx, l.common); err != nil {
+		return err
+	}
+	holding, release := context.WithTimeout(ctx, longestHold)
+	defer release()
+	context.AfterFunc(holding, func() { <-l.common })
+	if done, err := tryUpTo(ctx, lockedAttempts-pathAttempts, do); done {
+		return err
+	}
+
+	starving, stop := context.WithTimeout(ctx, longestHold)
+	defer stop()
+	ended := starving.Done()
+	l.starving.Store(&ended)
+	defer l.starving.CompareAndSwap(&ended, nil)
+	_, err := tryUpTo(ctx, attempts-lockedAttempts, do)
+	return err
+}
+
+func acquire(ctx context.Context, lock chan<- struct{}) error {
+	select {
+	case lock <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

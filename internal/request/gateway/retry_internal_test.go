@@ -23,7 +23,7 @@ func TestNoneConflictsForever(t *testing.T) {
 		for client := range clients {
 			all.Go(func() {
 				for i := range each {
-					if err := locks.retry(t.Context(), engine.Update, fmt.Sprintf("sys/mounts/%d-%d", client, i), func() error {
+					if err := locks.retry(t.Context(), updateIn("", fmt.Sprintf("sys/mounts/%d-%d", client, i)), func() error {
 						read := record.Load()
 						time.Sleep(time.Millisecond)
 						if !record.CompareAndSwap(read, read+1) {
@@ -50,7 +50,7 @@ func TestAFasterWriterStarvesNobody(t *testing.T) {
 		locks := newPathLocks()
 		var record atomic.Int64
 		write := func(takes time.Duration) {
-			if err := locks.retry(t.Context(), engine.Update, "secret/data/a", func() error {
+			if err := locks.retry(t.Context(), updateIn("", "secret/data/a"), func() error {
 				read := record.Load()
 				<-time.After(takes)
 				if !record.CompareAndSwap(read, read+1) {
@@ -69,6 +69,45 @@ func TestAFasterWriterStarvesNobody(t *testing.T) {
 		slow.Wait()
 		if record.Load() != 1001 || locks.starving.Load() != nil {
 			t.Errorf("%d writes; others still wait: %v", record.Load(), locks.starving.Load() != nil)
+		}
+	})
+}
+
+func updateIn(namespace, path string) *Request {
+	return &Request{Operation: engine.Update, Namespace: namespace, Path: path}
+}
+
+// A tenant's server can cause conflicts until its request has every lock, and then stop responding.
+func TestHungRequestKeepsNoSharedLock(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		locks := newPathLocks()
+		write := func(namespace string, lastAttempt time.Duration) {
+			conflicts := 0
+			if err := locks.retry(t.Context(), updateIn(namespace, "database/config/db"), func() error {
+				if conflicts < lockedAttempts {
+					conflicts++
+					return storage.ErrConflict
+				}
+				<-time.After(lastAttempt)
+				return nil
+			}); err != nil {
+				t.Error(err)
+			}
+		}
+		var hung sync.WaitGroup
+		hung.Go(func() { write("a", time.Minute) })
+		<-time.After(longestHold)
+
+		start := time.Now()
+		write("b", 0)
+		if waited := time.Since(start); waited > 0 {
+			t.Errorf("another namespace waited for %v", waited)
+		}
+
+		hung.Wait()
+		if len(locks.paths) > 0 {
+			t.Errorf("%d unused locks remain", len(locks.paths))
 		}
 	})
 }

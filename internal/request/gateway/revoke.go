@@ -266,7 +266,9 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
 	storage.MarkExternal(ctx)
-	return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
+	return callEngine(r.logger, m.Entry.Path, func() error {
+		return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
+	})
 }
 
 // deleteLease deletes the lease id without calling its engine. It reports whether the lease existed.

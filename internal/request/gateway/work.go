@@ -82,7 +82,8 @@ func (w *Workers) runItem(ctx context.Context, c committer, it lease.Item) error
 	}
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
-	if err = e.Work(ctx, c, it.At, it.ID); err != nil && ctx.Err() != context.Canceled {
+	err = callEngine(w.logger, m.Entry.Path, func() error { return e.Work(ctx, c, it.At, it.ID) })
+	if err != nil && ctx.Err() != context.Canceled {
 		w.logger.Warn("an engine's background task failed and will be retried", "mount", m.Entry.Path, "after", workRetry, "error", err)
 	}
 	return err
