@@ -134,9 +134,6 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 	return status, apiError("The server is not ready", err)
 }
 
-// keysPath keeps a new cluster's keys until the saved token expires, in case their first output reached nobody.
-const keysPath = "cubbyhole/recovery-kit"
-
 // initialize creates the cluster, and exchanges its root token for a login as the administrator.
 // It prints the kit as soon as the keys exist, so that no later failure loses them.
 func (s *clusterSetup) initialize(ctx context.Context) error {
@@ -169,7 +166,7 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 		return apiError("Error logging in as admin", err)
 	}
 	s.client.SetToken(login.Auth.ClientToken)
-	if err := s.write(ctx, keysPath, s.kit.kitKeys); err != nil {
+	if err := s.saveKeys(ctx); err != nil {
 		return err
 	}
 	keeper, err := s.tokenKeeper()
@@ -206,13 +203,13 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 	if err := s.checkSeals(ctx); err != nil {
 		return err
 	}
-	var saved struct{ Data kitKeys }
-	repeated, err := s.read(ctx, keysPath, &saved)
+
+	saved, repeated, err := s.loadKeys(ctx)
 	if err != nil {
 		return err
 	}
 	if repeated { // the same pod, and so the same kit
-		s.kit.kitKeys = saved.Data
+		s.kit.kitKeys = saved
 		const notice = "This kit has the cluster's FIRST password and shares, even if they changed."
 		s.println(s.kit.render() + "# " + notice)
 		s.complain(ansiYellow, notice)

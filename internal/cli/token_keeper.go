@@ -24,13 +24,11 @@ type tokenKeeper interface {
 
 // tokenKeeper is the helper that the configuration names, or else the token file.
 func (c *call) tokenKeeper() (tokenKeeper, error) {
-	home := c.env("HOME")
-	if home == "" {
-		var err error
-		if home, err = os.UserHomeDir(); err != nil {
-			return nil, usagef("Error finding the token file: %w; set HOME, or VAULT_TOKEN", err)
-		}
+	home, err := c.homeDir()
+	if err != nil {
+		return nil, usagef("Error finding the token file: %w; set HOME, or VAULT_TOKEN", err)
 	}
+
 	path := filepath.Join(home, ".vault")
 	if other := c.env("VAULT_CONFIG_PATH"); other != "" {
 		path = other
@@ -43,6 +41,13 @@ func (c *call) tokenKeeper() (tokenKeeper, error) {
 		return tokenFileIn(home), nil
 	}
 	return tokenHelper{helper, c.options.address}, nil
+}
+
+func (c *call) homeDir() (string, error) {
+	if home := c.env("HOME"); home != "" {
+		return home, nil
+	}
+	return os.UserHomeDir()
 }
 
 // configuredHelper reads token_helper from the CLI's own configuration, which need not exist.
