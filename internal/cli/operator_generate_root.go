@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"flag"
 	"math/big"
+	"net/http"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -13,8 +15,8 @@ import (
 
 // generateRoot is the flags of `operator generate-root`.
 type generateRoot struct {
-	start, status, cancel, makeOTP bool
-	otp, pgpKey, nonce, encoded    string
+	start, status, cancel, makeOTP, allKeys bool
+	otp, pgpKey, nonce, encoded             string
 }
 
 func generateRootCommand() *command {
@@ -28,19 +30,24 @@ sees the token, encoded with the one-time password. By default, each person need
 sys/generate-root/*.
 
     $ {cmd} -init
-    $ {cmd}
+    $ {cmd} -nonce=NONCE
     Unseal Key (will be hidden):
-    $ {cmd} -decode=ENCODED_TOKEN -otp=OTP`,
+    $ {cmd} -decode=ENCODED_TOKEN -otp=OTP
+
+If you hold enough keys yourself, send them in one request, which no other client can disturb:
+
+    $ {cmd} -all-keys`,
 		setup: func(f *flag.FlagSet) action {
 			var g generateRoot
 			f.BoolVar(&g.start, "init", false, "Start a root token generation.")
+			f.BoolVar(&g.allKeys, "all-keys", false, "Prompt for all required keys, or read them from stdin, and print the root token.")
 			f.BoolVar(&g.status, "status", false, "Change nothing, and print how many keys have been entered.")
 			f.BoolVar(&g.cancel, "cancel", false, "Cancel the root token generation and discard the keys entered so far.")
 			f.BoolVar(&g.makeOTP, "generate-otp", false, "Generate and print a one-time password for -init.")
 			f.StringVar(&g.encoded, "decode", "", "Encoded root `token` to decode with the password in -otp. \"-\" reads the token from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
 			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use this flag instead of -otp.")
-			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command gets the nonce from the server.")
+			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. Without a token, it is required on other machines.")
 			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()
@@ -51,6 +58,8 @@ sys/generate-root/*.
 func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) error {
 	sys := client.Sys()
 	switch {
+	case g.allKeys:
+		return g.provideAll(ctx, c, client)
 	case g.makeOTP:
 		return g.printOTP(ctx, c, client)
 	case g.encoded != "":
@@ -102,15 +111,19 @@ func (g *generateRoot) decode(ctx context.Context, c *call) error {
 			return err
 		}
 	}
+	return printDecodedRoot(c, encoded, g.otp)
+}
+
+func printDecodedRoot(c *call, encoded, otp string) error {
 	raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil {
 		return usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
 	}
-	if len(raw) != len(g.otp) {
-		return usagef("Error decoding the token: it has %d characters and the OTP has %d, but their lengths must match", len(raw), len(g.otp))
+	if len(raw) != len(otp) {
+		return usagef("Error decoding the token: it has %d characters and the OTP has %d, but their lengths must match", len(raw), len(otp))
 	}
 	for i := range raw {
-		raw[i] ^= g.otp[i]
+		raw[i] ^= otp[i]
 	}
 	return c.print(map[string]string{"token": string(raw)}, func() string { return string(raw) })
 }
@@ -127,6 +140,8 @@ func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) e
 	if err != nil {
 		return apiError("Error starting the attempt", err)
 	}
+
+	saveRootNonce(c, st.Nonce)
 	return printRoot(c, st)
 }
 
@@ -141,7 +156,10 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		if !st.Started {
 			return usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
 		}
-		nonce = st.Nonce
+		nonce = cmp.Or(st.Nonce, savedRootNonce(c))
+		if nonce == "" {
+			return usagef("Pass the -nonce that -init printed, because anyone could have started the attempt in progress. If you hold enough keys yourself, use -all-keys.")
+		}
 		if c.isTable() {
 			c.complain("", "Operation nonce: "+nonce)
 		}
@@ -153,7 +171,62 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
 		return apiError("Error submitting the key", err)
 	}
+
+	if st.Complete {
+		removeRootNonce(c)
+	}
 	return printRoot(c, st)
+}
+
+// provideAll generates the token in one request.
+func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Client) error {
+	if *g != (generateRoot{allKeys: true}) {
+		return usagef("-all-keys performs every step, so leave out the other flags of generate-root")
+	}
+
+	alsoNeeds(c, "sys/generate-root/attempt", "create", "update", "sudo")
+	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
+	if err != nil {
+		return apiError("Error reading the threshold", err)
+	}
+
+	keys, err := readShares(ctx, c, st.Required)
+	if err != nil {
+		return err
+	}
+
+	if err := requestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": keys}, st); err != nil {
+		return apiError("Error submitting the keys", err)
+	}
+
+	otp := st.OTP
+	for _, key := range keys { // an earlier release, or Vault, has only started an attempt
+		if st.Complete {
+			break
+		}
+		if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, key, st.Nonce); err != nil {
+			return apiError("Error submitting the keys", err)
+		}
+	}
+	return printDecodedRoot(c, st.EncodedToken, otp)
+}
+
+// readShares reads at least required shares, which white space separates. A terminal prompts until there are enough.
+func readShares(ctx context.Context, c *call, required int) (shares []string, err error) {
+	text, err := c.secretArg(ctx, 0, "Unseal Key")
+	if err != nil {
+		return nil, err
+	}
+
+	shares = strings.Fields(text)
+	for len(shares) < required {
+		text, err := c.secretInput(ctx, "Unseal Key")
+		if err != nil {
+			return nil, usagef("Got %d of the %d required keys. %w", len(shares), required, err)
+		}
+		shares = append(shares, strings.Fields(text)...)
+	}
+	return shares, nil
 }
 
 func printRoot(c *call, st *api.GenerateRootStatusResponse) error {

@@ -6,6 +6,7 @@ package ceremony
 import (
 	"context"
 	"crypto/rand"
+	"crypto/subtle"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Ceremonies holds the ceremonies in progress, at most one of each kind, shared by all participants.
+// Ceremonies holds the ceremonies in progress: at most one of each kind, apart from anonymous root generations.
 type Ceremonies struct {
 	Rekey *Rekey
 	Root  *RootToken
@@ -30,6 +31,19 @@ type Ceremonies struct {
 
 	leadership *leadership
 }
+
+// Caller is the client of one request.
+type Caller struct {
+	Anonymous bool   // no token authorized the request
+	Source    string // its network, which strangers may share
+}
+
+// seesNonceOf reports whether a status may show c the nonce of starter's rekey or seal change. An anonymous caller
+// could use it to spoil a token holder's ceremony. A token holder's client would send shares to a stranger's.
+func (c Caller) seesNonceOf(starter Caller) bool { return c.Anonymous == starter.Anonymous }
+
+// overrides reports whether c may replace starter's rekey or seal change. A stranger could win the race after a cancellation.
+func (c Caller) overrides(starter Caller) bool { return starter.Anonymous && !c.Anonymous }
 
 // Node is what the ceremonies need of the node.
 type Node interface {
@@ -133,11 +147,11 @@ func nonceTerm(nonce string) (uint64, bool) {
 }
 
 // checkNonce returns an error unless given matches nonce, which is "" if no ceremony is in progress. what names
-// the ceremony, and again is the command that restarts it.
+// the ceremony, and again is the command that restarts it. No error reveals nonce.
 func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	term, ours := nonceTerm(given)
 	switch {
-	case nonce != "" && given == nonce:
+	case nonce != "" && subtle.ConstantTimeCompare([]byte(given), []byte(nonce)) == 1:
 		return nil
 	case ours && term < l.term:
 		return engine.Invalidf("the %s with nonce %q was cancelled because another node became active. Its progress was kept only in the previous active node's memory. Nothing was changed. Start again: %s", what, given, again)
@@ -146,7 +160,7 @@ func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	case given == "":
 		return engine.Invalidf("the nonce is missing: provide the nonce that was returned when the %s started", what)
 	}
-	return engine.Invalidf("incorrect nonce supplied; the nonce for this %s is %q", what, nonce)
+	return engine.Invalidf("incorrect nonce supplied: provide the nonce that was returned when the current %s started", what)
 }
 
 // collectShare adds a share to given, and returns the key once the threshold is reached.

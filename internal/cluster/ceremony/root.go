@@ -1,119 +1,105 @@
 package ceremony
 
 import (
+	"cmp"
 	"context"
-	"encoding/base64"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active"
-	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/request/sys"
-	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
 const generateAgain = "\"vault operator generate-root -init\""
 
-// rootGeneration is a generate-root ceremony in progress.
-type rootGeneration struct {
-	nonce string
-	otp   secret.Bytes // XORed with the token; nil with pgp
-	pgp   *seal.PGPKey
-	given seal.Ceremony
-}
-
-func (g *rootGeneration) zero() {
-	g.given.Reset()
-	g.otp.Zero()
-}
-
-func (g *rootGeneration) status(required int) sys.RootStatus {
-	st := sys.RootStatus{Required: required, OTPLength: token.Length}
-	if g != nil {
-		st.Started, st.Nonce = true, g.nonce
-		st.Progress, _ = g.given.Progress()
-		if g.pgp != nil {
-			st.PGPFingerprint = g.pgp.Fingerprint()
-		}
-	}
-	return st
-}
-
-// RootToken generates root tokens. Safe for concurrent use.
+// RootToken generates root tokens. Callers with a token share one attempt, as in Vault. Each anonymous start creates
+// another attempt, whose nonce only its starter learns (ADR 8). Safe for concurrent use.
 type RootToken struct {
 	leadership *leadership
 	logger     hclog.Logger
 
-	now *rootGeneration // nil: none; guarded by leadership
+	// Guarded by leadership.
+	shared    *rootAttempt // nil: none
+	anonymous anonymousAttempts
 }
 
 func (t *RootToken) clearCeremony() {
-	if t.now != nil {
-		t.now.zero()
-		t.now = nil
+	if t.shared != nil {
+		t.shared.zero()
+		t.shared = nil
 	}
+	t.anonymous.clear()
 }
 
-// Status returns the generation's progress.
-func (t *RootToken) Status() (sys.RootStatus, error) {
+// Status returns the shared attempt's progress. An anonymous caller gets no nonce, and also sees anonymous attempts.
+func (t *RootToken) Status(caller Caller) (sys.RootStatus, error) {
 	_, c, release, err := t.leadership.holdSeal()
 	if err != nil {
 		return sys.RootStatus{}, err
 	}
 	defer release()
-	return t.now.status(c.Threshold), nil
+
+	st := t.shared.status(c.Threshold)
+	if !caller.Anonymous {
+		return st, nil
+	}
+
+	if !st.Started {
+		st = t.anonymous.newest().status(c.Threshold)
+	}
+	st.Nonce = ""
+	return st, nil
 }
 
 // Init starts generating a root token. The token will be XORed with otp, or encrypted for pgpKey. With neither,
 // Init generates an OTP and returns it in the status.
-func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
+func (t *RootToken) Init(caller Caller, otp, pgpKey string) (sys.RootStatus, error) {
+	a, generatedOTP, err := newRootAttempt(otp, pgpKey) // before the lock, because a PGP key can be slow
+	if err != nil {
+		return sys.RootStatus{}, err
+	}
+
 	_, c, release, err := t.leadership.holdSeal()
 	if err != nil {
 		return sys.RootStatus{}, err
 	}
 	defer release()
-	g := &rootGeneration{nonce: newNonce(t.leadership.term)}
-	made := ""
+
+	a.nonce = newNonce(t.leadership.term)
+	a.source = caller.Source
 	switch {
-	case t.now != nil:
-		return sys.RootStatus{}, engine.Invalidf("root generation already in progress: continue it (\"operator generate-root -status\" shows its nonce), or cancel it first (\"operator generate-root -cancel\")")
-	case otp != "" && pgpKey != "":
-		return sys.RootStatus{}, engine.Invalidf("set either otp or pgp_key, not both")
-	case pgpKey != "":
-		key, err := seal.ParsePGPKey(pgpKey)
-		if err != nil {
-			return sys.RootStatus{}, engine.Invalidf("%v", err)
+	case caller.Anonymous:
+		if t.anonymous.newest() == nil { // so that strangers cannot flood the log
+			t.logger.Info("root token generation started without a token", "source", a.source)
 		}
-		g.pgp = &key
-	case otp == "":
-		made = token.OTP()
-		g.otp = secret.Bytes(made)
-	case len(otp) != token.Length:
-		return sys.RootStatus{}, engine.Invalidf("OTP string is %d characters long, but this server requires %d: generate one with \"operator generate-root -generate-otp\"", len(otp), token.Length)
+		t.anonymous.add(a)
+	case t.shared != nil:
+		return sys.RootStatus{}, engine.Invalidf("root generation already in progress: continue it (\"operator generate-root -status\" shows its nonce), or cancel it first (\"operator generate-root -cancel\")")
 	default:
-		g.otp = secret.Bytes(otp)
+		t.shared = a
+		t.logger.Info("root token generation started", "nonce", a.nonce)
 	}
-	t.now = g
-	t.logger.Info("root token generation started", "nonce", g.nonce)
-	st := g.status(c.Threshold)
-	st.OTP = made
+
+	st := a.status(c.Threshold)
+	st.OTP = generatedOTP
 	return st, nil
 }
 
-// Cancel drops the generation in progress.
+// Cancel drops all attempts.
 func (t *RootToken) Cancel() error {
 	_, _, release, err := t.leadership.holdSeal()
 	if err != nil {
 		return err
 	}
 	defer release()
-	if g := t.now; g != nil {
-		g.zero()
-		t.now = nil
-		t.logger.Info("root token generation cancelled", "nonce", g.nonce)
+
+	if a := cmp.Or(t.shared, t.anonymous.newest()); a != nil {
+		t.logger.Info("root token generation cancelled", "nonce", a.nonce)
 	}
+	t.clearCeremony()
 	return nil
 }
 
@@ -124,44 +110,88 @@ func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys
 		return sys.RootStatus{}, err
 	}
 	defer release()
-	g := t.now
-	if err := t.leadership.checkNonce("root generation", nonce, g.status(0).Nonce, generateAgain); err != nil {
+
+	a, err := t.findAttempt(nonce)
+	if err != nil {
 		return sys.RootStatus{}, err
 	}
-	held, err := collectShare(&g.given, share, c.Threshold)
+	return t.addShare(ctx, m, a, share, c.Threshold)
+}
+
+// Generate is Init and every Update in one step. It keeps nothing between requests, so no other client can interfere.
+func (t *RootToken) Generate(ctx context.Context, otp, pgpKey string, shares [][]byte) (sys.RootStatus, error) {
+	a, generatedOTP, err := newRootAttempt(otp, pgpKey)
+	if err != nil {
+		return sys.RootStatus{}, err
+	}
+	defer a.zero()
+
+	m, c, release, err := t.leadership.holdSeal()
+	if err != nil {
+		return sys.RootStatus{}, err
+	}
+	defer release()
+
+	a.nonce = newNonce(t.leadership.term)
+	for _, share := range shares {
+		st, err := t.addShare(ctx, m, a, share, c.Threshold)
+		if err != nil {
+			return sys.RootStatus{}, err
+		}
+		if st.Complete {
+			st.OTP = generatedOTP
+			return st, nil
+		}
+	}
+	return sys.RootStatus{}, engine.Invalidf("too few key shares: provide %d, not %d", c.Threshold, len(shares))
+}
+
+// findAttempt returns the attempt with this nonce, or explains why there is none.
+func (t *RootToken) findAttempt(nonce string) (*rootAttempt, error) {
+	a := cmp.Or(t.anonymous.find(nonce), t.shared, t.anonymous.newest())
+	err := t.leadership.checkNonce("root generation", nonce, a.status(0).Nonce, generateAgain)
+	switch {
+	case err == nil:
+		return a, nil
+	case nonce == "" && a != nil:
+		return nil, engine.Invalidf("%v. Run \"vault operator generate-root -nonce=NONCE -\", with the key on stdin", err)
+	case t.anonymous.overflowed:
+		return nil, engine.Invalidf("%v. Clients without a token started too many attempts, so yours may have been discarded. "+
+			"They cannot interfere with \"vault operator generate-root -all-keys\"", err)
+	}
+	return nil, err
+}
+
+// addShare adds a share to a. The last share issues the token, and drops a and all anonymous attempts.
+func (t *RootToken) addShare(ctx context.Context, m *member.Member, a *rootAttempt, share []byte, threshold int) (sys.RootStatus, error) {
+	held, err := collectShare(&a.given, share, threshold)
 	if err != nil || held == nil {
-		return g.status(c.Threshold), err
+		return a.status(threshold), err
 	}
 	defer secret.Bytes(held).Zero()
+
 	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
 		return sys.RootStatus{}, err
 	}
+
 	root, err := active.IssueRoot(ctx, m.Barrier, "")
 	if err != nil {
 		return sys.RootStatus{}, err
 	}
 	defer root.Zero()
-	st := g.status(c.Threshold)
-	st.Progress, st.Complete = c.Threshold, true
-	if st.EncodedToken, err = g.encode(root); err != nil {
+
+	st := a.status(threshold)
+	st.Progress, st.Complete = threshold, true
+	if st.EncodedToken, err = a.encode(root); err != nil {
 		return sys.RootStatus{}, err
 	}
 	st.EncodedRootToken = st.EncodedToken
-	t.now = nil
-	g.zero()
-	t.logger.Info("a root token was generated", "nonce", g.nonce)
-	return st, nil
-}
 
-// encode encrypts the token with the OTP or the PGP key.
-func (g *rootGeneration) encode(root secret.Bytes) (string, error) {
-	if g.pgp != nil {
-		box, err := g.pgp.Encrypt(root)
-		return base64.StdEncoding.EncodeToString(box), err
+	if a == t.shared {
+		t.shared = nil
 	}
-	out := make([]byte, len(root))
-	for i := range root {
-		out[i] = root[i] ^ g.otp[i]
-	}
-	return base64.RawStdEncoding.EncodeToString(out), nil
+	a.zero()
+	t.anonymous.clear()
+	t.logger.Info("a root token was generated", "nonce", a.nonce)
+	return st, nil
 }

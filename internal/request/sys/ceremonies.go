@@ -21,7 +21,11 @@ func ceremonyRoutes() []engine.Route {
 		{Name: "backup", Type: engine.Bool, Help: "Store a backup of the PGP-encrypted shares."},
 		{Name: "require_verification", Type: engine.Bool, Help: "Require the new shares to be verified before they take effect."}, share[1],
 	}
-	root := []engine.Field{{Name: "otp", Help: "One-time password to encode the token with."}, {Name: "pgp_key", Help: "PGP key to encrypt the token with."}}
+	root := []engine.Field{
+		{Name: "otp", Help: "One-time password to encode the token with."},
+		{Name: "pgp_key", Help: "PGP key to encrypt the token with."},
+		{Name: "keys", Type: engine.StringList, Help: "All required key shares, to generate the token in this one request."},
+	}
 	route := func(path, help string, fields []engine.Field, answer any) engine.Route {
 		return engine.Route{Path: path, Help: help, Fields: fields, Sudo: true, External: true, Write: notStreamed, Answers: engine.Answers{engine.Update: engine.Bare{Data: answer}}}
 	}

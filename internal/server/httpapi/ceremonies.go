@@ -83,7 +83,7 @@ func (c ceremonies) rekey(recovery bool) func(*exchange) error {
 func (c ceremonies) rekeyInit(x *exchange, recovery bool) error {
 	switch {
 	case x.r.Method == http.MethodGet:
-		st, err := c.Rekey.Status(recovery)
+		st, err := c.Rekey.Status(x.caller(), recovery)
 		return answer(x, st, err)
 	case x.r.Method == http.MethodDelete:
 		req, err := decodeRequest[shareRequest](x)
@@ -96,7 +96,7 @@ func (c ceremonies) rekeyInit(x *exchange, recovery bool) error {
 		if err != nil {
 			return err
 		}
-		st, err := c.Rekey.Init(x.ctx, recovery, req)
+		st, err := c.Rekey.Init(x.ctx, x.caller(), recovery, req)
 		return answer(x, st, err)
 	}
 	return engine.ErrUnsupported
@@ -134,7 +134,7 @@ func (c ceremonies) rekeyVerify(x *exchange, recovery bool) error {
 	ctx := x.ctx
 	switch {
 	case x.r.Method == http.MethodGet:
-		st, err := c.Rekey.VerifyStatus(recovery)
+		st, err := c.Rekey.VerifyStatus(x.caller(), recovery)
 		return answer(x, st, err)
 	case x.r.Method == http.MethodDelete:
 		st, err := c.Rekey.VerifyCancel(recovery)
@@ -154,20 +154,12 @@ func (c ceremonies) rekeyVerify(x *exchange, recovery bool) error {
 func (c ceremonies) generateRoot(x *exchange) error {
 	switch path := cmp.Or(strings.Trim(strings.TrimPrefix(x.path, "sys/generate-root"), "/"), "attempt"); {
 	case path == "attempt" && x.r.Method == http.MethodGet:
-		st, err := c.Root.Status()
+		st, err := c.Root.Status(x.caller())
 		return answer(x, st, err)
 	case path == "attempt" && x.r.Method == http.MethodDelete:
 		return done(x, c.Root.Cancel())
 	case path == "attempt" && isWrite(x.r.Method):
-		req, err := decodeRequest[struct {
-			OTP    string `json:"otp"`
-			PGPKey string `json:"pgp_key"`
-		}](x)
-		if err != nil {
-			return err
-		}
-		st, err := c.Root.Init(req.OTP, req.PGPKey)
-		return answer(x, st, err)
+		return c.rootInit(x)
 	case path == "update" && isWrite(x.r.Method):
 		share, nonce, err := x.share()
 		if err != nil {
@@ -179,6 +171,40 @@ func (c ceremonies) generateRoot(x *exchange) error {
 		return engine.Errorf(engine.NotFound, "unsupported path")
 	}
 	return engine.ErrUnsupported
+}
+
+// rootInit starts a root generation, or performs all of it if the request has the key shares.
+func (c ceremonies) rootInit(x *exchange) error {
+	req, err := decodeRequest[struct {
+		OTP    string   `json:"otp"`
+		PGPKey string   `json:"pgp_key"`
+		Keys   []string `json:"keys"`
+	}](x)
+	if err != nil {
+		return err
+	}
+
+	if req.Keys == nil {
+		st, err := c.Root.Init(x.caller(), req.OTP, req.PGPKey)
+		return answer(x, st, err)
+	}
+
+	var shares [][]byte
+	defer func() {
+		for _, share := range shares {
+			clear(share)
+		}
+	}()
+	for _, key := range req.Keys {
+		share, err := DecodeShare(key)
+		if err != nil {
+			return err
+		}
+		shares = append(shares, share)
+	}
+
+	st, err := c.Root.Generate(x.ctx, req.OTP, req.PGPKey, shares)
+	return answer(x, st, err)
 }
 
 // decodeToken serves sys/decode-token: what generate-root gave, made a token again

@@ -157,7 +157,8 @@ func TestGenerateRoot(t *testing.T) {
 	if len(st.OTP) != st.OTPLength || !st.Started {
 		t.Fatalf("%+v", st)
 	}
-	peers[0].want(400, "already in progress", "PUT", "sys/generate-root/attempt", "", `{}`)
+	peers[0].want(200, "", "PUT", "sys/generate-root/attempt", root, `{}`)
+	peers[1].want(400, "already in progress", "PUT", "sys/generate-root/attempt", root, `{}`)
 	peers[0].want(204, "", "DELETE", "sys/generate-root/attempt", root, "")
 	peers[0].want(400, "no root generation in progress", "PUT", "sys/generate-root/update", "", shareBody(shares[0], st.Nonce))
 	st = reply[status](peers[1], "PUT", "sys/generate-root/attempt", `{}`)

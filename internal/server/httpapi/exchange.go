@@ -32,6 +32,7 @@ type exchange struct {
 	resumed   *resumedRevocation // w points here once a failover has interrupted a revocation
 	snapshot  gateway.SnapshotRef
 	streamed  bool
+	guarded   bool           // a token must authorize this request to an openPath
 	recorder  statusRecorder // w points here if the request is counted in the history
 }
 

@@ -376,7 +376,8 @@ func (h *Handler) serveWithSession(x *exchange, s node.Session) error {
 		if x.namespace != "" {
 			return errRootOnly
 		}
-		return recorded(x, s, o.needsToken(x), o.serve)
+		x.guarded = o.needsToken(x) || tokenAllows(x, s)
+		return recorded(x, s, x.guarded, o.serve)
 	}
 	req, err := x.request()
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 
 const config = `
 enable_multiseal = true
+enable_unauthenticated_access = ["generate-root"]
 seal "static" {
   priority       = 1
   current_key_id = "1"
@@ -92,6 +93,11 @@ func TestSetup(t *testing.T) {
 	if again := p.setup(t, "FIRST password", "1h"); !strings.Contains(again, keys) {
 		t.Errorf("a second run lacks the first one's keys:\n%s", again)
 	}
+
+	password := regexp.MustCompile(`admin: (\w+)`).FindStringSubmatch(keys)[1]
+	shares := regexp.MustCompile(`[0-9a-f]{66}`).FindAllString(keys, -1)
+	p.wantNotStored(t, append([]string{password}, shares...))
+
 	if accessors := p.vault(t, "Keys", "list", "auth/token/accessors"); len(strings.Fields(accessors)) != 3 {
 		t.Errorf("the administrator's token should be the only one:\n%s", accessors)
 	}
@@ -101,7 +107,8 @@ func TestSetup(t *testing.T) {
 
 	p.vault(t, "Success", "token", "revoke", "-self")
 	output := p.setup(t, "needs an administrator's login", "2m")
-	login := []string{"login", "-method=userpass", "username=admin", "password=" + regexp.MustCompile(`admin: (\w+)`).FindStringSubmatch(keys)[1]}
+	p.generateRoot(t, shares)
+	login := []string{"login", "-method=userpass", "username=admin", "password=" + password}
 	p.vault(t, "Success", login...)
 	p.setup(t, "keeps its password", "2m")
 	readOnly = s3.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
@@ -121,14 +128,54 @@ func TestSetup(t *testing.T) {
 	if output += p.setup(t, "apply its recovery kit", "0s"); output != "" {
 		t.Errorf("a failed run printed a kit:\n%s", output)
 	}
-	for _, share := range regexp.MustCompile(`#   \d: (\S+)`).FindAllStringSubmatch(keys, -1)[2:] {
-		p.vault(t, "Sealed", "operator", "unseal", share[1])
+	for _, share := range shares[2:] {
+		p.vault(t, "Sealed", "operator", "unseal", share)
 	}
 	p.vault(t, "Success", login...)
 	p.vault(t, "kept", "kv", "get", "secret/app")
 	if kit := p.setup(t, "No kit was written", "0s"); kit != "" {
 		t.Errorf("it printed a kit whose key decrypts nothing:\n%s", kit)
 	}
+}
+
+// wantNotStored searches an export, and the keys in the pod's home directory.
+func (p *pod) wantNotStored(t *testing.T, secrets []string) {
+	export := filepath.Join(t.TempDir(), "all.jsonl")
+	p.vault(t, "", "operator", "export", "-unencrypted", export)
+
+	var home string
+	for _, variable := range p.Nodes[0].Env() {
+		if dir, ok := strings.CutPrefix(variable, "HOME="); ok {
+			home = dir // the last one applies
+		}
+	}
+
+	for _, file := range []string{export, filepath.Join(home, ".vault-setup")} {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, secret := range secrets {
+			if strings.Contains(string(content), secret) {
+				t.Errorf("%s has a key of the kit", file)
+			}
+		}
+	}
+}
+
+// generateRoot uses the shares in both ways, without a valid token, while a stranger starts attempts.
+func (p *pod) generateRoot(t *testing.T, shares []string) {
+	stranger := []string{"write", "-force", "sys/generate-root/attempt"}
+	p.vault(t, "nonce", stranger...)
+	nonce := strings.Fields(p.vault(t, "Nonce", "operator", "generate-root", "-init"))[1]
+	for _, share := range shares[:3] {
+		p.vault(t, "nonce", stranger...)
+		p.vault(t, nonce, "operator", "generate-root", share)
+	}
+
+	p.vault(t, "nonce", stranger...)
+	root := p.vault(t, "hvs.", "operator", "generate-root", "-all-keys", strings.Join(shares, " "))
+	p.vault(t, "root", "login", strings.TrimSpace(root))
 }
 
 func (p *pod) awaitRestore(t *testing.T) {

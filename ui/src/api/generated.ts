@@ -6913,6 +6913,7 @@ export interface components {
             "sys/generate-root": {
                 answers: components["schemas"]["SysRootStatus"];
                 takes: {
+                    keys?: string[];
                     otp?: string;
                     pgp_key?: string;
                 };
@@ -6920,6 +6921,7 @@ export interface components {
             "sys/generate-root/attempt": {
                 answers: components["schemas"]["SysRootStatus"];
                 takes: {
+                    keys?: string[];
                     otp?: string;
                     pgp_key?: string;
                 };

@@ -1,0 +1,26 @@
+package httpapi
+
+import (
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/node"
+)
+
+// tokenAllows reports whether x is for a ceremony, and has a token that would authorize it on any listener.
+// Any other token is ignored, because an expired one must not lock out a key holder.
+func tokenAllows(x *exchange, s node.Session) bool {
+	isCeremony := x.path != "sys/decode-token" && !strings.HasPrefix(x.path, "sys/storage/")
+	if !isCeremony || clientToken(x.r) == "" {
+		return false
+	}
+
+	req, err := x.request()
+	return err == nil && s.Continues(x.ctx, req) == nil
+}
+
+// caller describes the client of a ceremony's request.
+func (x *exchange) caller() ceremony.Caller {
+	return ceremony.Caller{Anonymous: !x.guarded, Source: cluster.Source(x.clientAddress().Addr()).String()}
+}
