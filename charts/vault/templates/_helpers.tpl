@@ -193,7 +193,9 @@ loadBalancerSourceRanges:
 clusterIP: {{ . }}
 {{- end }}
 {{- include "vault.ipFamilies" (dict "policy" $service.ipFamilyPolicy "families" $service.ipFamilies "root" .root) }}
-publishNotReadyAddresses: {{ $service.publishNotReadyAddresses }}
+{{- /* Without labels, any ready server will do, because a standby forwards requests. */}}
+{{- $anyReady := and .selector (include "vault.recommended.noLabels" .root) }}
+publishNotReadyAddresses: {{ and (not $anyReady) $service.publishNotReadyAddresses }}
 ports:
   - name: {{ include "vault.scheme" .root }}
     port: {{ $service.port }}
@@ -211,7 +213,7 @@ selector:
   app.kubernetes.io/instance: {{ .root.Release.Name }}
   {{- end }}
   component: server
-  {{- with .selector }}
+  {{- with and (not $anyReady) .selector }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
 {{- end -}}

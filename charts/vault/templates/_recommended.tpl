@@ -5,6 +5,14 @@
 {{/* Priority classes are cluster-wide, so the name includes the namespace. */}}
 {{- define "vault.recommended.priorityClass" -}}{{ include "vault.fullname" . }}.{{ include "vault.namespace" . }}{{- end -}}
 
+{{/*
+"true" if the servers may not label their pods. The right to patch a pod includes its image, and so gives away the
+recovery Secret. Only server-admission-policy.yaml can narrow that right, and it needs Kubernetes 1.30.
+*/}}
+{{- define "vault.recommended.noLabels" -}}
+{{- if and .Values.recommended (include "vault.serviceDiscovery" .) (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) }}true{{ end -}}
+{{- end -}}
+
 {{/* Each of these applies unless the user has set a value other than false. */}}
 {{- define "vault.recommended.values" -}}
 ha: {enabled: true, raft: {enabled: true}}
@@ -131,7 +139,9 @@ enable_unauthenticated_access = ["generate-root"]
 # If they stay empty or sealed, do not initialize them. Look for a typo below,
 # apply this file again, and delete the pods. Without a working UNSEAL_KEY,
 # enter key shares in each pod with "vault operator unseal".
-# If nobody can log in, use the shares with "vault operator generate-root".
+# If nobody can log in, enter three shares to get a root token:
+#
+#   {{ $exec }} operator generate-root -all-keys
 apiVersion: v1
 kind: Namespace
 metadata: {name: {{ quote $namespace }}}

@@ -10,6 +10,9 @@ server.restore.at: remove this value after the restore. Otherwise the next resto
 {{- if and (include "vault.restore.on" .) (regexMatch "\\.snap/*$" (toString .Values.server.restore.url)) }}
 server.restore.url: names a single snapshot. After the restore, {{ if .Values.recommended }}remove this value{{ else }}set the URL to the prefix that holds the snapshots{{ end }}. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
+{{- if include "vault.recommended.noLabels" . }}
+recommended: Kubernetes {{ .Capabilities.KubeVersion.Version }} cannot limit the servers to changing labels, so they may not label their pods. The active and standby Services select every ready server. Upgrade to Kubernetes 1.30, or pass --kube-version to helm template
+{{- end -}}
 {{- $monitor := .Values.serverTelemetry.serviceMonitor -}}
 {{- if and (include "vault.alerts.groups" .) (or $monitor.enabled .Values.global.serverTelemetry.prometheusOperator) (not $monitor.authorization) -}}
 {{- if not (regexMatch "(?m)^([^#\\n]*|\\{.*)unauthenticated_metrics_access\\W+[tT1]" (include "vault.config" .)) }}

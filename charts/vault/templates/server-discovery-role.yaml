@@ -8,7 +8,13 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [pods]
+    {{- if include "vault.recommended.noLabels" . }}
+    verbs: [get, watch, list]
+    {{- else if .Values.recommended }}
+    verbs: [get, watch, list, patch] # an admission policy limits patch to the labels
+    {{- else }}
     verbs: [get, watch, list, update, patch]
+    {{- end }}
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ include "vault.fullname" . }}]

@@ -30,7 +30,8 @@ spec:
   {{- if and $ui.externalTrafficPolicy (has $ui.serviceType (list "NodePort" "LoadBalancer")) }}
   externalTrafficPolicy: {{ $ui.externalTrafficPolicy }}
   {{- end }}
-  publishNotReadyAddresses: {{ $ui.publishNotReadyAddresses }}
+  {{- $anyReady := and $ui.activeVaultPodOnly (include "vault.recommended.noLabels" .) }}
+  publishNotReadyAddresses: {{ and (not $anyReady) $ui.publishNotReadyAddresses }}
   ports:
     - name: {{ include "vault.scheme" . }}
       port: {{ $ui.externalPort }}
@@ -41,7 +42,7 @@ spec:
   selector:
     {{- include "vault.selector" . | nindent 4 }}
     component: server
-    {{- if and $ui.activeVaultPodOnly (eq (include "vault.mode" .) "ha") }}
+    {{- if and $ui.activeVaultPodOnly (eq (include "vault.mode" .) "ha") (not $anyReady) }}
     vault-active: "true"
     {{- end }}
 {{- end }}

@@ -7,6 +7,7 @@ import "testing"
 // The golden file has the plain result. These cases combine it with the user's values.
 func TestVaultRecommended(t *testing.T) {
 	on := []string{"recommended=true"}
+	old := []string{"--kube-version=1.29.0"}
 	refused := func(value, text string) behaviour {
 		return behaviour{name: value, set: with(on, value), file: configFile, fails: text}
 	}
@@ -27,6 +28,11 @@ func TestVaultRecommended(t *testing.T) {
 		{name: "the kit repeats a zero", set: with(on, "server.ha.disruptionBudget.maxUnavailable=0"), file: configFile,
 			want: map[string]string{kit: "*'server.ha.disruptionBudget.maxUnavailable=0'*"}},
 		{name: "another name", set: with(on, "fullnameOverride=safe"), file: configFile, want: map[string]string{kit: "*/safe-tls*"}},
+		{name: "no policy before 1.30", set: on, args: old, file: "server-admission-policy.yaml", none: true},
+		{name: "no patch before 1.30", set: on, args: old, file: "server-discovery-role.yaml",
+			want: map[string]string{".rules[0].verbs": `["get","watch","list"]`}},
+		{name: "any ready server before 1.30", set: on, args: old, file: "server-ha-active-service.yaml",
+			want: map[string]string{".spec.selector.vault-active": "", ".spec.publishNotReadyAddresses": "false"}},
 		refused("server.restore.secretName=other", "server.restore.secretName"),
 		refused("server.restore.url=s3://other", "only a single snapshot"),
 		refused("server.dev.enabled=true", "needs servers with data volumes"),

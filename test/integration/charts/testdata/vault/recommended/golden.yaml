@@ -156,7 +156,9 @@ data:
     # If they stay empty or sealed, do not initialize them. Look for a typo below,
     # apply this file again, and delete the pods. Without a working UNSEAL_KEY,
     # enter key shares in each pod with "vault operator unseal".
-    # If nobody can log in, use the shares with "vault operator generate-root".
+    # If nobody can log in, enter three shares to get a root token:
+    #
+    #   kubectl exec -it -n vault vault-0 -- vault operator generate-root -all-keys
     apiVersion: v1
     kind: Namespace
     metadata: {name: "vault"}
@@ -200,7 +202,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, watch, list, update, patch]
+    verbs: [get, watch, list, patch] # an admission policy limits patch to the labels
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [vault]
@@ -674,6 +676,73 @@ spec:
                 capabilities:
                   drop:
                     - ALL
+---
+# Source: vault/templates/server-admission-policy.yaml
+# RBAC cannot limit a patch to labels. With another image, a server's pod would give away the recovery Secret.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vault-labels.vault
+  labels:
+    helm.sh/chart: vault-0.1.1
+    app.kubernetes.io/name: vault
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: Helm
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: "vault"
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [pods]
+        scope: Namespaced
+  matchConditions:
+    - name: server-account
+      expression: request.userInfo.username == "system:serviceaccount:vault:vault"
+  variables:
+    - name: allowed
+      expression: '["vault-active", "vault-initialized", "vault-perf-standby", "vault-sealed", "vault-version"]'
+    - name: before
+      expression: oldObject.metadata.?labels.orValue({})
+    - name: after
+      expression: object.metadata.?labels.orValue({})
+  validations:
+    - message: the servers' account may change only the servers' pods
+      reason: Forbidden
+      expression: request.name.matches(r"^vault-[0-9]+$")
+    - message: the servers' account may change only labels
+      reason: Forbidden
+      expression: >-
+        object.spec == oldObject.spec
+        && object.metadata.?annotations == oldObject.metadata.?annotations
+        && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && object.metadata.?generateName == oldObject.metadata.?generateName
+        && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
+    - message: the servers' account may change only the labels that show a server's state
+      reason: Forbidden
+      expression: >-
+        variables.before.all(key, key in variables.allowed || key in variables.after)
+        && variables.after.all(key, key in variables.allowed || variables.before[?key] == variables.after[?key])
+---
+# Source: vault/templates/server-admission-policy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vault-labels.vault
+  labels:
+    helm.sh/chart: vault-0.1.1
+    app.kubernetes.io/name: vault
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: Helm
+spec:
+  policyName: vault-labels.vault
+  validationActions: [Deny]
 ---
 # Source: vault/templates/server-tls-job.yaml
 # Before the servers start they need a certificate. Where there is a good one, this does nothing.
