@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -47,7 +46,7 @@ If you hold enough keys yourself, send them in one request, which no other clien
 			f.StringVar(&g.encoded, "decode", "", "Encoded root `token` to decode with the password in -otp. \"-\" reads the token from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
 			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use this flag instead of -otp.")
-			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. Without a token, it is required on other machines.")
+			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command gets the nonce from the server.")
 			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()
@@ -156,9 +155,9 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		if !st.Started {
 			return usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
 		}
-		nonce = cmp.Or(st.Nonce, savedRootNonce(c))
+		nonce = completeRootNonce(c, st.Nonce)
 		if nonce == "" {
-			return usagef("Pass the -nonce that -init printed, because anyone could have started the attempt in progress. If you hold enough keys yourself, use -all-keys.")
+			return usagef("Pass the -nonce that -init printed, because several attempts are in progress. If you hold enough keys yourself, use -all-keys.")
 		}
 		if c.isTable() {
 			c.complain("", "Operation nonce: "+nonce)

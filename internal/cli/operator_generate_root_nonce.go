@@ -3,11 +3,12 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/atomicfile"
 )
 
-// rootNonceFile, in the home directory, has the nonce of the last "generate-root -init". The server does not repeat
+// rootNonceFile, in the home directory, has the nonce of the last "generate-root -init". The server shows only part of
 // it to a client without a token. The file only saves typing -nonce, so its errors are ignored.
 const rootNonceFile = ".vault-root-nonce"
 
@@ -17,14 +18,18 @@ func saveRootNonce(c *call, nonce string) {
 	}
 }
 
-func savedRootNonce(c *call) string {
+// completeRootNonce returns the saved nonce, unless the server's status shows that of another attempt.
+func completeRootNonce(c *call, shown string) string {
 	home, err := c.homeDir()
 	if err != nil {
-		return ""
+		return shown
 	}
 
-	nonce, _ := os.ReadFile(filepath.Join(home, rootNonceFile))
-	return string(nonce)
+	saved, _ := os.ReadFile(filepath.Join(home, rootNonceFile))
+	if strings.HasPrefix(string(saved), strings.TrimRight(shown, "0")) {
+		return string(saved)
+	}
+	return shown
 }
 
 func removeRootNonce(c *call) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"net/http"
@@ -105,9 +104,9 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 	return a.approve(ctx, c, client, st)
 }
 
-// approve shows the plan and submits one key for it. It starts a change unless the server offers one to join.
+// approve shows the plan and submits one key for it. It starts a change if none is in progress.
 func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, st sealChange) error {
-	if st.Nonce == "" && a.nonce == "" {
+	if !st.Started && a.nonce == "" {
 		st.warn(c) // explains why an earlier plan was discarded
 		st = sealChange{}
 		if err := requestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
@@ -117,9 +116,9 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 			return st.print(c)
 		}
 	}
-	nonce := cmp.Or(a.nonce, st.Nonce)
-	isNonceHidden := st.Started && st.Nonce == ""
-	if nonce == st.Nonce || isNonceHidden {
+	nonce := a.nonce
+	if nonce == "" || nonce == st.Nonce {
+		nonce = st.Nonce
 		if c.isTable() {
 			c.println(st.planTable() + "\n")
 		} else { // stdout is for the result

@@ -38,13 +38,6 @@ type Caller struct {
 	Source    string // its network, which strangers may share
 }
 
-// seesNonceOf reports whether a status may show c the nonce of starter's rekey or seal change. An anonymous caller
-// could use it to spoil a token holder's ceremony. A token holder's client would send shares to a stranger's.
-func (c Caller) seesNonceOf(starter Caller) bool { return c.Anonymous == starter.Anonymous }
-
-// overrides reports whether c may replace starter's rekey or seal change. A stranger could win the race after a cancellation.
-func (c Caller) overrides(starter Caller) bool { return starter.Anonymous && !c.Anonymous }
-
 // Node is what the ceremonies need of the node.
 type Node interface {
 	// Member is nil while the node belongs to no cluster.

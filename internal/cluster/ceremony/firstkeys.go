@@ -38,7 +38,7 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 	}
 	defer release()
 	req.RequireVerification = true
-	r, err := k.prepareRekey(Caller{}, true, req)
+	r, err := k.prepareRekey(true, req)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,6 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 	}
 	res, err := k.generateShares(ctx, m, r)
 	if err == nil {
-		k.clearCeremony()
 		k.now = r
 		k.logger.Info("created the first recovery keys; they take effect only after their holders verify them", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	}

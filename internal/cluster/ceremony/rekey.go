@@ -30,7 +30,6 @@ type RekeyRequest struct {
 
 type rekey struct {
 	nonce          string
-	starter        Caller
 	recovery       bool        // the target is the recovery key
 	to             seal.Config // Shares and Threshold of the new key
 	pgp            []seal.PGPKey
@@ -98,59 +97,39 @@ func (k *Rekey) lockCeremonies(recovery bool) (*member.Member, seal.Config, func
 }
 
 // Status returns the rekey's progress.
-func (k *Rekey) Status(caller Caller, recovery bool) (sys.RekeyStatus, error) {
+func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
 	_, c, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
 	defer release()
-
-	st := k.now.status(c.Threshold)
-	if st.Started && !caller.seesNonceOf(k.now.starter) {
-		st.Nonce, st.VerificationNonce = "", ""
-	}
-	return st, nil
+	return k.now.status(c.Threshold), nil
 }
 
-// Init starts a rekey. A caller with a token replaces an anonymous rekey, unless key holders have approved that one.
-func (k *Rekey) Init(ctx context.Context, caller Caller, recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
+func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
 	m, c, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
 	defer release()
-	r, err := k.prepareRekey(caller, recovery, req)
+	r, err := k.prepareRekey(recovery, req)
 	if err != nil {
 		return sys.RekeyStatus{}, err
 	}
 	if err := checkRekey(ctx, m, k.node.ConfiguredSeals()); err != nil {
 		return sys.RekeyStatus{}, err
 	}
-	k.clearCeremony()
 	k.now = r
 	k.logger.Info("rekey started", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	return r.status(c.Threshold), nil
 }
 
-// blocks reports whether r keeps caller from starting another rekey.
-func (r *rekey) blocks(caller Caller) bool {
-	return r.key != nil || !caller.overrides(r.starter)
-}
-
 // prepareRekey validates req and returns its rekey. The caller holds the lock.
-func (k *Rekey) prepareRekey(caller Caller, recovery bool, req RekeyRequest) (r *rekey, err error) {
-	if k.now != nil && k.now.blocks(caller) {
-		return nil, engine.Invalidf("rekey already in progress: continue it only if you know who started it, or cancel it first (\"operator rekey -cancel\")")
+func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err error) {
+	if k.now != nil {
+		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
 	}
-
-	r = &rekey{
-		nonce:    newNonce(k.leadership.term),
-		starter:  caller,
-		recovery: recovery,
-		to:       seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold},
-		backup:   req.Backup,
-		verify:   req.RequireVerification,
-	}
+	r = &rekey{nonce: newNonce(k.leadership.term), recovery: recovery, to: seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold}, backup: req.Backup, verify: req.RequireVerification}
 	if err := r.to.Validate(); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}

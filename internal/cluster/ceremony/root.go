@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/request/sys"
-	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
 const generateAgain = "\"vault operator generate-root -init\""
@@ -34,7 +34,7 @@ func (t *RootToken) clearCeremony() {
 	t.anonymous.clear()
 }
 
-// Status returns the shared attempt's progress. An anonymous caller gets no nonce, and also sees anonymous attempts.
+// Status returns the progress of the shared attempt, or else of the newest. Only the former's whole nonce is shown, to callers with a token.
 func (t *RootToken) Status(caller Caller) (sys.RootStatus, error) {
 	_, c, release, err := t.leadership.holdSeal()
 	if err != nil {
@@ -42,16 +42,27 @@ func (t *RootToken) Status(caller Caller) (sys.RootStatus, error) {
 	}
 	defer release()
 
-	st := t.shared.status(c.Threshold)
-	if !caller.Anonymous {
+	st := cmp.Or(t.shared, t.anonymous.newest()).status(c.Threshold)
+	if t.shared != nil && !caller.Anonymous {
 		return st, nil
 	}
 
-	if !st.Started {
-		st = t.anonymous.newest().status(c.Threshold)
-	}
 	st.Nonce = ""
+	if a := t.onlyAttempt(); a != nil {
+		st.Nonce = a.publicNonce()
+	}
 	return st, nil
+}
+
+// onlyAttempt returns nil if there are several, because a key holder could then pick a stranger's.
+func (t *RootToken) onlyAttempt() *rootAttempt {
+	switch {
+	case len(t.anonymous.attempts) == 0:
+		return t.shared
+	case len(t.anonymous.attempts) == 1 && t.shared == nil:
+		return t.anonymous.newest()
+	}
+	return nil
 }
 
 // Init starts generating a root token. The token will be XORed with otp, or encrypted for pgpKey. With neither,
@@ -111,11 +122,17 @@ func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys
 	}
 	defer release()
 
+	if a := t.onlyAttempt(); a != nil && nonce == a.publicNonce() {
+		st, err := t.addShare(ctx, m, a, share, false, c.Threshold)
+		st.Nonce = nonce
+		return st, err
+	}
+
 	a, err := t.findAttempt(nonce)
 	if err != nil {
 		return sys.RootStatus{}, err
 	}
-	return t.addShare(ctx, m, a, share, c.Threshold)
+	return t.addShare(ctx, m, a, share, true, c.Threshold)
 }
 
 // Generate is Init and every Update in one step. It keeps nothing between requests, so no other client can interfere.
@@ -134,7 +151,7 @@ func (t *RootToken) Generate(ctx context.Context, otp, pgpKey string, shares [][
 
 	a.nonce = newNonce(t.leadership.term)
 	for _, share := range shares {
-		st, err := t.addShare(ctx, m, a, share, c.Threshold)
+		st, err := t.addShare(ctx, m, a, share, true, c.Threshold)
 		if err != nil {
 			return sys.RootStatus{}, err
 		}
@@ -163,15 +180,13 @@ func (t *RootToken) findAttempt(nonce string) (*rootAttempt, error) {
 }
 
 // addShare adds a share to a. The last share issues the token, and drops a and all anonymous attempts.
-func (t *RootToken) addShare(ctx context.Context, m *member.Member, a *rootAttempt, share []byte, threshold int) (sys.RootStatus, error) {
-	held, err := collectShare(&a.given, share, threshold)
-	if err != nil || held == nil {
+func (t *RootToken) addShare(ctx context.Context, m *member.Member, a *rootAttempt, share []byte, trusted bool, threshold int) (sys.RootStatus, error) {
+	complete, err := a.add(share, trusted, threshold, func(key seal.Key) error {
+		_, _, err := verifyClusterKey(ctx, m, key)
+		return err
+	})
+	if !complete {
 		return a.status(threshold), err
-	}
-	defer secret.Bytes(held).Zero()
-
-	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
-		return sys.RootStatus{}, err
 	}
 
 	root, err := active.IssueRoot(ctx, m.Barrier, "")

@@ -1,6 +1,7 @@
 package ceremony
 
 import (
+	"bytes"
 	"encoding/base64"
 
 	"github.com/strongroom/strongroom/engine"
@@ -12,12 +13,13 @@ import (
 
 // rootAttempt is a generate-root ceremony in progress.
 type rootAttempt struct {
-	nonce       string
+	nonce       string       // only its starter learns it, and callers with a token if the starter had one
 	source      string       // of its starter
 	otp         secret.Bytes // XORed with the token; nil with pgpKey
 	pgpKey      string       // unparsed, so that its size is known
 	fingerprint string
 	given       seal.Ceremony
+	trusted     [][]byte // copies of the given shares that came with nonce, and not with publicNonce
 }
 
 // newRootAttempt validates otp and pgpKey. With neither, it generates an OTP.
@@ -42,7 +44,63 @@ func newRootAttempt(otp, pgpKey string) (a *rootAttempt, generatedOTP string, er
 
 func (a *rootAttempt) zero() {
 	a.given.Reset()
+	a.dropTrusted()
 	a.otp.Zero()
+}
+
+func (a *rootAttempt) dropTrusted() {
+	for _, share := range a.trusted {
+		clear(share)
+	}
+	a.trusted = nil
+}
+
+// publicNonce is the nonce with its last group zeroed. Clients that take the nonce from the status can add shares
+// with it, but cannot spoil those that came with the whole nonce.
+func (a *rootAttempt) publicNonce() string {
+	const zeros = "000000000000"
+	return a.nonce[:len(a.nonce)-len(zeros)] + zeros
+}
+
+var errPublicShares = engine.Invalidf("the key shares do not open this cluster's seal: at least one is wrong. " +
+	"Those entered without the starter's nonce were discarded; enter them again with -nonce, or use \"vault operator generate-root -all-keys\"")
+
+// add adds a share, and reports whether verify has accepted the resulting key.
+func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func(seal.Key) error) (complete bool, err error) {
+	before, _ := a.given.Progress()
+	key, err := collectShare(&a.given, bytes.Clone(share), threshold)
+	defer secret.Bytes(key).Zero()
+	defer clear(share)
+
+	after, _ := a.given.Progress()
+	if err != nil && after == before { // malformed or repeated
+		return false, err
+	}
+	if trusted {
+		a.trusted = append(a.trusted, bytes.Clone(share))
+	}
+	if after > before {
+		return false, nil
+	}
+
+	if err == nil {
+		err = verify(key)
+	}
+	mayBeStrangers := engine.KindOf(err) == engine.Invalid && len(a.trusted) < threshold
+	if err == nil || !mayBeStrangers {
+		a.dropTrusted()
+		return err == nil, err
+	}
+
+	for _, kept := range a.trusted {
+		if _, err := collectShare(&a.given, bytes.Clone(kept), threshold); err != nil {
+			return false, err
+		}
+	}
+	if trusted {
+		return false, nil
+	}
+	return false, errPublicShares
 }
 
 func (a *rootAttempt) status(required int) sys.RootStatus {

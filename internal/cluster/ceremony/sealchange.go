@@ -35,7 +35,6 @@ const (
 // pendingChange is a seal change in progress, exactly as key holders approve it.
 type pendingChange struct {
 	nonce    string
-	starter  Caller
 	seals    []seal.Named // to enroll, without their Auto, which a reload replaces
 	plan     sealPlan
 	warnings []string
@@ -114,17 +113,13 @@ func (s *SealChange) lockCeremonies(ctx context.Context) (*member.Member, seal.C
 }
 
 // Status returns the plan and the progress of the change in progress.
-func (s *SealChange) Status(ctx context.Context, caller Caller) (sys.SealChange, error) {
+func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 	_, c, release, err := s.lockCeremonies(ctx)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
 	defer release()
-
 	st := s.now.status(c.Threshold)
-	if st.Started && !caller.seesNonceOf(s.now.starter) {
-		st.Nonce = ""
-	}
 	if s.discarded.reason != "" {
 		st.Warnings = []string{"The previous plan and the key shares entered for it were discarded: " + s.discarded.reason + "."}
 	}
@@ -132,15 +127,14 @@ func (s *SealChange) Status(ctx context.Context, caller Caller) (sys.SealChange,
 }
 
 // Init creates the plan, and tests it on every member. It starts no change if there is nothing to do.
-// A caller with a token replaces an anonymous change.
-func (s *SealChange) Init(ctx context.Context, caller Caller) (sys.SealChange, error) {
+func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	m, _, release, err := s.lockCeremonies(ctx)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
 	defer release()
-	if s.now != nil && !caller.overrides(s.now.starter) {
-		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s and its -nonce, or cancel it with -cancel", applyAgain)
+	if s.now != nil {
+		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
 	}
 	s.clearCeremony()
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
@@ -149,7 +143,7 @@ func (s *SealChange) Init(ctx context.Context, caller Caller) (sys.SealChange, e
 		return sys.SealChange{}, err
 	}
 	configured := s.node.ConfiguredSeals()
-	c := &pendingChange{nonce: newNonce(s.leadership.term), starter: caller, seals: describeSeals(configured), version: stored.version}
+	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), version: stored.version}
 	if c.plan, err = stored.plan(ctx, configured); err != nil || !c.plan.hasChanges() {
 		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, err
 	}

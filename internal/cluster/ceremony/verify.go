@@ -31,7 +31,7 @@ func (r *rekey) verifyStatus() sys.VerifyStatus {
 }
 
 // VerifyStatus returns the progress of verifying the new shares.
-func (k *Rekey) VerifyStatus(caller Caller, recovery bool) (sys.VerifyStatus, error) {
+func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 	_, r, release, err := k.holdVerification(recovery)
 	if err != nil {
 		return sys.VerifyStatus{}, err
@@ -40,12 +40,7 @@ func (k *Rekey) VerifyStatus(caller Caller, recovery bool) (sys.VerifyStatus, er
 	if k.now == nil {
 		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyAgain)
 	}
-
-	st := r.verifyStatus()
-	if !caller.seesNonceOf(k.now.starter) {
-		st.Nonce = ""
-	}
-	return st, nil
+	return r.verifyStatus(), nil
 }
 
 // VerifyCancel restarts the verification with a new nonce. The rekey continues.

@@ -8,11 +8,10 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 )
 
-// tokenAllows reports whether x is for a ceremony, and has a token that would authorize it on any listener.
+// tokenAllows reports whether x is for a root generation, and has a token that would authorize it on any listener.
 // Any other token is ignored, because an expired one must not lock out a key holder.
 func tokenAllows(x *exchange, s node.Session) bool {
-	isCeremony := x.path != "sys/decode-token" && !strings.HasPrefix(x.path, "sys/storage/")
-	if !isCeremony || clientToken(x.r) == "" {
+	if !strings.HasPrefix(x.path, "sys/generate-root") || clientToken(x.r) == "" {
 		return false
 	}
 

@@ -83,7 +83,7 @@ func (c ceremonies) rekey(recovery bool) func(*exchange) error {
 func (c ceremonies) rekeyInit(x *exchange, recovery bool) error {
 	switch {
 	case x.r.Method == http.MethodGet:
-		st, err := c.Rekey.Status(x.caller(), recovery)
+		st, err := c.Rekey.Status(recovery)
 		return answer(x, st, err)
 	case x.r.Method == http.MethodDelete:
 		req, err := decodeRequest[shareRequest](x)
@@ -96,7 +96,7 @@ func (c ceremonies) rekeyInit(x *exchange, recovery bool) error {
 		if err != nil {
 			return err
 		}
-		st, err := c.Rekey.Init(x.ctx, x.caller(), recovery, req)
+		st, err := c.Rekey.Init(x.ctx, recovery, req)
 		return answer(x, st, err)
 	}
 	return engine.ErrUnsupported
@@ -134,7 +134,7 @@ func (c ceremonies) rekeyVerify(x *exchange, recovery bool) error {
 	ctx := x.ctx
 	switch {
 	case x.r.Method == http.MethodGet:
-		st, err := c.Rekey.VerifyStatus(x.caller(), recovery)
+		st, err := c.Rekey.VerifyStatus(recovery)
 		return answer(x, st, err)
 	case x.r.Method == http.MethodDelete:
 		st, err := c.Rekey.VerifyCancel(recovery)

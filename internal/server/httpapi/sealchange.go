@@ -37,7 +37,7 @@ func (c ceremonies) sealsStatus(x *exchange) error {
 func (c ceremonies) sealsApply(x *exchange) error {
 	switch {
 	case x.r.Method == http.MethodGet:
-		st, err := c.Seals.Status(x.ctx, x.caller())
+		st, err := c.Seals.Status(x.ctx)
 		return answer(x, st, err)
 	case x.r.Method == http.MethodDelete:
 		req, err := decodeRequest[shareRequest](x)
@@ -46,7 +46,7 @@ func (c ceremonies) sealsApply(x *exchange) error {
 		}
 		return done(x, c.Seals.Cancel(req.Nonce))
 	case isWrite(x.r.Method):
-		st, err := c.Seals.Init(x.ctx, x.caller())
+		st, err := c.Seals.Init(x.ctx)
 		return answer(x, st, err)
 	}
 	return engine.ErrUnsupported

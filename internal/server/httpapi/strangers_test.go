@@ -29,12 +29,12 @@ func nonceOf(t *testing.T, response string) string {
 }
 
 // wantHiddenNonce checks that a stranger learns nonce from neither a status nor an error.
-func wantHiddenNonce(p *peer, statusPath, updatePath, nonce string) {
+func wantHiddenNonce(p *peer, nonce string) {
 	p.t.Helper()
-	seen := p.want(200, `"started":true`, "GET", statusPath, "", "")
-	seen += p.want(200, `"started":true`, "GET", statusPath, "hvs.expired", "")
+	seen := p.want(200, `"started":true`, "GET", rootAttemptPath, "", "")
+	seen += p.want(200, `"started":true`, "GET", rootAttemptPath, "hvs.expired", "")
 	for _, guess := range []string{"", "guess"} {
-		seen += p.want(400, "nonce", "PUT", updatePath, "", shareBody(strings.Repeat("ab", 33), guess))
+		seen += p.want(400, "nonce", "PUT", rootUpdatePath, "", shareBody(strings.Repeat("ab", 33), guess))
 	}
 
 	if strings.Contains(seen, nonce) {
@@ -49,10 +49,9 @@ func TestStrangersCannotSpoilRootGeneration(t *testing.T) {
 
 	for _, token := range []string{"", "hvs.expired", root} {
 		theirs := reply[sys.RootStatus](p, "PUT", rootAttemptPath, "").Nonce
-		p.want(200, `"nonce":""`, "GET", rootAttemptPath, token, "")
-
 		nonce := nonceOf(t, p.want(200, "", "PUT", rootAttemptPath, token, ""))
-		wantHiddenNonce(p, rootAttemptPath, rootUpdatePath, nonce)
+		p.want(200, `"nonce":""`, "GET", rootAttemptPath, "", "")
+		wantHiddenNonce(p, nonce)
 		give(peers, rootUpdatePath, nonce, shares[:2])
 
 		p.want(200, "", "PUT", rootAttemptPath, "", "")
@@ -61,6 +60,20 @@ func TestStrangersCannotSpoilRootGeneration(t *testing.T) {
 		p.want(200, `"progress":2`, "PUT", rootUpdatePath, "", shareBody(shares[4], theirs))
 		p.want(200, `"complete":true`, "PUT", rootUpdatePath, "", shareBody(shares[2], nonce))
 		p.want(200, `"started":false`, "GET", rootAttemptPath, "", "")
+	}
+
+	// The only attempt takes shares with the status's nonce too, but those spoil no others.
+	for _, token := range []string{"", root} {
+		nonce := nonceOf(t, p.want(200, "", "PUT", rootAttemptPath, token, ""))
+		public := nonceOf(t, p.want(200, "", "GET", rootAttemptPath, "", ""))
+		wantHiddenNonce(p, nonce)
+		wrong := strings.Repeat("ab", 32)
+
+		p.want(200, public, "PUT", rootUpdatePath, "", shareBody(wrong+shares[0][64:], public))
+		p.want(200, `"progress":2`, "PUT", rootUpdatePath, "", shareBody(shares[0], nonce))
+		p.want(200, `"progress":2`, "PUT", rootUpdatePath, "", shareBody(shares[1], nonce))
+		p.want(400, "discarded", "PUT", rootUpdatePath, "", shareBody(wrong+shares[2][64:], public))
+		p.want(200, `"complete":true`, "PUT", rootUpdatePath, "", shareBody(shares[2], public))
 	}
 
 	for want, keys := range map[string][]string{
@@ -83,33 +96,4 @@ func TestRootGenerationInOneRequestSurvivesAFlood(t *testing.T) {
 
 	s.want(400, "-all-keys", "PUT", rootUpdatePath, "", shareBody(s.share, nonce))
 	s.want(200, `"complete":true`, "PUT", rootAttemptPath, "", fmt.Sprintf(`{"keys":[%q]}`, s.share))
-}
-
-func TestStrangersCannotSpoilCeremoniesOfTokenHolders(t *testing.T) {
-	t.Parallel()
-	h := newHolders(t, 1, keyShares)
-	p := h.peers[0]
-	run := func(startPath, updatePath, body string) rekeyReply {
-		p.want(200, "", "PUT", startPath, "", body)
-		p.want(200, `"nonce":""`, "GET", startPath, h.root, "")
-
-		nonce := nonceOf(t, p.want(200, "", "PUT", startPath, h.root, body))
-		p.want(200, nonce, "GET", startPath, h.root, "")
-		p.want(400, "already in progress", "PUT", startPath, "", body)
-		wantHiddenNonce(p, startPath, updatePath, nonce)
-
-		result := give(h.peers, updatePath, nonce, h.shares[:3])
-		if !result.Complete {
-			t.Fatalf("%s: %+v", updatePath, result)
-		}
-		return result
-	}
-
-	h.reload(newStaticSeal(t, "a"), keyShares)
-	run(applyPath, approvePath, "")
-
-	result := run("sys/rekey/init", "sys/rekey/update", `{"secret_shares":1,"secret_threshold":1,"require_verification":true}`)
-	wantHiddenNonce(p, "sys/rekey/init", "sys/rekey/update", result.VerificationNonce)
-	wantHiddenNonce(p, "sys/rekey/verify", "sys/rekey/verify", result.VerificationNonce)
-	p.want(200, `"complete":true`, "PUT", "sys/rekey/verify", "", shareBody(result.Keys[0], result.VerificationNonce))
 }
