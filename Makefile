@@ -83,7 +83,7 @@ SEQUENTIAL := \
 RACE_EXTRA := \
 	./operator ./cmd/... ./internal/cli ./engine/database/... ./auth/kubernetes ./auth/ldap ./auth/ldapconn \
 	$(addprefix ./engine/,pki transit ssh kv ldap totp) \
-	$(addprefix ./operator/,consumers instant shard source syncer template vaultclient vaultpushsecret vaulttest) \
+	$(addprefix ./operator/,consumers fairqueue instant shard source syncer template vaultclient vaultpushsecret vaulttest) \
 	$(addprefix ./internal/,request/identityapi request/mfaapi server/diagnose storage/offsite storage/seal/tpm)
 
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.

@@ -84,7 +84,7 @@ type Options struct {
 	// ServerTLS is a Secret with the CA of the servers in its namespace, which are then always reached over TLS.
 	ServerTLS types.NamespacedName
 
-	Concurrency int                  // reconciliations at a time of each kind; 0: 16
+	Concurrency int                  // reconciliations at a time of each kind, apart from other namespaces' slow ones; 0: 16
 	QPS         float64              // requests a second to the API server in the long run; 0: 500
 	Burst       int                  // and at once; 0: 1000
 	Dial        vaultclient.DialFunc // to servers; nil: as they are named

@@ -10,12 +10,12 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/template"
 	"github.com/strongroom/strongroom/operator/transform"
@@ -39,7 +39,7 @@ func (r *Reconciler) Register(mgr ctrl.Manager, concurrency int) error {
 	return ctrl.NewControllerManagedBy(mgr).Named("secrettransformation").
 		For(&v1beta1.SecretTransformation{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(r.Watcher.Source()).
-		WithOptions(controller.Options{MaxConcurrentReconciles: concurrency}).
+		WithOptions(fairqueue.Options(concurrency)).
 		Complete(r.Watcher.Guard(r))
 }
 

@@ -13,7 +13,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -23,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/consumers"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/restart"
 	"github.com/strongroom/strongroom/operator/target"
@@ -73,7 +73,7 @@ func (e *Engine) Register(ctx context.Context, mgr ctrl.Manager, concurrency int
 		Watches(&v1beta1.VaultAuth{}, handler.EnqueueRequestsFromMapFunc(e.users(authIndex)), builder.WithPredicates(authChanged())).
 		Watches(&v1beta1.SecretTransformation{}, handler.EnqueueRequestsFromMapFunc(e.users(refIndex)), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(e.Watcher.Source()).
-		WithOptions(controller.Options{MaxConcurrentReconciles: concurrency})
+		WithOptions(fairqueue.Options(concurrency))
 	if e.Name == "VaultSecret" {
 		control = control.Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(e.owner), builder.OnlyMetadata)
 		if len(e.Namespaces) == 0 {

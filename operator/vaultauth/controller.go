@@ -10,7 +10,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
@@ -45,7 +45,7 @@ func (r *Reconciler) Register(mgr ctrl.Manager, concurrency int) error {
 		Watches(&v1beta1.VaultConnection{}, handler.EnqueueRequestsFromMapFunc(r.users)).
 		Watches(&v1beta1.VaultAuthGlobal{}, handler.EnqueueRequestsFromMapFunc(r.users), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(r.Watcher.Source()).
-		WithOptions(controller.Options{MaxConcurrentReconciles: concurrency}).
+		WithOptions(fairqueue.Options(concurrency)).
 		Complete(r.Watcher.Guard(r))
 }
 

@@ -14,7 +14,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrlcontroller "sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -24,6 +23,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/syncer"
 	"github.com/strongroom/strongroom/operator/vaultauth"
@@ -115,7 +115,7 @@ func (c *controller) register(ctx context.Context, mgr ctrl.Manager, concurrency
 		For(c.kind.newObject(), builder.WithPredicates(edited)).
 		Watches(&v1beta1.VaultAuth{}, handler.EnqueueRequestsFromMapFunc(c.usersOf), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(c.watcher.Source()).
-		WithOptions(ctrlcontroller.Options{MaxConcurrentReconciles: concurrency})
+		WithOptions(fairqueue.Options(concurrency))
 	for _, other := range kinds() {
 		b = b.Watches(other.newObject(), handler.EnqueueRequestsFromMapFunc(c.sharingPathWith), builder.WithPredicates(claimChanged))
 	}

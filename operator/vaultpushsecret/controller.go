@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/consumers"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/syncer"
 	"github.com/strongroom/strongroom/operator/vaultauth"
@@ -85,7 +86,7 @@ func (r *Reconciler) Register(ctx context.Context, mgr ctrl.Manager, concurrency
 		For(&v1beta1.VaultPushSecret{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}, begins))).
 		Watches(&v1beta1.VaultAuth{}, handler.EnqueueRequestsFromMapFunc(r.users), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(r.Watcher.Source()).
-		WithOptions(controller.Options{MaxConcurrentReconciles: concurrency}).
+		WithOptions(fairqueue.Options(concurrency)).
 		Build(r.Watcher.Guard(r))
 	return err
 }

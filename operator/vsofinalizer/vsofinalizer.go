@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/fairqueue"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/syncer"
 	"github.com/strongroom/strongroom/operator/vaultauth"
@@ -63,6 +64,7 @@ func (r *Remover) Register(mgr ctrl.Manager) error {
 		err := ctrl.NewControllerManagedBy(mgr).Named(name).
 			For(empty, builder.WithPredicates(predicate.NewPredicateFuncs(hasOldFinalizer))).
 			WatchesRawSource(watcher.Source()).
+			WithOptions(fairqueue.Options(1)).
 			Complete(watcher.Guard(reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 				return r.reconcile(ctx, request.NamespacedName, empty.DeepCopyObject().(client.Object)) //nolint:forcetypeassert // a copy has the same type
 			})))
