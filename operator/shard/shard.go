@@ -68,6 +68,8 @@ type state struct {
 	refused bool          // Begin was, since then
 	problem error         // that the last try to renew it had
 	holder  string
+
+	drainFailed time.Time // when drop last timed out
 }
 
 // New makes a Set that holds nothing.
@@ -189,16 +191,25 @@ func (s *Set) one(ctx context.Context, i int) error {
 		lease.Annotations = map[string]string{wishAnnotation: s.Identity}
 		_, err = s.Leases.Update(bounded, lease, metav1.UpdateOptions{})
 	case giveUp:
-		s.Logger.Info("handing a shard over to another replica", "shard", i, "to", view.wish)
-		if s.drop(ctx, i, fair, s.times.look) {
-			return nil
+		if s.mayDrain(i) {
+			s.Logger.Info("handing a shard over to another replica", "shard", i, "to", view.wish)
+			if dropped := s.drop(ctx, i, fair, s.times.look); dropped {
+				return nil
+			}
 		}
-		err = s.keep(bounded, i, lease) // what is under way holds it
+		err = s.keep(bounded, i, lease) // work is still in flight
 	case wait:
 		return nil
 	}
 	s.failed(i, err)
 	return nil
+}
+
+// mayDrain spaces out the attempts to hand over a busy shard. Each pauses all its namespaces, and one slow tenant can make all of them fail.
+func (s *Set) mayDrain(i int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.shards[i].working == 0 || time.Since(s.shards[i].drainFailed) >= s.times.lease
 }
 
 // failed notes what kept a shard from being renewed; nil: nothing did.
@@ -313,6 +324,7 @@ func (s *Set) drop(ctx context.Context, i, least int, patience time.Duration) bo
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		shard.owned, shard.leaving, shard.idle = true, false, nil
+		shard.drainFailed = time.Now()
 		return false
 	}
 	s.held.Dec()

@@ -92,7 +92,7 @@ func TestReplicasShare(t *testing.T) {
 	})
 }
 
-// A shard is not given up while something is under way in it, and nothing begins meanwhile.
+// A shard is not given up while something is under way in it, and its other namespaces are still served.
 func TestWhatIsUnderWayEndsFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := fake.NewClientset()
@@ -108,6 +108,18 @@ func TestWhatIsUnderWayEndsFirst(t *testing.T) {
 		if held := b.holds(); len(held) != 0 {
 			t.Errorf("b holds %v, in which a works", held)
 		}
+
+		served := 0
+		for range 100 {
+			after(310 * time.Millisecond)
+			if len(a.holds()) == 2 {
+				served++
+			}
+		}
+		if served < 70 {
+			t.Errorf("slow work lets other namespaces be served at only %d of 100 moments", served)
+		}
+
 		done0()
 		done1()
 		after(6 * time.Second)
