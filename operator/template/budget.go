@@ -37,6 +37,7 @@ type budget struct {
 
 	slot      chan struct{} // largeRender
 	holdsSlot bool
+	namespace string
 }
 
 func (b *budget) checkDeadline() (string, error) {

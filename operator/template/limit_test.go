@@ -3,6 +3,7 @@ package template
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	texttemplate "text/template"
@@ -130,9 +131,35 @@ func TestWaitingForTheSlotTakesNoBudget(t *testing.T) {
 		slot <- struct{}{}
 		time.AfterFunc(time.Minute, func() { <-slot })
 		budget := &budget{deadline: start.Add(maxTime), slot: slot}
+		defer budget.release()
 		_, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", `{{ range 4 }}{{ $_ := repeat 1000000 "x" }}{{ end }}`, nil, budget)
 		if err != nil || time.Since(start) != time.Minute {
 			t.Errorf("after %s: %v", time.Since(start), err)
+		}
+	})
+}
+
+func TestNamespacesTakeTurnsAtTheSlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slot := make(chan struct{}, 1)
+		renderLarge := func(namespace string) {
+			b := &budget{slot: slot, namespace: namespace, memory: memoryAccount{used: maxShared}}
+			defer b.release()
+			_, _ = b.chargeResult("x")
+			time.Sleep(maxTime)
+		}
+
+		var busy sync.WaitGroup
+		defer busy.Wait()
+		for range 16 {
+			busy.Go(func() { renderLarge("busy") })
+		}
+		synctest.Wait()
+
+		start := time.Now()
+		renderLarge("other")
+		if took := time.Since(start); took != 2*maxTime {
+			t.Errorf("another namespace's render took %s", took)
 		}
 	})
 }

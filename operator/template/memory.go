@@ -19,15 +19,12 @@ const (
 	stringBytes = 16       // of a string's header
 )
 
-// largeRender is a semaphore that lets one Render at a time exceed maxShared. All workers share the process's memory, and one tenant can
-// keep them all busy.
-var largeRender = make(chan struct{}, 1)
-
 // chargeResult accounts for a function's result. Time spent waiting for the slot extends the deadline.
 func (b *budget) chargeResult(result any) (any, error) {
 	result, err := b.memory.charge(result)
 	if err == nil && b.memory.used > maxShared && b.slot != nil && !b.holdsSlot {
 		start := time.Now()
+		slotTurns.lock(b.namespace)
 		b.slot <- struct{}{}
 		b.holdsSlot, b.deadline = true, b.deadline.Add(time.Since(start))
 	}
@@ -37,6 +34,7 @@ func (b *budget) chargeResult(result any) (any, error) {
 func (b *budget) release() {
 	if b.holdsSlot {
 		<-b.slot
+		slotTurns.unlock(b.namespace)
 	}
 }
 

@@ -45,6 +45,8 @@ type Set struct {
 	// SaltKey returns the secret key from which bcrypt and htpasswd derive their salts. It is called only if a template uses
 	// them. If it is nil, they fail.
 	SaltKey func() []byte
+	// Namespace is the Kubernetes namespace of the resource. Namespaces take turns at renders that need much memory.
+	Namespace string
 }
 
 // Render executes each template over secrets, which it sees as {{ .KEY }} and {{ .Secrets.KEY }}, and returns the
@@ -71,7 +73,7 @@ func Printable(secrets map[string]any) map[string]any {
 // Render executes the templates over input. Values of secrets, which input holds in some form, never stand in an error.
 // Errors and results are as the function Render's.
 func (s Set) Render(input, secrets map[string]any) (map[string][]byte, error) {
-	budget := &budget{deadline: time.Now().Add(maxTime), slot: largeRender}
+	budget := &budget{deadline: time.Now().Add(maxTime), slot: largeRender, namespace: s.Namespace}
 	defer budget.release()
 	hasher := &hasher{saltKey: s.SaltKey, calls: map[string]int{}}
 	rendered := make(map[string][]byte, len(s.Keys))

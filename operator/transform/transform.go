@@ -192,7 +192,8 @@ func (r *Rules) Apply(resource metav1.Object, input Input) (map[string][]byte, e
 	for key := range r.templates {
 		delete(sources, key)
 	}
-	rendered, err := template.Set{Keys: r.templates, Sources: sources, SaltKey: input.SaltKey}.Render(map[string]any{
+	set := template.Set{Keys: r.templates, Sources: sources, SaltKey: input.SaltKey, Namespace: resource.GetNamespace()}
+	rendered, err := set.Render(map[string]any{
 		"Secrets": template.Printable(input.Secrets), "Metadata": template.Printable(input.Metadata),
 		"Annotations": texts(resource.GetAnnotations()), "Labels": texts(resource.GetLabels()),
 	}, input.Secrets)

@@ -86,7 +86,7 @@ func shape(vs *v1beta1.VaultSecret, read *gathered) (*shaped, error) {
 		}
 		return made, target.CheckKeys(made.data, "rename it in target.template.stringData")
 	}
-	rendered, err := template.Set{Keys: form.StringData, SaltKey: read.saltKey}.Render(input(vs, read), read.data)
+	rendered, err := template.Set{Keys: form.StringData, SaltKey: read.saltKey, Namespace: vs.Namespace}.Render(input(vs, read), read.data)
 	if err != nil {
 		problem := condition.Problemf(v1beta1.ReasonTemplateError, "%v", err)
 		wrong := (*template.Error)(nil)
