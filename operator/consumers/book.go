@@ -198,7 +198,7 @@ func (b *book) send(ctx context.Context, reset bool, resources []any) (next time
 		var refused *vaultclient.Refused
 		err = b.reporter.pool.Do(ctx, b.login, func(ctx context.Context, client *vaultclient.Client) error {
 			refused = nil
-			answer, err := client.In(b.key.namespace).Write(ctx, path, body)
+			answer, err := client.In(b.key.namespace).Write(vaultclient.WithSmallResponses(ctx), path, body)
 			if errors.As(err, &refused) && !refused.BadToken() {
 				return nil // and no reason to log in anew, which would end what the login leased
 			}

@@ -161,7 +161,7 @@ func parse(message []byte) (Event, bool) {
 		Data struct {
 			Type  string `json:"event_type"`
 			Event struct {
-				Metadata map[string]any `json:"metadata"`
+				Metadata map[string]json.RawMessage `json:"metadata"` // nested values would take far more memory decoded
 			} `json:"event"`
 			Plugin struct {
 				Mount string `json:"mount_path"`
@@ -171,7 +171,10 @@ func parse(message []byte) (Event, bool) {
 	if json.Unmarshal(message, &body) != nil {
 		return Event{}, false
 	}
-	text := func(name string) string { value, _ := body.Data.Event.Metadata[name].(string); return value }
+	text := func(name string) (value string) {
+		_ = json.Unmarshal(body.Data.Event.Metadata[name], &value) // anything but a string counts as empty
+		return value
+	}
 	kind, what, _ := strings.Cut(body.Data.Type, "/")
 	path := text("path")
 	if path == "" {

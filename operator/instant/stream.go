@@ -3,7 +3,6 @@ package instant
 import (
 	"context"
 	"errors"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -37,6 +36,9 @@ const (
 	// pruneEvery is how often those that are older are looked for: all would be gone through at each event, of which a
 	// server may tell thousands in a second.
 	pruneEvery = time.Second
+	// maxRecentBytes bounds the remembered events of a stream, because a tenant's server chooses their paths and number.
+	maxRecentBytes   = 512 << 10
+	recentEntryBytes = 64 // in addition to the path
 )
 
 type streamKey struct {
@@ -54,18 +56,20 @@ type stream struct {
 	ask    chan struct{}      // paths came whose rights are not known
 	heard  chan struct{}      // closed when some are, or the stream ends; then another takes its place
 
-	followers map[string][]target // by path, mostly one each; paths that end in a slash are in folders too
-	folders   map[string]bool
-	rights    map[string]bool      // by path: whether changes are told; absent: not asked yet
-	deaf      map[string]bool      // paths of which a change was not told in spite of the rights
-	owed      map[target]bool      // waiting since the server is back
-	recent    map[string]time.Time // by path: when an event came
-	pruned    time.Time            // when those of recent that are too old were last dropped
-	up        bool
-	reads     bool        // the right to read is the right to be told
-	unsure    bool        // what was asked about rights had no answer, and is asked again
-	since     time.Time   // of up
-	fall      *time.Timer // of run only
+	followers   map[string][]target // by path, mostly one each; paths that end in a slash are in folders too
+	folders     map[string]bool
+	rights      map[string]bool      // by path: whether changes are told; absent: not asked yet
+	deaf        map[string]bool      // paths of which a change was not told in spite of the rights
+	owed        map[target]bool      // waiting since the server is back
+	recent      map[string]time.Time // by path: when an event came
+	pruned      time.Time            // when those of recent that are too old were last dropped
+	recentBytes int
+	overflowed  time.Time // when recent was last cleared for its size
+	up          bool
+	reads       bool        // the right to read is the right to be told
+	unsure      bool        // what was asked about rights had no answer, and is asked again
+	since       time.Time   // of up
+	fall        *time.Timer // of run only
 }
 
 func newStream(h *Hub, key streamKey, login vaultclient.Login) *stream {
@@ -170,8 +174,11 @@ func (s *stream) missed(started time.Time, paths []string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool { return s.toldOf(path, started) })
 }
 
-// toldOf tells whether an event came of path, or of what is below it, after a time.
+// toldOf tells whether an event came of path, or of what is below it, after a time. If events were dropped since, it assumes so.
 func (s *stream) toldOf(path string, after time.Time) bool {
+	if s.overflowed.After(after) {
+		return true
+	}
 	if !strings.HasSuffix(path, "/") {
 		return s.recent[path].After(after)
 	}
@@ -183,17 +190,37 @@ func (s *stream) toldOf(path string, after time.Time) bool {
 	return false
 }
 
+// recordEvent remembers that path changed. The hub's mutex is held.
+func (s *stream) recordEvent(path string) {
+	now := time.Now()
+	if now.Sub(s.pruned) >= pruneEvery {
+		s.pruned = now
+		for old, at := range s.recent {
+			if now.Sub(at) > remembered {
+				delete(s.recent, old)
+				s.recentBytes -= len(old) + recentEntryBytes
+			}
+		}
+	}
+
+	if _, known := s.recent[path]; !known {
+		s.recentBytes += len(path) + recentEntryBytes
+	}
+	s.recent[path] = now
+
+	if s.recentBytes > maxRecentBytes {
+		clear(s.recent)
+		s.recentBytes = 0
+		s.overflowed = now
+	}
+}
+
 // told wakes those who follow what changed.
 func (s *stream) told(event vaultclient.Event) {
 	s.hub.metrics.events.Inc()
 	s.hub.mu.Lock()
 	defer s.hub.mu.Unlock()
-	now := time.Now()
-	if now.Sub(s.pruned) >= pruneEvery {
-		s.pruned = now
-		maps.DeleteFunc(s.recent, func(_ string, at time.Time) bool { return now.Sub(at) > remembered })
-	}
-	s.recent[event.Path] = now
+	s.recordEvent(event.Path)
 	for _, t := range s.followers[event.Path] {
 		t.wake(0, urgent)
 	}
@@ -222,6 +249,7 @@ func (s *stream) connected(follows bool) {
 	s.up, s.reads, s.unsure, s.since = true, follows, false, time.Now()
 	clear(s.rights)
 	clear(s.recent)
+	s.recentBytes = 0
 	clear(s.deaf)
 	signal(s.ask)
 	s.pay()

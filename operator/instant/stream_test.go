@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -14,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/operator/vaultclient"
+	"github.com/strongroom/strongroom/operator/vaulttest"
 )
 
 // Events are remembered for a while, and what is too old goes; but not at each event is all that is remembered gone
@@ -118,4 +121,41 @@ func TestStreamsComeBackFirst(t *testing.T) {
 		synctest.Wait()
 		looked("then")
 	})
+}
+
+func TestRememberedEventsAreBounded(t *testing.T) {
+	s := newStream(NewHub(vaultclient.NewPool(nil, nil)), streamKey{}, vaultclient.Login{})
+	before := time.Now().Add(-time.Second)
+	s.told(vaultclient.Event{Path: "first"})
+	for i := range 100 {
+		s.told(vaultclient.Event{Path: fmt.Sprint(strings.Repeat("x", maxRecentBytes/10), i)})
+	}
+
+	if len(s.recent) > 10 {
+		t.Errorf("%d long paths are remembered", len(s.recent))
+	}
+	if !s.toldOf("first", before) {
+		t.Error("a dropped event is missed")
+	}
+}
+
+func TestGuardLimitsResponses(t *testing.T) {
+	server := vaulttest.New()
+	server.Auth.SetRole("app", vaulttest.Role{Namespace: "shop", Account: "default"})
+	server.Fail("secret/data/app", http.StatusOK, `{"data":{"A":[`+strings.Repeat("{},", 1<<16)+`0]}}`)
+	token := func(context.Context, vaultclient.Login) (string, error) {
+		return vaulttest.Token("shop", "default"), nil
+	}
+	pool := vaultclient.NewPool(token, server.Dial(t))
+	login := vaultclient.Login{Server: vaultclient.Server{Address: "http://vault"}, Mount: "kubernetes", Role: "app"}
+
+	guarded := NewHub(pool).Watcher("kind").Guard(reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+		return reconcile.Result{}, pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
+			_, err := client.Write(ctx, "secret/data/app", nil)
+			return err
+		})
+	}))
+	if _, err := guarded.Reconcile(t.Context(), reconcile.Request{}); !strings.Contains(fmt.Sprint(err), "too large") {
+		t.Errorf("got %v", err)
+	}
 }

@@ -130,7 +130,7 @@ func (w *Watcher) Forget(request reconcile.Request) {
 }
 
 // Guard lets r reconcile only the resources in this replica's namespaces; others wait until they are. It also throttles each
-// resource, so that a flood of events cannot keep it in a tight loop.
+// resource, so that a flood of events cannot keep it in a tight loop, and limits the memory of its responses.
 func (w *Watcher) Guard(r reconcile.Reconciler) reconcile.Reconciler {
 	limits := throttle.NewGroup[reconcile.Request](throttle.Reads())
 	return reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
@@ -138,6 +138,10 @@ func (w *Watcher) Guard(r reconcile.Reconciler) reconcile.Reconciler {
 			return reconcile.Result{RequeueAfter: delay}, nil
 		}
 		limits.Record(request)
+
+		ctx, release := w.hub.pool.WithBudget(ctx, request.Namespace)
+		defer release()
+
 		begin := w.hub.begins
 		if begin == nil {
 			return r.Reconcile(ctx, request)

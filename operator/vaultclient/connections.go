@@ -83,7 +83,7 @@ type transport struct {
 	http1   *http.Transport // set by upgrade
 }
 
-// RoundTrip bounds the answer's body, as the server may be anyone's.
+// RoundTrip bounds the response body, because the server may be anyone's.
 func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.http.RoundTrip(request)
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response.Body = struct {
 		io.Reader
 		io.Closer
-	}{io.LimitReader(response.Body, maxBody), response.Body}
+	}{&chargedReader{ctx: request.Context(), body: io.LimitReader(response.Body, maxBody)}, response.Body}
 	return response, nil
 }
 
@@ -127,6 +127,7 @@ func (c *connections) transport(server Server) (*transport, error) {
 		MaxIdleConnsPerHost:    maxIdlePerHost,
 		IdleConnTimeout:        90 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,
+		HTTP2:                  &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10}, // fills while a response waits for its budget
 	})}
 	c.open[key] = shared
 	return shared, nil
@@ -212,7 +213,7 @@ func (c *connections) probe(ctx context.Context, server Server) (Health, error) 
 	if err != nil {
 		return Health{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, server.timeout())
+	ctx, cancel := context.WithTimeout(WithSmallResponses(ctx), server.timeout())
 	defer cancel()
 	status, err := client.Sys().SealStatusWithContext(ctx)
 	var refused *Refused

@@ -106,6 +106,8 @@ func cause(err error) string {
 		verify    *tls.CertificateVerificationError
 	)
 	switch {
+	case errors.Is(err, errTooLarge):
+		return errTooLarge.Error()
 	case errors.Is(err, context.DeadlineExceeded):
 		return "the request timed out"
 	case errors.As(err, &dns):

@@ -98,7 +98,7 @@ func (e *explainer) removeExpired() {
 }
 
 func (c *Client) fetchExplanation(ctx context.Context, request denial.Request) (denial.Explanation, error) {
-	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
+	ctx, cancel := context.WithTimeout(WithSmallResponses(ctx), explainTimeout)
 	defer cancel()
 	body, err := c.In(request.Namespace).raw(ctx, denial.ExplainPath, request.Query())
 	if err != nil {

@@ -121,7 +121,7 @@ func (a authenticator) try(ctx context.Context, login Login) (*session, error) {
 		body["role_id"] = login.Role
 	}
 	mount := strings.Trim(login.Mount, "/")
-	auth, err := sendLogin(ctx, client, mount, body)
+	auth, err := sendLogin(WithSmallResponses(ctx), client, mount, body)
 	if err = classify(login.Address, err); err != nil {
 		return nil, loginProblem(login, mount, err)
 	}

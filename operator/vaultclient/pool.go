@@ -12,14 +12,13 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
 )
 
 const (
 	sweepEvery = time.Minute
 	renewEvery = 10 * time.Second
-	// logoutsAtOnce bounds the requests of the operator's end, so that the server answers each in time.
+	// logoutsAtOnce bounds the revocations that one sweep sends to a server, so that it responds to each in time.
 	logoutsAtOnce = 32
 	// endTimeout is how long the end may take in all: well within what controller-runtime gives (30 s), and a pod (120 s).
 	endTimeout = 20 * time.Second
@@ -83,6 +82,8 @@ type Pool struct {
 	sessions    *sessionCache
 	reads       *sharedReads
 	explainer   *explainer
+	budgets     *budgets
+	sweeps      sync.WaitGroup
 }
 
 // NewPool returns an empty pool that connects with dial.
@@ -94,6 +95,7 @@ func NewPool(tokens TokenSource, dial DialFunc) *Pool {
 		sessions:  newSessionCache(authenticator{connections: connections, tokens: tokens, count: counters.login}),
 		reads:     &sharedReads{all: make(map[readKey]*sharedRead)},
 		explainer: newExplainer(),
+		budgets:   &budgets{namespaces: make(map[string]*namespaceBudget)},
 	}
 }
 
@@ -182,12 +184,14 @@ func (p *Pool) Start(ctx context.Context) error {
 	var others sync.WaitGroup
 	defer others.Wait()
 	others.Go(func() { p.breakers.watch(ctx) })
+
+	// No round waits for the previous one, or a slow server would let the tokens of all others expire.
 	for {
 		select {
 		case <-ticker.C:
-			p.sweep(false)
+			p.sweeps.Go(func() { p.sweep(false) })
 		case <-renewals.C:
-			p.renewHeld(ctx)
+			others.Go(func() { p.renewHeld(ctx) })
 		case <-ctx.Done():
 			p.end()
 			return nil
@@ -202,6 +206,7 @@ func (p *Pool) end() {
 	go func() {
 		defer close(over)
 		p.sweep(true)
+		p.sweeps.Wait()
 		p.sessions.flying.Wait()
 		p.sessions.uses.Wait() // their last users log out, and the process may end after this
 	}()
@@ -230,15 +235,26 @@ func (p *Pool) renewHeld(ctx context.Context) {
 
 // sweep logs out idle sessions and closes idle connections, or all of them; a session in use is logged out by its last user.
 func (p *Pool) sweep(all bool) {
-	var logouts errgroup.Group
-	logouts.SetLimit(logoutsAtOnce)
+	var logouts sync.WaitGroup
+	slotsByServer := make(map[ServerKey]chan struct{})
 	for _, s := range p.sessions.takeIdle(all) {
-		if all && p.Out(s.login.Server.Key()) {
-			continue // it cannot be told, and its tokens end with their time
+		server := s.login.Server.Key()
+		if all && p.Out(server) {
+			continue // its tokens expire with their TTL
 		}
-		logouts.Go(func() error { logout(s); return nil })
+
+		if slotsByServer[server] == nil {
+			slotsByServer[server] = make(chan struct{}, logoutsAtOnce)
+		}
+		slots := slotsByServer[server]
+		logouts.Go(func() {
+			slots <- struct{}{}
+			logout(s)
+			<-slots
+		})
 	}
-	_ = logouts.Wait()
+	logouts.Wait()
+
 	p.connections.closeIdle(all)
 	p.explainer.removeExpired()
 }

@@ -212,7 +212,7 @@ func (ss *sessionCache) renew(ctx context.Context, s *session) bool {
 	if !try {
 		return false
 	}
-	secret, err := s.client.Auth().Token().RenewSelfWithContext(ctx, 0)
+	secret, err := s.client.Auth().Token().RenewSelfWithContext(WithSmallResponses(ctx), 0)
 	if err != nil || secret == nil || secret.Auth == nil {
 		return false
 	}
@@ -314,5 +314,5 @@ func logout(s *session) {
 func revoke(s *session) {
 	ctx, cancel := context.WithTimeout(context.Background(), logoutTimeout)
 	defer cancel()
-	_ = s.client.Auth().Token().RevokeSelfWithContext(ctx, "")
+	_ = s.client.Auth().Token().RevokeSelfWithContext(WithSmallResponses(ctx), "")
 }

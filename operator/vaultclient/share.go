@@ -12,6 +12,9 @@ import (
 // sharedFor is how long an answer is there for others, who were woken by the same event or the end of the same outage.
 const sharedFor = time.Second
 
+// maxSharedBody limits a shared response, which outlives the budget of the reconciliation that read it.
+const maxSharedBody = 64 << 10
+
 type sinceKey struct{}
 
 // Since says from when on what is read with ctx must be true: whoever was told of a change at a time need not see what is
@@ -32,7 +35,7 @@ type readKey struct {
 type sharedRead struct {
 	began time.Time
 	over  chan struct{}
-	body  []byte // each reader parses its own; nil: it failed
+	body  []byte // each reader parses its own; nil if it failed or is too large
 }
 
 // sharedReads are the requests whose answers are shared. An answer leaves them after sharedFor.
@@ -46,14 +49,14 @@ type sharedReads struct {
 // the time that Since gives each of them; who has none asks for itself, as does everyone when the request fails.
 func (c *Client) ReadShared(ctx context.Context, path string, query url.Values) (*vault.Secret, error) {
 	since, told := ctx.Value(sinceKey{}).(time.Time)
-	if !told {
+	if !told || isExempt(ctx) {
 		return c.ReadWith(ctx, path, query)
 	}
 	key := readKey{c.login.Key(), c.id, c.vault.Namespace(), path, query.Encode()}
 	read, theirs := c.reads.join(key, since)
 	if !theirs {
 		body, err := c.raw(ctx, path, query)
-		if err == nil {
+		if err == nil && len(body) <= maxSharedBody {
 			read.body = body
 		}
 		close(read.over)
@@ -66,6 +69,9 @@ func (c *Client) ReadShared(ctx context.Context, path string, query url.Values) 
 	}
 	if read.body == nil {
 		return c.ReadWith(ctx, path, query)
+	}
+	if err := charge(ctx, new(costMeter).measure(read.body)); err != nil {
+		return nil, classify(c.login.Address, err)
 	}
 	return c.parse(read.body, nil)
 }

@@ -101,7 +101,7 @@ func (c *Client) Readable(ctx context.Context, paths []string) (map[string]bool,
 }
 
 func (c *Client) capable(ctx context.Context, what string, paths []string) (map[string]bool, error) {
-	secret, err := c.Write(ctx, "sys/capabilities-self", map[string]any{"paths": paths})
+	secret, err := c.Write(WithSmallResponses(ctx), "sys/capabilities-self", map[string]any{"paths": paths})
 	var refused *Refused
 	if errors.As(err, &refused) {
 		refused.Request = denial.Request{} // no status shows this denial, so it needs no explanation
