@@ -47,13 +47,13 @@ func (s *Secret) GoString() string { return s.String() }
 type Reader struct {
 	pool   *vaultclient.Pool
 	mu     sync.Mutex
-	mounts map[serverKey][]knownMount
+	mounts map[vaultclient.LoginKey][]knownMount
 }
 
-// serverKey is whose mounts they are. Two that reach an address by other headers may reach other servers.
-type serverKey struct {
-	server    vaultclient.ServerKey
-	namespace string
+// mountsKey is the same for logins that see the same mounts. Headers may select another server, and the auth mount
+// another namespace. So a tenant that changes either must not fill the cache of others.
+func mountsKey(login vaultclient.Login) vaultclient.LoginKey {
+	return vaultclient.Login{Server: login.Server, Namespace: login.Namespace, Mount: login.Mount, ExtraHeaders: login.ExtraHeaders}.Key()
 }
 
 type knownMount struct {
@@ -63,7 +63,7 @@ type knownMount struct {
 
 // NewReader returns a Reader over pool.
 func NewReader(pool *vaultclient.Pool) *Reader {
-	return &Reader{pool: pool, mounts: make(map[serverKey][]knownMount)}
+	return &Reader{pool: pool, mounts: make(map[vaultclient.LoginKey][]knownMount)}
 }
 
 // Read reads a secret of a KV engine. Errors are Problems: PermissionDenied, NotFound, MountNotFound, InvalidSpec, and
@@ -101,7 +101,7 @@ func (r *Reader) onMount(ctx context.Context, login vaultclient.Login, kv KV, wo
 
 // mount finds the mount of a path, and tells whether it is only remembered.
 func (r *Reader) mount(ctx context.Context, client *vaultclient.Client, login vaultclient.Login, kv KV) (found mount, remembered bool, err error) {
-	key := serverKey{login.Server.Key(), login.Namespace}
+	key := mountsKey(login)
 	r.mu.Lock()
 	for _, known := range r.mounts[key] {
 		if known.covers(kv.Path) && time.Since(known.seen) < mountAge {
@@ -134,7 +134,7 @@ func (r *Reader) mount(ctx context.Context, client *vaultclient.Client, login va
 
 // forget drops what is known of the mount of a path, and whatever is too old.
 func (r *Reader) forget(login vaultclient.Login, kv KV) {
-	key := serverKey{login.Server.Key(), login.Namespace}
+	key := mountsKey(login)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	kept := r.mounts[key][:0]

@@ -158,3 +158,20 @@ func TestAMovedMountIsFoundAgain(t *testing.T) {
 		t.Errorf("after the upgrade: %v, %v", secret, err)
 	}
 }
+
+func TestMountsAreNotSharedAcrossHeaders(t *testing.T) {
+	vault := server()
+	vault.KV.Put("secret/app", map[string]any{"A": "1"})
+	reader := source.NewReader(vaultclient.NewPool(token, vault.Dial(t)))
+	routed := login()
+	routed.ExtraHeaders = map[string]string{"X-Cluster": "other"}
+
+	for _, each := range []vaultclient.Login{routed, login(), login()} {
+		if _, err := reader.Read(t.Context(), each, source.KV{Path: "secret/app"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := vault.Count("sys/internal/ui/mounts/secret/app"); n != 2 {
+		t.Errorf("%d lookups, want one for each set of headers", n)
+	}
+}

@@ -124,6 +124,8 @@ type settled struct {
 	spec       v1beta1.VaultAuthSpec
 	connection types.NamespacedName
 	global     types.NamespacedName // zero: none
+
+	globalConnectionRef string
 }
 
 // settle finds what auth inherits. Errors are Problems: AuthGlobalNotFound, NamespaceNotAllowed.
@@ -137,6 +139,7 @@ func (r Resolver) settle(ctx context.Context, auth *v1beta1.VaultAuth) (settled,
 	if global != nil {
 		inherited = &global.Spec
 		result.global = client.ObjectKeyFromObject(global)
+		result.globalConnectionRef = global.Spec.VaultConnectionRef
 	}
 	result.spec = inherit(auth.Spec, inherited)
 	switch {
@@ -230,6 +233,9 @@ func (r Resolver) login(ctx context.Context, auth *v1beta1.VaultAuth, namespace,
 	}
 	connection, err := r.connection(ctx, all.connection, auth.Namespace)
 	if err != nil {
+		return vaultclient.Login{}, err
+	}
+	if err := r.checkDestination(ctx, auth, all, connection); err != nil {
 		return vaultclient.Login{}, err
 	}
 	if login.Tenant, err = r.tenant(ctx, namespace); err != nil {

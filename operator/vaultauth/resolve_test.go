@@ -29,6 +29,7 @@ type objects struct {
 	client.Reader
 	auths       []v1beta1.VaultAuth
 	connections []v1beta1.VaultConnection
+	global      *v1beta1.VaultAuthGlobal
 	secrets     []corev1.Secret
 	tenant      types.UID // of namespace a
 }
@@ -53,6 +54,11 @@ func (o *objects) Get(_ context.Context, key client.ObjectKey, into client.Objec
 				connection.DeepCopyInto(into)
 				return nil
 			}
+		}
+	case *v1beta1.VaultAuthGlobal:
+		if o.global != nil {
+			o.global.DeepCopyInto(into)
+			return nil
 		}
 	case *corev1.Secret:
 		for _, secret := range o.secrets {
@@ -225,5 +231,36 @@ func TestDefaults(t *testing.T) {
 	has.connections[3].Spec.AllowedNamespaces = []string{"b"}
 	if _, err := r.Login(t.Context(), "a", "own", ""); !condition.Is(err, v1beta1.ReasonNamespaceNotAllowed) {
 		t.Errorf("a default VaultConnection that lists others: %v", err)
+	}
+}
+
+func TestInheritedHeadersStayWithTheirServer(t *testing.T) {
+	headers := v1beta1.MergeStrategy{Headers: v1beta1.MergeUnion}
+	for name, c := range map[string]struct {
+		owner, theirs, own string
+		merge              v1beta1.MergeStrategy
+		refused            bool
+	}{
+		"headers":            {"b", "default", "tls", headers, true},
+		"params":             {"b", "default", "tls", v1beta1.MergeStrategy{Params: v1beta1.MergeReplace}, true},
+		"default connection": {"b", "", "tls", headers, true},
+		"deleted connection": {"b", "gone", "tls", headers, true},
+		"nothing inherited":  {"b", "default", "tls", v1beta1.MergeStrategy{}, false},
+		"same address":       {"b", "default", "default", headers, false},
+		"same namespace":     {"a", "default", "tls", headers, false},
+		"no connection":      {"c", "", "tls", headers, false},
+	} {
+		r, has := resolver()
+		key := map[string]string{"key": "value"}
+		has.global = &v1beta1.VaultAuthGlobal{ObjectMeta: named(c.owner, "g"), Spec: v1beta1.VaultAuthGlobalSpec{
+			AllowedNamespaces: []string{"a"}, VaultConnectionRef: c.theirs, Headers: key, Params: key,
+		}}
+		has.auths[0].Spec.VaultConnectionRef = c.own
+		has.auths[0].Spec.VaultAuthGlobalRef = &v1beta1.VaultAuthGlobalRef{Namespace: c.owner, Name: "g", MergeStrategy: &c.merge}
+
+		_, err := r.Login(t.Context(), "a", "own", "")
+		if (err != nil) != c.refused || condition.Is(err, v1beta1.ReasonInvalidSpec) != c.refused {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
