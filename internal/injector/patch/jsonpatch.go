@@ -17,12 +17,15 @@ func patchContainer(c object, text string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid JSON patch: %w", err)
 	}
+
+	options := jsonpatch.NewApplyOptions()
+	options.AccumulatedCopySizeLimit = maxAnnotations // each copy operation can double the container
 	apply := func(c object) ([]byte, error) {
 		encoded, err := json.Marshal(c)
 		if err != nil {
 			return nil, err
 		}
-		return steps.Apply(encoded)
+		return steps.ApplyWithOptions(encoded, options)
 	}
 	patched, err := apply(c)
 	if err == nil && runsScript(patched) {

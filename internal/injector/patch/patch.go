@@ -40,6 +40,10 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 	if wanted := n.getBool("agent-inject"); n.errs == nil && (!wanted || n.get(statusAnnotation) == injected) {
 		return nil, nil
 	}
+	if err := checkSize(p, n); err != nil {
+		return nil, err
+	}
+
 	d := &builder{pod: p, annotations: n, cluster: cluster}
 	steps, kind := d.patchOperations()
 	if err := n.check(); err != nil {
