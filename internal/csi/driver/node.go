@@ -118,7 +118,7 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	}
 	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
-		err = d.pool.Join(&spec)
+		err = d.pool.Join(&spec, boundPod.Namespace)
 	}
 	v.certStamp = spec.CertStamp
 	return v, spec, err

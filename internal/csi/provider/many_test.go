@@ -32,7 +32,7 @@ func fillMany(b *testing.B, w *testEnv, follow bool) {
 	const pods = 500
 	spec := w.provider.Defaults
 	spec.Role, spec.Objects = "app", []volume.Object{{Path: "secret/app"}}
-	if err := new(volume.Pool).Join(&spec); err != nil {
+	if err := new(volume.Pool).Join(&spec, "work"); err != nil {
 		b.Fatal(err)
 	}
 	tokens := new(pod.TokenStore)

@@ -58,6 +58,7 @@ type Provider struct {
 // cachedVolume is a volume that keeps its token between mount requests.
 type cachedVolume struct {
 	*volume.Volume
+	namespace  string            // of the pod
 	sum        [sha256.Size]byte // hash of the volume's Spec
 	tokenStore *pod.TokenStore
 	mu         sync.Mutex // serializes requests
@@ -139,7 +140,10 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 }
 
 func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger) ([]volume.File, error) {
-	if err := p.pool.Join(&r.spec); err != nil {
+	if err := checkPaths(r.spec.Server, p.Defaults.Server, r.path); err != nil {
+		return nil, err
+	}
+	if err := p.pool.Join(&r.spec, r.pod.Namespace); err != nil {
 		return nil, err
 	}
 	text, err := json.Marshal(r.spec)
@@ -158,7 +162,7 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 		return nil, err
 	}
 	defer done()
-	v = &cachedVolume{sum: sum, tokenStore: new(pod.TokenStore)}
+	v = &cachedVolume{namespace: r.pod.Namespace, sum: sum, tokenStore: new(pod.TokenStore)}
 	if err := v.tokenStore.Put(r.tokens); err != nil {
 		return nil, err
 	}
@@ -191,7 +195,13 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 	_, err := os.Stat(path)
 	p.mu.Lock()
 	evicted := p.volumes[path]
-	if err == nil && (evicted != nil || len(p.volumes) < p.MaxVolumes) {
+	isFull := len(p.volumes) >= p.MaxVolumes
+	if err == nil && evicted == nil && isFull {
+		evicted = p.evictFor(v.namespace)
+	}
+
+	hasRoom := evicted != nil || !isFull
+	if err == nil && hasRoom {
 		p.volumes[path] = v
 	} else {
 		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire", "volumes", len(p.volumes), "error", err)
@@ -201,6 +211,27 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 	if evicted != nil {
 		p.closeVolume(evicted, false)
 	}
+}
+
+// evictFor removes a volume of the namespace with the most, so that one namespace cannot stop the lease renewals of
+// others. It returns nil if namespace already has its share. The caller holds p.mu.
+func (p *Provider) evictFor(namespace string) *cachedVolume {
+	counts := map[string]int{}
+	most, candidate := 0, ""
+	for path, v := range p.volumes {
+		counts[v.namespace]++
+		if counts[v.namespace] > most {
+			most, candidate = counts[v.namespace], path
+		}
+	}
+	if most <= counts[namespace]+1 {
+		return nil
+	}
+
+	evicted := p.volumes[candidate]
+	delete(p.volumes, candidate)
+	p.Logger.Warn("the login cache is full, so a volume's leases will expire: raise -cache-size", "namespace", evicted.namespace, "path", candidate)
+	return evicted
 }
 
 func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
@@ -214,10 +245,13 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
+	var sweeps sync.WaitGroup
+	defer sweeps.Wait()
+
 	for {
 		select {
 		case <-ticker.C:
-			p.sweep()
+			sweeps.Go(p.sweep)
 		case <-ctx.Done():
 			p.mu.Lock()
 			defer p.mu.Unlock()
@@ -230,19 +264,27 @@ func (p *Provider) Run(ctx context.Context) {
 }
 
 // sweep closes each volume whose directory on the node has been deleted, and revokes that volume's leases.
+// No namespace waits for another's server.
 func (p *Provider) sweep() {
 	p.mu.Lock()
-	var gone []*cachedVolume
+	gone := map[string][]*cachedVolume{}
 	for path, v := range p.volumes {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			gone = append(gone, v)
+			gone[v.namespace] = append(gone[v.namespace], v)
 			delete(p.volumes, path)
 		}
 	}
 	p.mu.Unlock()
-	for _, v := range gone {
-		p.closeVolume(v, true)
+
+	var namespaces sync.WaitGroup
+	for _, volumes := range gone {
+		namespaces.Go(func() {
+			for _, v := range volumes {
+				p.closeVolume(v, true)
+			}
+		})
 	}
+	namespaces.Wait()
 }
 
 // mountResponse gives each file a version that reveals nothing about its content.

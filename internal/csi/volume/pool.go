@@ -5,28 +5,37 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// Pool lets the volumes of a node share their connections to a server. The zero value is ready to use.
+// Pool lets the volumes of a node share their connections to a server. Each Kubernetes namespace has its own, so that its slow
+// requests delay no other. The zero value is ready to use.
 type Pool struct {
 	mu       sync.Mutex
-	byServer map[string]connections // keyed by the server's settings
+	byServer map[poolKey]connections
 }
+
+type poolKey struct{ podNamespace, settings string }
+
+// poolTTL is how long the pool keeps connections that no volume joins. Volumes that have them continue to use them.
+const poolTTL = 10 * time.Minute
 
 type connections struct {
 	certStamp string // identifies the certificate files that the transport was created with
 	slots     chan struct{}
+	joined    time.Time
 	http.RoundTripper
 }
 
-// maxConcurrentFills limits how many volumes at a time may do their initial read of secrets from the same server. A higher limit
+// maxConcurrentFills limits how many volumes of a namespace may do their initial read of secrets from one server at once. A higher limit
 // would use more memory, and the volumes would not be ready any sooner.
 const maxConcurrentFills = 32
 
@@ -41,9 +50,9 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	}
 }
 
-// Join makes s share connections with all volumes that have the same server settings. Join also sets s.CertStamp, which
+// Join makes s share connections with the volumes in podNamespace that have the same server settings. Join also sets s.CertStamp, which
 // identifies the current version of the certificate files. A volume with an outdated CertStamp must be reopened.
-func (p *Pool) Join(s *Spec) error {
+func (p *Pool) Join(s *Spec, podNamespace string) error {
 	server := s.Server
 	server.Namespace = "" // the namespace is only a request header, so it does not affect the connection
 	settings, err := json.Marshal(server)
@@ -53,19 +62,27 @@ func (p *Pool) Join(s *Spec) error {
 	stamp := certStampOf(server)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	shared := p.byServer[string(settings)]
+
+	key := poolKey{podNamespace, string(settings)}
+	shared := p.byServer[key]
 	if shared.RoundTripper == nil || shared.certStamp != stamp {
 		transport, err := remote.NewSharedTransport(server)
 		if err != nil {
 			return fmt.Errorf("cannot create a client for the server: %w", err)
 		}
 		if p.byServer == nil {
-			p.byServer = map[string]connections{}
+			p.byServer = map[poolKey]connections{}
 		}
-		shared = connections{stamp, make(chan struct{}, maxConcurrentFills), transport}
-		p.byServer[string(settings)] = shared
+		maps.DeleteFunc(p.byServer, func(_ poolKey, c connections) bool { return time.Since(c.joined) > poolTTL })
+		shared = connections{certStamp: stamp, slots: make(chan struct{}, maxConcurrentFills), RoundTripper: transport}
 	}
+	shared.joined = time.Now()
+	p.byServer[key] = shared
+
 	s.Server.Connections, s.CertStamp, s.slots = shared.RoundTripper, stamp, shared.slots
+	if s.foreign {
+		s.Server.Connections = foreignTransport{shared.RoundTripper}
+	}
 	return nil
 }
 

@@ -26,7 +26,8 @@ type Spec struct {
 	Objects   []Object
 	CertStamp string // version of the certificate files; set by Pool.Join
 
-	slots chan struct{} // set by Pool.Join
+	slots   chan struct{} // set by Pool.Join
+	foreign bool          // a SecretProviderClass chose another host than the default
 }
 
 // Object is one secret of a volume. Its JSON field names match the fields in a SecretProviderClass's objects parameter.
@@ -91,6 +92,9 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 			*into = value
 		}
 	}
+	isDefault := strings.TrimRight(s.Server.Address, "/") == strings.TrimRight(defaults.Server.Address, "/")
+	s.foreign = !isDefault && !strings.HasPrefix(s.Server.Address, "unix://")
+
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
 		s.Server.CACert = "" // drop the default CA file, which would take precedence over vaultCADirectory
 	}

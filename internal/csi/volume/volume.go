@@ -182,6 +182,9 @@ func (v *Volume) explain(err error) error {
 				messages = append(messages, line)
 			}
 		}
+		if respErr.RawError { // a class can name any address, and must not read other services' pages through the pod's events
+			messages = []string{fmt.Sprintf("the response is HTTP %d, but not in Vault's error format: check the server's address", respErr.StatusCode)}
+		}
 		text = before + strings.Join(messages, "; ")
 	}
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
@@ -205,6 +208,8 @@ func (v *Volume) Close(revoke bool) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
-	_, err := v.session.Revoke(ctx)
-	return err
+	if _, err := v.session.Revoke(ctx); err != nil {
+		return fmt.Errorf("cannot revoke the token: %w", v.explain(err))
+	}
+	return nil
 }
