@@ -31,7 +31,7 @@ type queue struct {
 	rateLimiter
 
 	mu        sync.Mutex
-	changed   *sync.Cond // a request may be able to start
+	idle      []chan struct{} // one for each waiting worker
 	scheduler *scheduler
 	// due wraps scheduler. It holds back requests that are in flight, and reports the workqueue metrics. It is only used under mu.
 	due     *workqueue.Typed[reconcile.Request]
@@ -55,7 +55,6 @@ func newQueue(name string, limiter rateLimiter, concurrency int) *queue {
 		delayed:     map[reconcile.Request]*delay{},
 		fresh:       map[reconcile.Request]*time.Timer{},
 	}
-	q.changed = sync.NewCond(&q.mu)
 	q.due = workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{Name: name, Queue: q.scheduler})
 	q.retries = workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{
 		Name: name, Queue: workqueue.NewTyped[reconcile.Request](),
@@ -110,7 +109,7 @@ func (q *queue) addLocked(request reconcile.Request, after time.Duration, priori
 	if after <= 0 || q.scheduler.isDue(request) {
 		q.scheduler.markDue(request, priority)
 		q.due.Add(request)
-		q.changed.Signal()
+		q.wakeWorker()
 		return
 	}
 
@@ -134,7 +133,11 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for !q.due.ShuttingDown() && !q.canStart() {
-		q.changed.Wait()
+		woken := make(chan struct{})
+		q.idle = append(q.idle, woken)
+		q.mu.Unlock()
+		<-woken
+		q.mu.Lock()
 	}
 	if q.due.ShuttingDown() {
 		return request, 0, true
@@ -149,13 +152,24 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 		defer q.mu.Unlock()
 		if q.fresh[request] == timer {
 			delete(q.fresh, request)
-			q.changed.Signal()
+			q.wakeWorker()
 		}
 	})
 	q.fresh[request] = timer
 
-	q.changed.Signal() // one change can let several requests start
+	q.wakeWorker() // one change can let several requests start
 	return request, priority, false
+}
+
+// wakeWorker wakes the worker that waited least, if a request can start. The spare workers then never grow their stacks.
+func (q *queue) wakeWorker() {
+	if len(q.idle) == 0 || !q.canStart() {
+		return
+	}
+
+	last := len(q.idle) - 1
+	close(q.idle[last])
+	q.idle = q.idle[:last]
 }
 
 func (q *queue) canStart() bool {
@@ -172,7 +186,7 @@ func (q *queue) Done(request reconcile.Request) {
 
 	q.due.Done(request)
 	q.scheduler.finish(request)
-	q.changed.Signal()
+	q.wakeWorker()
 }
 
 func (q *queue) Len() int {
@@ -190,7 +204,10 @@ func (q *queue) ShutDown() {
 
 	q.retries.ShutDown()
 	q.due.ShutDown()
-	q.changed.Broadcast()
+	for _, woken := range q.idle {
+		close(woken)
+	}
+	q.idle = nil
 }
 
 // ShutDownWithDrain does not drain, because the controller waits for its workers itself.
