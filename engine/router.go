@@ -144,6 +144,9 @@ func (rt *Route) Handler(op Operation) Handler {
 	return nil
 }
 
+// UpdateCreates reports whether the capability update allows a Create too.
+func (rt *Route) UpdateCreates() bool { return rt.VaultCreatesWith != "" }
+
 // Routes returns the routes in the order they are tried.
 func (r *Router) Routes() []Route {
 	out := make([]Route, len(r.routes))

@@ -42,7 +42,9 @@ func (m *Method) Routes() []engine.Route {
 		{
 			Path: "certs/{name}", Help: "Manage a role. A role defines which certificates can log in, and the settings of the resulting token.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
+			Fields:  m.roles.Fields("Name of the role."),
+			Exists:  m.roles.Exists, VaultCreatesWith: engine.Update,
+			Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},
 		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{

@@ -60,13 +60,13 @@ func (m *Method) Routes() []engine.Route {
 		{
 			Path: "groups/{name...}", Help: "Manage the policies of an LDAP group.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the LDAP group. The groupattr setting selects the attribute that contains this name."}, policies},
-			Exists: groups.exists, Read: groups.read, Write: groups.write, Delete: groups.delete,
+			Exists: groups.exists, VaultCreatesWith: engine.Update, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
 		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "users/{username...}", Help: "Assign policies and groups to a user. The user's groups in the directory still apply.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups of the user, in addition to those in the directory."}},
-			Exists: users.exists, Read: users.read, Write: users.write, Delete: users.delete,
+			Exists: users.exists, VaultCreatesWith: engine.Update, Read: users.read, Write: users.write, Delete: users.delete,
 		},
 		{
 			Path: "login/{username}", Help: "Log in with an LDAP username and password.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},

@@ -43,7 +43,7 @@ func (h *keyHandlers) routes() []engine.Route {
 				{Name: "context", Help: "Base64-encoded context. If set, reading the key returns the public key that is derived from this context."},
 				{Name: "parameter_set", Help: "Not supported."}}, managed...),
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
-			Exists:  exists, Read: h.read, Write: h.create, Delete: remove,
+			Exists:  exists, VaultCreatesWith: engine.Update, Read: h.read, Write: h.create, Delete: remove,
 		},
 		{
 			Path: "keys/{name}/config", Help: "Change the settings of a key.",

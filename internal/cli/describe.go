@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -99,7 +100,7 @@ var (
 	// libraryRule parses the client library's policy, because the library exports neither the path nor the method.
 	libraryRule = regexp.MustCompile(`(?s)^path "(.*)" \{\n  capabilities = \["(.*)"\]\n\}$`)
 	// sudoPaths need sudo on this server and are missing from the client library's list.
-	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-force|-import|-auto/(resume|run)/.+)?|cluster-ca/rotate)|rotate/.+|rekey.*|seals/(apply|update)|generate-root.*)$`)
+	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-import|-auto/(resume|run)/.+)|cluster-ca/rotate)|rotate/keyring|rekey.*|seals/(apply|update)|generate-root.*)$`)
 	// pkiSudoPaths need sudo on a PKI engine. The client library knows them only for an engine at pki/.
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )
@@ -132,4 +133,10 @@ func needsSudo(ctx context.Context, c *call, path string) bool {
 	}
 	client, err := c.client()
 	return err == nil && mountType(ctx, client, path) == "pki"
+}
+
+// forcesNamespaceDeletion reports whether a DELETE abandons a namespace's leases, which needs sudo.
+func forcesNamespaceDeletion(path string, query map[string][]string) bool {
+	force, err := strconv.ParseBool(strings.ToLower(strings.Join(query["force"], ",")))
+	return err == nil && force && strings.Contains("/"+path, "/sys/namespaces/")
 }

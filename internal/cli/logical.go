@@ -198,6 +198,9 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 				if err != nil {
 					return err
 				}
+				if forcesNamespaceDeletion(path, query) {
+					alsoNeeds(c, path, "sudo")
+				}
 				secret, err := client.Logical().DeleteWithDataWithContext(ctx, path, query)
 				if err != nil {
 					printRefusal(c, secret)

@@ -161,7 +161,7 @@ func namespaceLockCommand() *command {
 		help: `
 Blocks all requests to a namespace and to every namespace below it. By default, the command locks the current
 namespace. To lock a namespace below the current one, pass its PATH. Save the key that the command prints: you need
-it to unlock the namespace.`,
+it to unlock the namespace. The root namespace cannot be locked.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {

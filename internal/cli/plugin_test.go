@@ -144,6 +144,7 @@ func TestPages(t *testing.T) {
 		{args: []string{"scan", "-after=a", "x"}, answers: answers, stdout: table},
 		{args: []string{"kv", "list", "-after=a", "-limit=2", "secret"}, answers: answers, stdout: table},
 		{args: []string{"list", "-limit=1", "none"}, answers: answers, code: 2, stderr: "No value found at none\n"},
+		{args: []string{"delete", "-output-policy", "sys/namespaces/a", "force=true"}, stdout: "path \"sys/namespaces/a\" {\n  capabilities = [\"delete\", \"sudo\"]\n}\n", sent: []string{}},
 		{args: []string{"scan", "-output-policy", "x"}, stdout: "path \"x\" {\n  capabilities = [\"scan\"]\n}\n", sent: []string{}},
 	})
 }

@@ -78,7 +78,7 @@ func TestSimilarNamesStayApartInEveryAuthMethod(t *testing.T) {
 			if !ok {
 				t.Fatal("add this auth method to nameSources")
 			}
-			s := &fullServer{t, s.handler, s.root}
+			s := &fullServer{t, s.node, s.handler, s.root}
 			login := source.start(s, "auth/"+method+"/")
 			for seed := range uint64(3) {
 				names := similarNames(rand.New(rand.NewPCG(seed, 62)))

@@ -26,6 +26,7 @@ import (
 // KV version 2 is at secret/.
 type fullServer struct {
 	t       *testing.T
+	node    *node.Node
 	handler http.Handler
 	root    string
 }
@@ -45,7 +46,7 @@ func startFullServer(t *testing.T) *fullServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &fullServer{t: t, handler: h, root: string(keys.RootToken)}
+	s := &fullServer{t: t, node: n, handler: h, root: string(keys.RootToken)}
 	if err := n.Unsealer.Unseal(t.Context(), keys.Shares[0], "", false); err != nil {
 		t.Fatal(err)
 	}

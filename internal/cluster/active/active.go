@@ -91,6 +91,12 @@ func (s *Session) BrowserSettings(ctx context.Context) (browser.Settings, error)
 	return s.browsers.Get(ctx, storage.Begin(s.store))
 }
 
+// RootLocked reports whether the root namespace is locked in this node's copy of the state. It is false if that cannot be read.
+func (s *Session) RootLocked(ctx context.Context) bool {
+	tree, _, err := s.Namespaces().Tree(ctx, s.store)
+	return err == nil && tree.Root().Locked
+}
+
 // LoadSnapshot loads the snapshot in r beside the live data, until it is unloaded or the Session is closed.
 func (s *Session) LoadSnapshot(r io.Reader) (loadedsnapshot.Status, error) { return s.loaded.Load(r) }
 

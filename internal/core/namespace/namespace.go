@@ -156,6 +156,9 @@ func (t *Tree) Shadowed(n *Namespace, path string) *Namespace {
 	return t.Child(n, first)
 }
 
+// ErrRootLocked refuses requests while the root namespace is locked, which only earlier releases could do.
+var ErrRootLocked = engine.Errorf(engine.Unavailable, `the root namespace is locked: run "vault namespace unlock" with a root token, or with -unlock-key`)
+
 // Refusal is why a request is not served in n, or nil: it, or one above it, is
 // deleted, or locked and the request does not unlock it.
 func (t *Tree) Refusal(n *Namespace, unlocks bool) error {
@@ -166,6 +169,8 @@ func (t *Tree) Refusal(n *Namespace, unlocks bool) error {
 		switch {
 		case a.Deleting:
 			return engine.Errorf(engine.NotFound, "the namespace %q is being deleted", a.Path)
+		case a.Locked && !unlocks && a.Root():
+			return ErrRootLocked
 		case a.Locked && !unlocks:
 			return engine.Errorf(engine.Unavailable, "the namespace %q is locked: an administrator can unlock it with \"vault namespace unlock\"", a.Path)
 		}

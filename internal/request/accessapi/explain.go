@@ -165,6 +165,8 @@ func (e *explainer) explainDenial() {
 		path = e.prefix + e.target.Canonical
 		rule = e.set.acl.Lowercased().DecidingRule(op, path)
 	}
+	op = e.target.CapabilityIn(rule)
+
 	switch _, constrained := e.target.Recovers(e.set.acl, e.prefix); {
 	case rule == nil:
 		e.out.Summary = fmt.Sprintf("No rule matches %s.", path)
@@ -190,7 +192,7 @@ func (e *explainer) explainDenial() {
 
 // suffices reports whether a rule, which may be nil, has all capabilities that the request needs.
 func (e *explainer) suffices(r *policy.Rule) bool {
-	return r != nil && r.Allows(e.target.Operation) && (!e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0)
+	return r != nil && r.Allows(e.target.CapabilityIn(r)) && (!e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0)
 }
 
 // suggest proposes a rule for exactly path. It needs the mount to know a secret's API path.
@@ -199,7 +201,7 @@ func (e *explainer) suggest(path string) {
 		return
 	}
 	needed := fmt.Sprintf("%q", e.target.Operation)
-	if e.target.Operation == engine.Update && e.target.Route != nil && e.target.Route.Exists != nil {
+	if e.target.Operation == engine.Update && e.target.Route != nil && e.target.Route.Exists != nil && !e.target.Route.UpdateCreates() {
 		needed = `"create", "update"` // the first write needs create, and the caller must not learn whether the path exists
 	}
 	if e.target.NeedsSudo() {

@@ -29,7 +29,7 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 	op := e.target.Operation
 	rules, _ := e.set.acl.Rules()
 	if i := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) }); i >= 0 && !e.suffices(deciding) {
-		e.hint("hidden_rule", &rules[i], "The rule %q has the %s capability, but the more specific rule %q takes precedence. Rules for different paths are not combined.", rules[i].Path, op, deciding.Path)
+		e.hint("hidden_rule", &rules[i], "The rule %q has the %s capability, but the more specific rule %q takes precedence. Rules for different paths are not combined.", rules[i].Path, e.target.CapabilityIn(&rules[i]), deciding.Path)
 	}
 	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && (deciding == nil || deciding.Capabilities.String() != "deny") {
 		e.hintAtKV(e.prefix+m.Entry.Path, path)
@@ -85,6 +85,7 @@ func (e *explainer) hintAtOtherWrite() {
 	}
 	switch r := e.set.acl.DecidingRule(engine.Update, e.path()); {
 	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
+	case e.target.Route.UpdateCreates() && r.Allows(engine.Update): // it allows every write
 	case e.target.Route.Exists != nil:
 		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of these capabilities.")
 	case r.Allows(engine.Create):

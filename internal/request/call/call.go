@@ -39,6 +39,7 @@ type Call struct {
 	ACL       *policy.ACL      // nil on a public route
 	Identity  *identity.Caller // of the token; nil for none
 	Remote    netip.AddrPort
+	Sudo      bool // the rule that allowed the request has the sudo capability
 	// CheckPolicies checks the whole request as the gateway does on other routes. It is set on Self routes, if there is a token.
 	CheckPolicies func() error
 	// Auth is set by a handler that made or renewed a token.

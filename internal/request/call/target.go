@@ -45,18 +45,51 @@ func (t Target) DeniedBy(acl *policy.ACL, prefix string) bool {
 	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || t.canonicalACL(acl).Denies(t.Operation, prefix+t.Canonical))
 }
 
-func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
+// LeaseLookup is the route below sys/ whose list needs sudo, while its write does not.
+const LeaseLookup = "leases/lookup"
+
+func (t Target) NeedsSudo() bool {
+	if t.Route == nil {
+		return false
+	}
+
+	listsLeases := t.Operation.Lists() && t.Route.Path == LeaseLookup
+	return t.Route.Sudo || listsLeases
+}
 
 // Decide checks the request against acl. prefix is the path from the namespace of acl to that of the request.
 func (t Target) Decide(acl *policy.ACL, prefix string, params func() map[string]policy.Param) policy.Decision {
 	return t.decide(acl, prefix, func(acl *policy.ACL, path string) policy.Decision {
-		return acl.Decide(t.Operation, prefix+path, params)
+		return acl.Decide(t.capabilityAt(acl, prefix+path), prefix+path, params)
 	})
 }
 
 // Grants is Decide for a request whose parameters meet the constraints of acl.
 func (t Target) Grants(acl *policy.ACL, prefix string) policy.Decision {
-	return t.decide(acl, prefix, func(acl *policy.ACL, path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
+	return t.decide(acl, prefix, func(acl *policy.ACL, path string) policy.Decision {
+		return acl.Grants(t.capabilityAt(acl, prefix+path), prefix+path)
+	})
+}
+
+// CapabilityIn returns the capability that the request needs in r, which may be nil. That is the request's operation,
+// unless r has only update and the route accepts that for a new object.
+func (t Target) CapabilityIn(r *policy.Rule) engine.Operation {
+	if t.acceptsUpdate() && r != nil && !r.Allows(engine.Create) && r.Allows(engine.Update) {
+		return engine.Update
+	}
+	return t.Operation
+}
+
+// capabilityAt is CapabilityIn for a whole ACL.
+func (t Target) capabilityAt(acl *policy.ACL, path string) engine.Operation {
+	if t.acceptsUpdate() && !acl.Grants(engine.Create, path).Allowed {
+		return engine.Update
+	}
+	return t.Operation
+}
+
+func (t Target) acceptsUpdate() bool {
+	return t.Operation == engine.Create && t.Route != nil && t.Route.UpdateCreates()
 }
 
 // AllowsPlain reports whether acl allows the request without parameters and without response wrapping.

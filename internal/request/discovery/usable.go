@@ -77,7 +77,12 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 func candidates(rules []policy.Rule, mountPath string, of collection) []pattern {
 	names := map[pattern]bool{}
 	for _, a := range of.actions {
-		for _, name := range granted(rules, a.op, mountPath+a.prefix) {
+		patterns := granted(rules, a.op, mountPath+a.prefix)
+		if a.op == engine.Create { // on some routes, update creates too
+			patterns = append(patterns, granted(rules, engine.Update, mountPath+a.prefix)...)
+		}
+
+		for _, name := range patterns {
 			if !of.nested {
 				first, _, _ := strings.Cut(string(name), "/")
 				if name = pattern(first); name == "+" {

@@ -155,6 +155,9 @@ func (v *visit) resolveOperation(ctx context.Context) error {
 		return nil
 	}
 	exists, err := v.route.Exists(ctx, v.engReq)
+	if err != nil && engine.KindOf(err) == engine.Invalid && !v.route.Public && !mayWrite(v) {
+		return ErrForbidden // a validation error must reveal nothing to an unauthorized caller
+	}
 	if err != nil {
 		return err
 	}
@@ -162,6 +165,11 @@ func (v *visit) resolveOperation(ctx context.Context) error {
 		v.engReq.Operation = engine.Create
 	}
 	return nil
+}
+
+// mayWrite reports whether the caller may create or update the path.
+func mayWrite(v *visit) bool {
+	return v.checkPolicies(engine.Create) == nil || v.checkPolicies(engine.Update) == nil
 }
 
 // ErrForbidden reports a denial by policy. Its text matches Vault's exactly.
@@ -196,7 +204,7 @@ func (v *visit) authorize() error {
 
 func (v *visit) checkPolicies(op engine.Operation) error {
 	d := targetOf(v, op).Decide(v.ACL, v.Prefix, v.parameters)
-	v.decided, v.allowed, v.sudo = true, d.Allowed, d.Sudo
+	v.decided, v.allowed, v.Sudo = true, d.Allowed, d.Sudo
 	if !v.allowed {
 		return ErrForbidden
 	}

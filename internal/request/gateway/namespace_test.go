@@ -310,10 +310,9 @@ func TestNamespaceLock(t *testing.T) {
 		s.Fails(engine.Invalid, "is locked; unlock that namespace first", sub.admin, engine.Update, "team-a/sub/sys/namespaces/api-lock/unlock", `{"unlock_key":"`+key+`"}`)
 		s.Must(a.admin, engine.Update, "team-a/sys/namespaces/api-lock/unlock", `{"unlock_key":"`+key+`"}`)
 		s.Must(sub.admin, engine.Read, sub.path+"secret/data/app", "")
-		s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/lock", "")
-		s.Fails(engine.Unavailable, "locked", s.Root, engine.Read, "secret/data/app/db", "")
+		s.Fails(engine.Invalid, "root namespace", s.Root, engine.Update, "sys/namespaces/api-lock/lock", "")
+		s.Must(a.admin, engine.Update, "team-a/sys/namespaces/api-lock/lock", "")
 		s.Fails(engine.Unavailable, "locked", s.Root, engine.Read, "team-a/secret/data/app", "")
-		s.Must(s.Root, engine.Update, "sys/namespaces/api-lock/unlock", "")
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "")
 	})
 }

@@ -68,10 +68,7 @@ func describeToPlugin(v *visit, out *engine.Request) {
 
 // mayCheckExistence keeps a request from a plugin if the caller may neither create nor update its path.
 func mayCheckExistence(v *visit) bool {
-	if pluginOf(v) == nil || v.route.Public {
-		return true
-	}
-	return v.checkPolicies(engine.Create) == nil || v.checkPolicies(engine.Update) == nil
+	return pluginOf(v) == nil || v.route.Public || mayWrite(v)
 }
 
 // callPlugin sends a request to a plugin, at most once (ADR 38). One commit before the call spends a use of the token.

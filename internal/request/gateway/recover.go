@@ -83,7 +83,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	// Check the source as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a version constraint.
 	source.req.Operation, source.req.Snapshot.SourcePath, source.Wrap.TTL = engine.Update, path, 0
 	err := snapshotVisit{visit: &source}.checkAccess()
-	v.allowed, v.sudo = err == nil, v.sudo && source.sudo
+	v.allowed, v.Sudo = err == nil, v.Sudo && source.Sudo
 	return source.engReq, err
 }
 

@@ -102,7 +102,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 	}
 	// The current mount's policies were not written for its predecessor, which may have had a different owner.
 	// Likewise, a new namespace's administrator must not grant access to an old namespace of the same name.
-	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
+	if !v.Sudo || tree.ByID(v.Home.Here.ID) == nil {
 		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
 			"Access to the earlier mount's data requires sudo on the path that you requested. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
 	}

@@ -23,7 +23,7 @@ type visit struct {
 
 	unrecorded bool // rate-limited, and exempt from the audit log
 
-	decided, allowed, sudo bool // the result of the policy check
+	decided, allowed bool // the result of the policy check
 }
 
 // consumeTokenUse uses up one use of the caller's token in tx, if its uses are limited.

@@ -25,7 +25,8 @@ func (a keyring) keyRoutes() []engine.Route {
 			List: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return listResponse(oidc.ListKeys(ctx, req.Storage))
 			}},
-		{Path: "oidc/key/{name}", Help: "A key that signs tokens and rotates automatically.", Fields: fields, Answers: responses, AnyNode: true, Read: a.readKey, Write: a.writeKey, Delete: a.deleteKey},
+		{Path: "oidc/key/{name}", Help: "A key that signs tokens and rotates automatically.", Fields: fields, Answers: responses, AnyNode: true,
+			Exists: a.keyExists, VaultCreatesWith: engine.Create, Read: a.readKey, Write: a.writeKey, Delete: a.deleteKey},
 		{Path: "oidc/key/{name}/rotate", Help: "Rotate the key now.", Fields: withNameField("Name of the key.", ttlField),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: a.rotateKey},
 	}
@@ -37,6 +38,12 @@ func (a keyring) requireKey(ctx context.Context, req *engine.Request, name strin
 		err = engine.Invalidf("there is no key %q: create it at identity/oidc/key/%s", name, name)
 	}
 	return k, err
+}
+
+// keyExists is true for the default key even before it is stored, so that create cannot change it.
+func (a keyring) keyExists(ctx context.Context, req *engine.Request) (bool, error) {
+	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, req.Data.String("name"))
+	return k != nil, err
 }
 
 func (a keyring) readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -50,7 +50,8 @@ func (a *API) providerRoutes() []engine.Route {
 		{Path: "oidc/provider", Help: "List the providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
 		{Path: "oidc/provider/{name}", Help: "An OpenID provider, which signs users in to applications.", Fields: providerFields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
+			Exists:  providerExists, VaultCreatesWith: engine.Create,
+			Read: call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
 		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "OpenID discovery document of the provider.", Public: true, Fields: withNameField("Name of the provider."),
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
 		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: withNameField("Name of the provider."),
@@ -69,6 +70,12 @@ func loadProvider(ctx context.Context, v storage.View, name string) (*provider, 
 		p = &provider{AllowedClients: []string{"*"}}
 	}
 	return p, err
+}
+
+// providerExists is true for the default provider even before it is stored, so that create cannot change it.
+func providerExists(ctx context.Context, req *engine.Request) (bool, error) {
+	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
+	return p != nil, err
 }
 
 func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {

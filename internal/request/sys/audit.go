@@ -32,7 +32,7 @@ func (r auditRoutes) routes() []engine.Route {
 		{Path: headers, Help: "List the request headers that the audit log records.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: headersOf, engine.List: headersOf}, Read: call.Handle(r.listHeaders), List: call.Handle(r.listHeaders)},
 		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header.", Fields: header, Sudo: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]audit.Header{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(r.readHeader), Write: call.Handle(r.writeHeader), Delete: call.Handle(r.deleteHeader)},
+			Read:    ignoringCase("header", r.readHeader), Write: ignoringCase("header", r.writeHeader), Delete: ignoringCase("header", r.deleteHeader)},
 	}
 }
 

@@ -28,7 +28,7 @@ func (r browserRoutes) routes() []engine.Route {
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(r.listUIHeaders)},
 		{Path: "config/ui/headers/{header}", Help: "Manage a header that the web UI's pages are served with.", Fields: header, Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: uiHeader{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(r.readUIHeader), Write: call.Handle(writeUIHeader), Delete: call.Handle(deleteUIHeader)},
+			Read:    ignoringCase("header", r.readUIHeader), Write: ignoringCase("header", writeUIHeader), Delete: ignoringCase("header", deleteUIHeader)},
 	}
 }
 

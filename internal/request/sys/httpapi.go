@@ -3,6 +3,7 @@ package sys
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -189,12 +190,12 @@ func httpRoutes() []engine.Route {
 		{Path: "storage/raft/bootstrap/challenge", Help: "Request a challenge, which is the first step of joining a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("server_id")},
 		{Path: "storage/raft/bootstrap/answer", Help: "Submit the answer to a join challenge.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("answer", "server_id", "cluster_addr")},
 		{Path: "decode-token", Help: "Decode a token that was encoded with a one-time password.", Answers: engine.Answers{engine.Update: engine.Bare{Data: DecodedToken{}}}, Write: byHTTP, Fields: str("encoded_token", "otp")},
-		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore a snapshot of this cluster. On an uninitialized server, a restore needs no token, and the snapshot can be from any cluster.", Sudo: true, Read: byHTTP, Write: byHTTP,
+		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore a snapshot of this cluster. On an uninitialized server, a restore needs no token, and the snapshot can be from any cluster.", Read: byHTTP, Write: byHTTP,
 			Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored}},
-		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, even if it is from another cluster.", Sudo: true, Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
+		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, even if it is from another cluster.", Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
 	}
 	for i := range all {
-		all[i].Public = !all[i].Sudo
+		all[i].Public = !strings.HasPrefix(all[i].Path, "storage/raft/snapshot")
 	}
 	return all
 }

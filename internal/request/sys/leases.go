@@ -60,7 +60,7 @@ func (r leaseRoutes) routes() []engine.Route {
 		{Path: "leases", Help: "List leases of a type.", Sudo: true, Answers: engine.Answers{engine.Read: irrevocableLeases{}}, Read: call.Handle(listIrrevocable),
 			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "Maximum number of leases, or \"none\" for no limit."})},
 		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
-		{Path: "leases/lookup", Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
+		{Path: call.LeaseLookup, Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs, and needs sudo.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
 		{Path: "leases/lookup/{prefix...}", Help: "List the lease IDs under a prefix, including those of tokens.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
 		{Path: "leases/tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
@@ -107,14 +107,20 @@ type irrevocableCount struct {
 // leaseID returns the request's lease ID and its namespace. The namespace is nil unless it is the request's or a
 // descendant, so that other leases appear not to exist.
 func leaseID(ctx context.Context, c *call.Call, req *engine.Request) (string, *call.Place, error) {
-	id := req.Data.String("lease_id")
-	if id == "" {
-		id = req.Data.String("url_lease_id")
-	}
+	inPath := req.Data.String("url_lease_id")
+	id := cmp.Or(req.Data.String("lease_id"), inPath)
 	if id == "" {
 		return "", nil, engine.Invalidf("lease_id must be specified")
 	}
 	id = strings.Trim(strings.TrimSpace(id), "/") // an ID from a file often ends in a newline
+
+	// Policies have seen only the path. Its ID may have been trimmed, or replaced by the one in the body.
+	if route, ok := strings.CutSuffix(req.Path, "/"+inPath); ok && inPath != "" && id != strings.TrimSuffix(inPath, "/") {
+		if err := authorizeAs(c, req.Operation, route+"/"+id); err != nil {
+			return "", nil, err
+		}
+	}
+
 	p, err := c.Reach(ctx, lease.Namespace(id))
 	return id, p, err
 }

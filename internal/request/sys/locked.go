@@ -19,7 +19,7 @@ func (r lockoutRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "locked-users", Help: "List the users who are locked out after too many failed logins.", Read: call.Handle(r.listLocked), Answers: engine.Answers{engine.Read: lockedUsers{}},
 			Fields: []engine.Field{{Name: "mount_accessor", Help: "Accessor of an auth method. Only that method's users are listed."}}},
-		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Unlock a user who is locked out.", Write: call.Handle(r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
+		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Unlock a user who is locked out.", Write: ignoringCase("alias_identifier", r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "mount_accessor", Help: "Accessor of the auth method."},
 				{Name: "alias_identifier", Help: "The user's name in the auth method, such as a username or an AppRole's role_id."},

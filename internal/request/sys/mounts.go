@@ -32,7 +32,8 @@ func (r mountRoutes) routes() []engine.Route {
 	both := func(root, prefix, what string) []engine.Route {
 		return []engine.Route{
 			{Path: root, Help: "List the " + what + ".", Answers: lists, Read: call.Handle(listMounts(prefix))},
-			{Path: root + "/{path...}", Help: "Enable, read, tune or disable one of the " + what + ".", Fields: fields, Answers: one, Sudo: prefix != "", Exists: call.Handle(mountExists(prefix)),
+			{Path: root + "/{path...}", Help: "Enable, read, tune or disable one of the " + what + ".", Fields: fields, Answers: one, Sudo: prefix != "",
+				Exists: call.Handle(mountExists(prefix)), VaultCreatesWith: engine.Update,
 				Read: call.Handle(readMount(prefix)), Write: call.Handle(r.writeMount(prefix)), Delete: call.Handle(r.disable(prefix))},
 		}
 	}
@@ -210,8 +211,8 @@ func targetMountPath(prefix string, req *engine.Request) (path string, tune bool
 
 func mountExists(prefix string) func(context.Context, *call.Call, *engine.Request) (bool, error) {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (bool, error) {
-		path, _, err := targetMountPath(prefix, req)
-		return c.Routing.All()[path] != nil, err
+		path, tune, err := targetMountPath(prefix, req)
+		return tune || c.Routing.All()[path] != nil, err // tuning never creates
 	}
 }
 

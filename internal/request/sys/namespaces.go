@@ -25,13 +25,14 @@ func namespaceRoutes(leases Leases) []engine.Route {
 		return deleteNamespace(ctx, c, req, leases)
 	}
 	path := engine.Field{Name: "path", Help: "Name of a direct child of the request's namespace."}
-	force := engine.Field{Name: "force", Type: engine.Bool, Help: "When deleting, abandon the leases that cannot be revoked. Their credentials may keep working."}
+	force := engine.Field{Name: "force", Type: engine.Bool, Help: "When deleting, abandon the leases that cannot be revoked. Their credentials may keep working. This needs sudo."}
 	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
 	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token can unlock the namespace without this key."}
 	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
 	routes := []engine.Route{
 		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
-		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata, force}, AnyNode: true, Exists: call.Handle(namespaceExists),
+		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata, force}, AnyNode: true,
+			Exists: call.Handle(namespaceExists), VaultCreatesWith: engine.Update,
 			Answers: engine.Answers{engine.Read: namespaceInfo{}, engine.Update: namespaceInfo{}, engine.Patch: namespaceInfo{}, engine.Delete: engine.Maybe{Data: namespaceEnding{}}},
 			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(remove)},
 	}
@@ -214,6 +215,10 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 // deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
 // A missing namespace is not an error, so callers can retry. It gets a warning, because the caller may be in the wrong namespace.
 func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
+	if req.Data.Bool("force") && !c.Sudo { // as sys/leases/revoke-force does
+		return nil, engine.Errorf(engine.Denied, "permission denied: force abandons leases, so it needs the sudo capability on %q", c.Prefix+"sys/"+req.Path)
+	}
+
 	tree, err := c.Tree.Reload(ctx, c.Tx)
 	if err != nil {
 		return nil, err
@@ -287,6 +292,10 @@ func lockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if err != nil {
 		return nil, err
 	}
+	if n.Root() {
+		return nil, engine.Invalidf(`the root namespace cannot be locked: name the namespace to lock, as in "vault namespace lock team-a"`)
+	}
+
 	key, err := tree.Lock(ctx, c.Tx, n)
 	if err != nil {
 		return nil, err

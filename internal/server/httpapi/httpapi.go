@@ -57,10 +57,10 @@ type Handler struct {
 	open          []openPath                  // paths that the active node serves outside the gateway's routes
 }
 
-// openPath serves the paths below prefix on the active node. The body authenticates the caller. Unless the
-// path is public, the caller needs a token too.
+// openPath serves one path on the active node, or all below it if it ends in a slash. The body authenticates
+// the caller. Unless the path is public, the caller needs a token too.
 type openPath struct {
-	prefix string
+	path   string
 	serve  func(*exchange) error
 	public bool
 }
@@ -72,8 +72,9 @@ func (o *openPath) needsToken(x *exchange) bool {
 
 // matchOpenPath returns the openPath that matches x, or nil.
 func (h *Handler) matchOpenPath(x *exchange) *openPath {
-	for i := range h.open {
-		if strings.HasPrefix(x.path, h.open[i].prefix) {
+	for i, o := range h.open {
+		isBelow := strings.HasSuffix(o.path, "/") && strings.HasPrefix(x.path, o.path)
+		if x.path == o.path || isBelow {
 			return &h.open[i]
 		}
 	}
@@ -114,7 +115,7 @@ func openPaths(public Public, n *node.Node) []openPath {
 		{"sys/storage/raft/bootstrap/", serveBootstrap(n.Membership.Admission), true},
 		{"sys/generate-root", c.generateRoot, public.GenerateRoot}, {"sys/generate-root/", c.generateRoot, public.GenerateRoot},
 		{"sys/decode-token", decodeToken, true},
-		exactPath("sys/rekey-recovery-key/first", c.firstRecoveryKeys, false), // takes no key share, so it always needs a token
+		{"sys/rekey-recovery-key/first", c.firstRecoveryKeys, false}, // takes no key share, so it always needs a token
 	}
 	paths = append(paths, c.sealPaths(public)...)
 	for _, step := range []string{"init", "update", "verify"} {

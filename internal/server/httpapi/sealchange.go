@@ -10,20 +10,10 @@ import (
 // token also allows a seal change. The status always needs a token, because it includes the seals' error messages.
 func (c ceremonies) sealPaths(public Public) []openPath {
 	return []openPath{
-		exactPath("sys/seals/status", c.sealsStatus, false),
-		exactPath("sys/seals/apply", c.sealsApply, public.Rekey),
-		exactPath("sys/seals/update", c.sealsUpdate, public.Rekey),
+		{"sys/seals/status", c.sealsStatus, false},
+		{"sys/seals/apply", c.sealsApply, public.Rekey},
+		{"sys/seals/update", c.sealsUpdate, public.Rekey},
 	}
-}
-
-// exactPath returns an openPath without subpaths.
-func exactPath(path string, serve func(*exchange) error, public bool) openPath {
-	return openPath{path, func(x *exchange) error {
-		if x.path != path {
-			return engine.Errorf(engine.NotFound, "unsupported path")
-		}
-		return serve(x)
-	}, public}
 }
 
 func (c ceremonies) sealsStatus(x *exchange) error {

@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"cmp"
+	"context"
 	"net/http"
 	"strconv"
 	"time"
@@ -18,7 +20,19 @@ func (s nodeStatus) seal(w http.ResponseWriter, r *http.Request) {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
+
+	if s.rootLocked(r.Context()) {
+		s.writeSeal(w, rootLockedWarning)
+		return
+	}
 	s.writeSeal(w)
+}
+
+const rootLockedWarning = `The root namespace is locked, so requests fail. Run "vault namespace unlock" with a root token, or with -unlock-key.`
+
+func (s nodeStatus) rootLocked(ctx context.Context) bool {
+	session := cmp.Or(s.node.Session(), s.node.Reader())
+	return session != nil && session.RootLocked(ctx)
 }
 
 func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
@@ -73,12 +87,13 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 	if !st.Active {
 		_, healthy = s.node.Member().Leader()
 	}
+	locked := s.rootLocked(r.Context())
 	switch standby := !st.Active; {
 	case removed:
 		pick("removedcode", 530)
 	case !st.Initialized:
 		pick("uninitcode", http.StatusNotImplemented)
-	case st.Sealed:
+	case st.Sealed, locked: // a probe that lets a sealed node wait for its keys also lets this one wait
 		pick("sealedcode", http.StatusServiceUnavailable)
 	case standby && !healthy:
 		pick("haunhealthycode", 474)
@@ -115,6 +130,9 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 	}
 	if text := s.node.FaultWarning(); text != "" { // the code stays, or probes would cut off the reads that still work
 		out.Warnings = append(out.Warnings, text)
+	}
+	if locked {
+		out.Warnings = append(out.Warnings, rootLockedWarning)
 	}
 	writeJSON(w, code, out)
 }

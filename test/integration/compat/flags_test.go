@@ -64,7 +64,7 @@ func TestPrintedPolicySuffices(t *testing.T) {
 		step{run: asRoot + "vault operator rekey -verify -output-policy KEY", stdout: "path \"sys/rekey/verify\" {\n  capabilities = [\"read\", \"sudo\", \"create\", \"update\"]\n}\n"},
 		step{run: asRoot + "vault operator generate-root -output-policy KEY | grep ^path", stdout: "path \"sys/generate-root/update\" {\npath \"sys/generate-root/attempt\" {\n"},
 		step{run: asRoot + "vault kv delete -output-policy secret/root", stdout: "path \"secret/data/root\" {\n  capabilities = [\"delete\"]\n}\n"},
-		step{run: asRoot + "vault operator raft snapshot restore -force -output-policy f", stdout: "path \"sys/storage/raft/snapshot-force\" {\n  capabilities = [\"create\", \"update\", \"sudo\"]\n}\n"},
+		step{run: asRoot + "vault operator raft snapshot restore -force -output-policy f", stdout: "path \"sys/storage/raft/snapshot-force\" {\n  capabilities = [\"create\", \"update\"]\n}\n"},
 	))
 }
 
