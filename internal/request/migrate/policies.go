@@ -46,6 +46,12 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 	for _, err := range r.snapshot.ListKeys(ns.prefix + "sys/policy-") {
 		return cmp.Or(err, errSentinel)
 	}
+
+	creating, err := r.creatingRoutes(ns)
+	if err != nil {
+		return err
+	}
+
 	w, prefix := &batchWriter{store: r.store}, ns.prefix+"sys/policy/"
 	ns.policies.stored = map[string]bool{}
 	for key, err := range r.snapshot.ListKeys(prefix) {
@@ -63,7 +69,7 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 		case name == policy.ResponseWrapping || name == "root": // built into every server
 		case !p.Expiration.IsZero() && p.Expiration.Before(time.Now()) && name != "default":
 		default:
-			if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p) }); err != nil {
+			if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p, creating) }); err != nil {
 				return err
 			}
 		}
@@ -79,7 +85,7 @@ var errSentinel = engine.Invalidf("nothing was imported: the old server has Sent
 // importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
 // that have the policy. If this server cannot interpret a rule, it denies access to that rule's path. If it cannot interpret a path
 // or parse the policy, the policy denies everything.
-func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
+func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []creatingRoute) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
 	options := policy.Options{Slashes: p.Slashes, Wildcards: p.Wildcards}
@@ -101,6 +107,9 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	}
 	if err := r.storePolicy(ctx, tx, acl.Open(ns.id, ns.identities), name, acl.Source{Text: text, Options: options}); err != nil {
 		return err
+	}
+	if gains := describeGains(parsed.Policy, creating); gains != "" && p.Expiration.IsZero() {
+		r.report.Note(apiPath, gains)
 	}
 	if p.CASRequired {
 		r.report.AddLoss(apiPath, "imported without cas_required, which is not supported: the policy can be updated without check-and-set")
