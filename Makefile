@@ -5,7 +5,7 @@
 .NOTPARALLEL:
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-release test-rest test-extra need-root \
 	test-race test-race-api test-race-sequential test-race-extra test-integration test-faults test-harnesses test-go-install fuzz e2e vet lint lint-go lint-ui generated fmt generate \
-	bench simulation chaos lifecycle soak terraform takeover compare compare-scenarios compare-agent compare-clients plugins kubelogin cert-manager \
+	bench simulation chaos lifecycle soak terraform takeover compare compare-scenarios compare-capabilities compare-agent compare-clients plugins kubelogin cert-manager \
 	image package vulncheck bump need-tag release publish clean
 
 # build/version explains the format. Unless you set VERSION, images also get the tag that the charts in this checkout name.
@@ -256,12 +256,15 @@ takeover: ## migrate a real Vault cluster to Strongroom while clients use it; ne
 compare: ## send the same requests and commands to Strongroom and Vault, and print the differences; VAULT=FILE selects the binary
 	@$(MAKE) --no-print-directory --keep-going $(addprefix compare-,$(COMPARISONS))
 
-COMPARISONS = $(if $(RUN),$(or $(filter agent clients,$(RUN)),scenarios),scenarios agent clients)
+COMPARISONS = $(if $(RUN),$(or $(filter capabilities agent clients,$(RUN)),scenarios),scenarios capabilities agent clients)
 WITH_VAULT  = vault="$(or $(abspath $(VAULT)),$$(go run ./test/quick/compare/install))" && \
 	COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"
 
 compare-scenarios:
 	@$(WITH_VAULT) go test -C test/quick/compare $(ALL_TAGS) -timeout 60m -run '^Test(Compare$(if $(RECORD),|RecordReleases))$$/$(if $(RUN),^($(RUN))$$)'
+
+compare-capabilities:
+	@$(WITH_VAULT) go test -C test/quick/compare $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'
 
 compare-agent:
 	@$(WITH_VAULT) go test -C test/quick/compare/agent -timeout 30m
