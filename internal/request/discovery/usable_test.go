@@ -22,7 +22,7 @@ func TestUsable(t *testing.T) {
 		{"", "sec* read", "secret/*: read"},
 		{"", "pki/issue/web update|pki/sign/web read", "pki/roles/web: issue a certificate"},
 		{"", `pki/sign/+ update; required_parameters = ["ttl"]`, "pki/roles/*: sign a CSR"},
-		{"", "transit/+/k1 update|transit/decrypt/k1 deny|transit/sign/* deny", "transit/keys/k1: encrypt, rewrap, verify, compute an HMAC"},
+		{"", "transit/+/k1 update|transit/decrypt/k1 deny|transit/sign/* deny", "transit/keys/k1: encrypt, rewrap, verify, compute an HMAC, create"},
 		{"", "transit/datakey/wrapped/k1 update", "transit/keys/k1: generate a wrapped data key"},
 		{"", "+/issue/web update|pki/* deny", "old/issue/web: update"},
 		{"", "pki/roles/app-* create", "pki/roles/app-*: create"},
