@@ -44,6 +44,8 @@ export const haStatus = queryOptions({
 })
 
 export type Capability = SysGrantedHere['capabilities'][number]
+/** What a request needs. Some routes create an object with either capability. */
+export type Need = Capability | 'create or update'
 
 type Granted = Record<string, Capability[]>
 
@@ -85,12 +87,14 @@ export const capabilities = (paths: string[]) =>
   })
 
 /** Whether the caller may do `what` at `path`: false until that is known. */
-export function useMay(path: string, ...what: Capability[]): boolean {
+export function useMay(path: string, ...what: Need[]): boolean {
   const { data } = useQuery({ ...capabilities([path]), enabled: path !== '' })
   return allows(data?.[path], ...what)
 }
 
-export const allows = (have: Capability[] | undefined, ...what: Capability[]) => !!have && (have.includes('root') || what.every((w) => have.includes(w)))
+const meets = (have: Capability[], need: Need) => (need === 'create or update' ? have.includes('create') || have.includes('update') : have.includes(need))
+
+export const allows = (have: Capability[] | undefined, ...what: Need[]) => !!have && (have.includes('root') || what.every((w) => meets(have, w)))
 
 export function useSession() {
   return useSyncExternalStore(session.subscribe, session.now)

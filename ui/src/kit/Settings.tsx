@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 import { writeFields } from '../api/client'
 import { isForbidden } from '../api/errors'
-import { allows, type Capability, capabilities, useNamespace } from '../api/queries'
+import { allows, capabilities, type Need, useNamespace } from '../api/queries'
 import { reread } from '../api/records'
 import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
 import { covers, usable } from '../api/usable'
@@ -13,7 +13,7 @@ import { vaultCommand } from './shell'
 import { useEdits } from './useEdits'
 
 /** Shows `children` to those who may do `what` at `path`; to others what they lack to do it (`to`: "create a root"), and `below` that. */
-export function Allowed({ path, what, to, below, children }: { path: string; what: Capability; to: string; below?: ReactNode; children: ReactNode }) {
+export function Allowed({ path, what, to, below, children }: { path: string; what: Need; to: string; below?: ReactNode; children: ReactNode }) {
   const found = useQuery({ ...capabilities([path]), select: (c) => c[path] ?? [] })
   return (
     <Loaded of={found}>
@@ -32,10 +32,11 @@ export function Allowed({ path, what, to, below, children }: { path: string; wha
 }
 
 /** What a token may not do, what it lacks for that, and what to do about it. */
-function Lacks({ to, what, path }: { to: string; what: Capability; path: string }) {
+function Lacks({ to, what, path }: { to: string; what: Need; path: string }) {
   return (
     <Note>
-      Your token may {to}. This requires “{what}” at <code className="break">{path}</code>. Ask an administrator for access, or sign in with another token.
+      Your token may {to}. This requires “{what.replace(' or ', '” or “')}” at <code className="break">{path}</code>. Ask an administrator for access, or sign
+      in with another token.
     </Note>
   )
 }
@@ -98,7 +99,7 @@ interface Of extends FormLayout {
   one: string // what it is called: "role"
   under: string // where such are written: "pki/roles/"
   name: string // '' for a new one
-  createNeeds?: Capability // 'update' if the route does not tell creating from updating
+  createNeeds?: Need // 'update' if the route does not tell creating from updating
   replaces: boolean // whether a write resets the fields that it omits
   saved: (name: string, isNew: boolean) => Promise<unknown>
 }
@@ -117,7 +118,7 @@ export function Settings({
     </div>
   )
   const maybe = (
-    <Allowed path={`${under}new`} what="create" to={`not create a ${one} unless a policy allows the name that you choose`}>
+    <Allowed path={`${under}new`} what={of.createNeeds ?? 'create'} to={`not create a ${one} unless a policy allows the name that you choose`}>
       {null}
     </Allowed>
   )

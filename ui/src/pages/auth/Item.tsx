@@ -88,7 +88,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const stored = now ?? { role_type: mount?.type }
   const { values } = edits.of(schema, stored).props
   const form = edits.of({ ...schema, required: schema.required?.filter((field) => !isOptional(field, values)) }, stored)
-  const may = allows(caps, name ? 'update' : 'create')
+  const may = allows(caps, name ? 'update' : (items.createNeeds ?? 'create'))
   const changed = () => client.invalidateQueries({ queryKey: ['auth'] })
   const save = async (guard: Guard) => {
     const record = { kind: items.one, under: `${base}/`, name: name ?? called.trim(), isNew: !name }

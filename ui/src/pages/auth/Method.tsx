@@ -81,7 +81,7 @@ function Shown({ at }: { at: string }) {
 function List({ at, type, items }: { at: string; type: string; items: Items }) {
   const path = `auth/${at}/${items.path}`
   const { data, error, refetch } = useQuery(itemNames(path))
-  const mayCreate = useMayCreate(`auth/${at}/`, items.path)
+  const mayCreate = useMayCreate(`auth/${at}/`, items.path, items.createNeeds)
   const create = mayCreate && (
     <Link className="button primary small" to="/auth/$mount/$of/create" params={{ mount: at, of: items.path }} data-create>
       <Icon name="plus" />

@@ -15,7 +15,7 @@ export default function Methods() {
   const client = useQueryClient()
   const found = useQuery(mounts)
   const [ask, setAsk] = useState<Ask>()
-  const mayEnable = useMay('sys/auth/new', 'update', 'sudo')
+  const mayEnable = useMay('sys/auth/new', 'create or update', 'sudo')
   const mayTune = useMay('sys/auth/any/tune', 'update', 'sudo')
   const mayDisable = useMay('sys/auth/any', 'delete', 'sudo')
   const changed = () => mountsChanged(client)

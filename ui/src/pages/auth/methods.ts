@@ -1,7 +1,7 @@
 import { queryOptions, useQuery } from '@tanstack/react-query'
 import { list, readFields } from '../../api/client'
 import { isMissing } from '../../api/errors'
-import { mounts } from '../../api/queries'
+import { mounts, type Need } from '../../api/queries'
 import { isAbsent } from '../../api/records'
 import type { Hints } from '../../api/schema'
 
@@ -14,6 +14,7 @@ export interface Items {
   first: string[]
   /** What a new one cannot do without. */
   needs?: string[]
+  createNeeds?: Need
   deleted?: string
   /** The hint of the name field. */
   nameHint?: string
@@ -94,6 +95,7 @@ export const kinds: Record<string, Kind> = {
     items: [
       {
         path: 'groups',
+        createNeeds: 'create or update',
         param: '{name}',
         one: 'group',
         many: 'groups',
@@ -102,6 +104,7 @@ export const kinds: Record<string, Kind> = {
       },
       {
         path: 'users',
+        createNeeds: 'create or update',
         param: '{username}',
         one: 'user',
         many: 'users',
@@ -131,6 +134,7 @@ export const kinds: Record<string, Kind> = {
     items: [
       {
         path: 'certs',
+        createNeeds: 'create or update',
         param: '{name}',
         one: 'certificate',
         many: 'certificates',

@@ -13,7 +13,7 @@ export function KubernetesLogin({ mount, enabled }: { mount: string; enabled: bo
   const act = useAct()
   const [open, setOpen] = useState(false)
   const path = `auth/${mount}/config`
-  const mayEnable = useMay(mount && `sys/auth/${mount}`, 'update', 'sudo')
+  const mayEnable = useMay(mount && `sys/auth/${mount}`, 'create or update', 'sudo')
   const config = useQuery({ ...settings(path), enabled: useMay(enabled ? path : '', 'read') })
   const setUp = async () => {
     if (!enabled) await write(`sys/auth/${mount}`, { type: 'kubernetes' })

@@ -2,7 +2,7 @@ import { queryOptions } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import { list, readFields } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
-import type { Capability } from '../../api/queries'
+import type { Need } from '../../api/queries'
 import type { Fields } from '../../api/records'
 
 // Shared by the pages that manage named records: databases, Kubernetes, LDAP, SSH, TOTP and the OIDC provider.
@@ -19,7 +19,7 @@ export interface Collection {
   /** A write resets the fields that it omits. */
   replaces?: boolean
   /** The capability that creates one: "update" if the route does not tell creating from updating. */
-  createNeeds?: Capability
+  createNeeds?: Need
   /** The name of a record that always exists, and cannot be deleted. */
   builtIn?: string
   /** Where their pages are, if not below the mount's. */

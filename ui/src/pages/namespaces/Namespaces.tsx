@@ -31,7 +31,7 @@ export default function Namespaces() {
   const [name, setName] = useState('')
   const [metadata, setMetadata] = useState('')
   const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that delay a deletion
-  const mayCreate = useMay('sys/namespaces/new', 'create')
+  const mayCreate = useMay('sys/namespaces/new', 'create or update')
   const mayDelete = useMay('sys/namespaces/any', 'delete')
   const changed = () => client.invalidateQueries({ queryKey: ['namespaces'] })
   const navigate = useNavigate()

@@ -26,7 +26,7 @@ export const providers = collection('provider', {
   many: 'Providers',
   about: 'A provider defines an issuer URL, the allowed clients and the supported scopes.',
   deleted: 'Nobody can sign in to the applications that use this provider’s issuer URL. The provider’s access tokens stop working.',
-  createNeeds: 'update',
+  createNeeds: 'create or update',
   builtIn: 'default',
 })
 
@@ -47,7 +47,7 @@ export const keys = collection('key', {
   many: 'Keys',
   about: 'A key signs ID tokens, and is rotated automatically.',
   deleted: 'The private keys are lost, and the tokens that they signed can no longer be verified. You cannot delete a key while a client or role uses it.',
-  createNeeds: 'update',
+  createNeeds: 'create or update',
   builtIn: 'default',
 })
 

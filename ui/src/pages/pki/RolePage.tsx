@@ -16,6 +16,7 @@ export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
+  createNeeds: 'create or update',
   about: 'A role limits the names that a certificate may contain, and sets the certificate’s lifetime.',
   deleted: 'Certificates issued with this role stay valid until they expire or are revoked.',
 }

@@ -26,6 +26,7 @@ export function RoleSettings({ mount, name }: { mount: string; name: string }) {
       one="role"
       under={`${mount}roles/`}
       name={name}
+      createNeeds="create or update"
       replaces
       first={[
         'allowed_domains',

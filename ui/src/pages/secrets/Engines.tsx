@@ -20,7 +20,7 @@ export default function Engines() {
   const client = useQueryClient()
   const [ask, setAsk] = useState<{ what: 'tune' | 'disable'; path: string }>()
   const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that a disabled engine has left
-  const mayEnable = useMay('sys/mounts/new', 'update')
+  const mayEnable = useMay('sys/mounts/new', 'create or update')
   const mayListStale = useMayListStale()
   const mayTune = useMay('sys/mounts/any/tune', 'read', 'update')
   const mayDisable = useMay('sys/mounts/any', 'delete')

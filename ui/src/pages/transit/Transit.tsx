@@ -21,7 +21,7 @@ export default function Transit({ mount }: { mount: string }) {
 function Keys({ mount }: { mount: string }) {
   const found = useQuery(keys(mount))
   const [creating, create] = useState(false)
-  const mayCreate = useMayCreate(mount, 'keys')
+  const mayCreate = useMayCreate(mount, 'keys', 'create or update')
   const empty = (
     <Empty icon="key" title="No keys yet">
       <p>Applications use keys to encrypt, decrypt, sign and verify data.</p>

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { DiscoveryItem as Item, DiscoveryUsableItem as UsableItem } from '../../api/generated'
-import { type Capability, useMay } from '../../api/queries'
+import { type Need, useMay } from '../../api/queries'
 import { usable } from '../../api/usable'
 
 export type { Item, UsableItem }
@@ -13,10 +13,10 @@ export function useUsable(mount: string, collection: string) {
 }
 
 /** Whether the token may create a record with some name. Its rules may allow only certain names. */
-export function useMayCreate(mount: string, collection: string, needs: Capability = 'create') {
+export function useMayCreate(mount: string, collection: string, needs: Need = 'create') {
   const anyName = useMay(`${mount}${collection}/new`, needs)
   const items = useUsable(mount, collection)
-  return anyName || (needs === 'create' && !!items?.some((item) => item.actions.includes('create')))
+  return anyName || (needs !== 'update' && !!items?.some((item) => item.actions.includes('create')))
 }
 
 /** The page of an item. For a pattern, it is the page that lists the matches or asks for a name. */
