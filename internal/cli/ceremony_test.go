@@ -39,3 +39,19 @@ func TestCeremonyCommands(t *testing.T) {
 			stdout: "Success! The new keys are verified and have replaced the old ones.\n"},
 	})
 }
+
+func TestSharesNeverMoveToAStrangersAttempt(t *testing.T) {
+	const public = "mine" + publicNonceSuffix
+
+	for _, c := range []struct{ shown, saved, want string }{
+		{public, "mine-secret", "mine-secret"},
+		{"", "mine-secret", "mine-secret"},
+		{public, "", public},
+		{"with-a-token", "mine-secret", "with-a-token"},
+		{"theirs" + publicNonceSuffix, "mine-secret", ""},
+	} {
+		if got, err := chooseRootNonce(c.shown, c.saved); got != c.want {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}

@@ -46,7 +46,7 @@ If you hold enough keys yourself, send them in one request, which no other clien
 			f.StringVar(&g.encoded, "decode", "", "Encoded root `token` to decode with the password in -otp. \"-\" reads the token from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
 			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use this flag instead of -otp.")
-			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command gets the nonce from the server.")
+			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. The default is the one that -init saved, or the server's.")
 			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()
@@ -67,6 +67,7 @@ func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) err
 		if err := sys.GenerateRootCancelWithContext(ctx); err != nil {
 			return apiError("Error canceling the attempt", err)
 		}
+		removeRootNonce(c)
 		c.println("Success! No root token is being generated now.")
 		return nil
 	case g.status:
@@ -155,9 +156,9 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		if !st.Started {
 			return usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
 		}
-		nonce = completeRootNonce(c, st.Nonce)
-		if nonce == "" {
-			return usagef("Pass the -nonce that -init printed, because several attempts are in progress. If you hold enough keys yourself, use -all-keys.")
+		nonce, err = chooseRootNonce(st.Nonce, savedRootNonce(c))
+		if err != nil {
+			return err
 		}
 		if c.isTable() {
 			c.complain("", "Operation nonce: "+nonce)
@@ -167,12 +168,16 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 	if err != nil {
 		return err
 	}
+
+	expectsToken := st.Nonce != "" && st.Progress == st.Required-1
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
 		return apiError("Error submitting the key", err)
 	}
 
 	if st.Complete {
 		removeRootNonce(c)
+	} else if expectsToken {
+		c.complain("", "One of the keys is wrong, so the server discarded those entered without the starter's -nonce. If yours is wrong, start again with -init.")
 	}
 	return printRoot(c, st)
 }
@@ -198,12 +203,13 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 		return apiError("Error submitting the keys", err)
 	}
 
-	otp := st.OTP
+	otp, nonce := st.OTP, st.Nonce
 	for _, key := range keys { // an earlier release, or Vault, has only started an attempt
 		if st.Complete {
 			break
 		}
-		if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, key, st.Nonce); err != nil {
+		if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, key, nonce); err != nil {
+			c.complain("", "The attempt is still in progress. Enter the keys one by one with -nonce="+nonce+", and decode the token with -otp="+otp)
 			return apiError("Error submitting the keys", err)
 		}
 	}

@@ -1,16 +1,24 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/atomicfile"
 )
 
-// rootNonceFile, in the home directory, has the nonce of the last "generate-root -init". The server shows only part of
-// it to a client without a token. The file only saves typing -nonce, so its errors are ignored.
-const rootNonceFile = ".vault-root-nonce"
+const (
+	// rootNonceFile, in the home directory, has the nonce of the last "generate-root -init". The server shows only part of
+	// it to a client without a token. The file only saves typing -nonce, so its errors are ignored.
+	rootNonceFile = ".vault-root-nonce"
+	// rootNonceTTL expires the file of an attempt that was finished on another machine.
+	rootNonceTTL = 24 * time.Hour
+	// publicNonceSuffix replaces the secret part of a nonce.
+	publicNonceSuffix = "-000000000000"
+)
 
 func saveRootNonce(c *call, nonce string) {
 	if home, err := c.homeDir(); err == nil {
@@ -18,22 +26,38 @@ func saveRootNonce(c *call, nonce string) {
 	}
 }
 
-// completeRootNonce returns the saved nonce, unless the server's status shows that of another attempt.
-func completeRootNonce(c *call, shown string) string {
+func savedRootNonce(c *call) string {
 	home, err := c.homeDir()
 	if err != nil {
-		return shown
+		return ""
 	}
 
-	saved, _ := os.ReadFile(filepath.Join(home, rootNonceFile))
-	if strings.HasPrefix(string(saved), strings.TrimRight(shown, "0")) {
-		return string(saved)
+	path := filepath.Join(home, rootNonceFile)
+	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > rootNonceTTL {
+		return ""
 	}
-	return shown
+	nonce, _ := os.ReadFile(path)
+	return string(nonce)
 }
 
 func removeRootNonce(c *call) {
 	if home, err := c.homeDir(); err == nil {
 		_ = os.Remove(filepath.Join(home, rootNonceFile))
 	}
+}
+
+// chooseRootNonce returns the nonce for a share, from the server's status and the saved one. Either may be empty.
+func chooseRootNonce(shown, saved string) (string, error) {
+	const advice = "Pass the -nonce that -init printed, because %s. If you hold enough keys yourself, use -all-keys."
+	prefix, isPublic := strings.CutSuffix(shown, publicNonceSuffix)
+
+	switch {
+	case shown == "" && saved == "":
+		return "", usagef(advice, "several attempts are in progress")
+	case !isPublic || saved == "":
+		return cmp.Or(shown, saved), nil
+	case !strings.HasPrefix(saved, prefix):
+		return "", usagef(advice, "the attempt in progress is not the one that you started")
+	}
+	return saved, nil
 }
