@@ -100,7 +100,7 @@ func (c *Client) RelabelPod(ctx context.Context, namespace, name, label, from, t
 	path := "/metadata/labels/" + label
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: jsonPatch,
 		body: []operation{{"test", path, from}, {"replace", path, to}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}
+		role: labelRole}
 	err := c.ask(ctx, q, &struct{}{})
 	if refused, ok := errors.AsType[*StatusError](err); ok && (refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusNotFound) {
 		return nil
@@ -119,7 +119,7 @@ func (c *Client) LabelPod(ctx context.Context, namespace, name string, labels ma
 	}
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: mergePatch,
 		body: pod{metadata{labels}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}
+		role: labelRole}
 	var got pod
 	if err := c.ask(ctx, q, &got); err != nil {
 		return err
@@ -131,3 +131,6 @@ func (c *Client) LabelPod(ctx context.Context, namespace, name string, labels ma
 	}
 	return nil
 }
+
+const labelRole = "in the pod's namespace, give this server's service account a Role with the verbs get and patch on pods. " +
+	"With the chart's recommended=true, upgrade to Kubernetes 1.30 instead, which can limit that right to labels"

@@ -40,7 +40,7 @@ func (c *Client) StatefulSetOf(ctx context.Context, namespace, pod string) (Stat
 	}
 	base := "/namespaces/" + url.PathEscape(namespace)
 	err := c.ask(ctx, question{method: http.MethodGet, path: "/api/v1" + base + "/pods/" + url.PathEscape(pod), limit: maxObject, what: "get the pod " + namespace + "/" + pod,
-		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}, &p)
+		role: "in the pod's namespace, give this server's service account a Role with the verb get on pods"}, &p)
 	if err == nil && p.Kind != "Pod" {
 		err = ErrNotKube
 	}
