@@ -36,6 +36,9 @@ func declined(text string, cause error) error {
 	if _, ok := ldapconn.ResultCode(cause); !ok {
 		text = "the LDAP server closed the connection or exceeded request_timeout: check the LDAP server's health, and try again"
 	}
+	if ldapconn.IsTooComplex(cause) {
+		text = "the LDAP server's response needs too much memory: narrow userfilter or groupfilter"
+	}
 	return upstream(text, cause)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strings"
 )
 
 // The library copies a BER element's content into each of its ancestors, and allocates about elementCost bytes besides.
@@ -29,6 +30,11 @@ var (
 	errMalformed  = errors.New("the response is not valid LDAP: check the scheme and port in url")
 	errTooComplex = errors.New("the directory's response needs too much memory: narrow the search filters")
 )
+
+// IsTooComplex reports whether a response exceeded the limits. The library keeps only the text of a read error.
+func IsTooComplex(err error) bool {
+	return err != nil && strings.Contains(err.Error(), errTooComplex.Error())
+}
 
 // checkedConn passes on only messages that the library can decode in bounded memory. It never reads past a message's end.
 type checkedConn struct {

@@ -185,7 +185,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	}
 	signer, ok := parsed.(crypto.Signer)
 	if err != nil || !ok {
-		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key in ssh-keygen's format")
+		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key in ssh-keygen's format, of at most 16,384 bits")
 	}
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }

@@ -231,11 +231,18 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 		return nil
 	}
 	defer clear(material)
+
+	if len(material) > maxImportedKey {
+		return engine.Invalidf("the key material is too large for any supported key type: import an RSA key of at most 4096 bits")
+	}
 	if v.private, err = parsePrivate(material); err != nil {
 		return engine.Invalidf("the key material must be a private key in PKCS #8 DER format")
 	}
 	return nil
 }
+
+// maxImportedKey is in bytes. The time to parse an RSA key grows with the cube of its size.
+const maxImportedKey = 8 << 10
 
 func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data

@@ -119,6 +119,7 @@ func TestImportErrors(t *testing.T) {
 		{"PUT keys/k/import", with("ciphertext", good, "hash_function", "MD5"), "unsupported hash function"},
 		{"PUT keys/k/import", with("ciphertext", good, "type", "aes128-gcm96"), "does not match the key type aes128-gcm96"},
 		{"PUT keys/k/import", with("ciphertext", good, "type", "rsa-2048"), "PKCS #8"},
+		{"PUT keys/k/import", with("ciphertext", wrapped(t, m, sha256.New, random(15<<10)), "type", "rsa-2048"), "too large"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "does not match the key type ecdsa-p384"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "does not match the key type ed25519"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "does not support derivation"},

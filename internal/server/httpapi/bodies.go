@@ -74,7 +74,8 @@ func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release 
 	}
 
 	share, _ := b.tenants.LoadOrStore(from.tenant, newPlaces(b.known.size/2))
-	releaseShare, err := share.(places).reserve(ctx, size)
+	own := share.(places)
+	releaseShare, err := own.reserve(ctx, min(size, own.size*3/4)) // a body of unknown length must leave room for small ones
 	if err != nil {
 		return nil, err
 	}

@@ -65,7 +65,7 @@ func TestTenantLeavesMemoryForOtherBodies(t *testing.T) {
 		if _, err := read("a", 16<<20); err == nil {
 			t.Error("the tenant got the rest of the budget")
 		}
-		for _, other := range []string{"", "b"} {
+		for _, other := range []string{"", "a", "b"} {
 			if _, err := read(other, 1<<20); err != nil {
 				t.Errorf("namespace %q: %v", other, err)
 			}
