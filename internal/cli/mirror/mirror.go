@@ -36,6 +36,7 @@ type Config struct {
 // Mirror copies data from one server to another, and tracks the progress.
 type Mirror struct {
 	Config
+	gains gainCheck // only a full sync uses it
 
 	mu       sync.Mutex
 	report   *takeover.Report
@@ -110,9 +111,13 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
 		return nil, fmt.Errorf("cannot look up the token on the old server: %w", err)
 	}
+
+	m.gains = gainCheck{}
 	if err := m.syncNamespace(ctx, "", newRestrictions()); err != nil {
 		return nil, err
 	}
+	m.gains.report(m)
+
 	m.reportLoss("auth/token/", "tokens and leases cannot be read from the old server; clients must log in again")
 	slices.SortFunc(m.report.Mounts, func(a, b takeover.Mount) int { return strings.Compare(a.Path, b.Path) })
 	return m.report, nil

@@ -45,6 +45,8 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 				namespaceCopy: r, path: table.class + name, mountType: strings.TrimPrefix(asString(entry["type"]), "ns_"),
 				accessor: asString(entry["accessor"]), v2: asString(asMap(entry["options"])["version"]) == "2",
 			}
+			r.gains.mounts = append(r.gains.mounts, m)
+
 			apiPath := table.at + "/" + strings.Trim(name, "/")
 			switch {
 			case entry == nil:

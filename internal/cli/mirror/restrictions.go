@@ -131,6 +131,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last sync's report is printed, so repeat this alert in every sync
 		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
+	r.gains.addPolicy(r.path, strings.TrimPrefix(apiPath, "sys/policies/acl/"), rules)
 	r.countObject("policies")
 	return true, nil
 }

@@ -50,10 +50,9 @@ type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store                 // receives the writes: staging, or Config.Store if staging is nil
-	staging  *stage.Store                  // nil if Config.Scratch is nil
-	prepared map[string]*mount.Mounted     // engines cached for importing leases and tokens, by mount UUID
-	creating map[mountKind][]creatingRoute // the cache of creatingRoutesOf
+	store    storage.Store             // receives the writes: staging, or Config.Store if staging is nil
+	staging  *stage.Store              // nil if Config.Scratch is nil
+	prepared map[string]*mount.Mounted // engines cached for importing leases and tokens, by mount UUID
 }
 
 // Run imports an unsealed snapshot. If it fails and c.Scratch is set, nothing is imported.

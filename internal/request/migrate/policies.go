@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/password"
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/gainedrights"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -47,11 +48,7 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 		return cmp.Or(err, errSentinel)
 	}
 
-	creating, err := r.creatingRoutes(ns)
-	if err != nil {
-		return err
-	}
-
+	creating := r.creatingRoutes(ns)
 	w, prefix := &batchWriter{store: r.store}, ns.prefix+"sys/policy/"
 	ns.policies.stored = map[string]bool{}
 	for key, err := range r.snapshot.ListKeys(prefix) {
@@ -82,10 +79,25 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
+// creatingRoutes returns those of ns and its descendants.
+func (r *importRun) creatingRoutes(ns *oldNamespace) (all []gainedrights.Route) {
+	for _, other := range r.namespaces {
+		below, ok := strings.CutPrefix(other.path, ns.path)
+		if !ok {
+			continue
+		}
+
+		for _, e := range other.table.Entries {
+			all = append(all, gainedrights.Routes(below, e.Path, e.Type)...)
+		}
+	}
+	return all
+}
+
 // importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
 // that have the policy. If this server cannot interpret a rule, it denies access to that rule's path. If it cannot interpret a path
 // or parse the policy, the policy denies everything.
-func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []creatingRoute) error {
+func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []gainedrights.Route) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
 	options := policy.Options{Slashes: p.Slashes, Wildcards: p.Wildcards}
@@ -108,7 +120,7 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	if err := r.storePolicy(ctx, tx, acl.Open(ns.id, ns.identities), name, acl.Source{Text: text, Options: options}); err != nil {
 		return err
 	}
-	if gains := describeGains(parsed.Policy, creating); gains != "" && p.Expiration.IsZero() {
+	if gains := gainedrights.Describe(name, text, creating); gains != "" && p.Expiration.IsZero() {
 		r.report.Note(apiPath, gains)
 	}
 	if p.CASRequired {

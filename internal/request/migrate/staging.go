@@ -27,8 +27,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	if err := handleLeftovers(ctx, c.Store, dest, o.DryRun); err != nil {
 		return nil, err
 	}
-	r := &importRun{Config: c, source: &source{dest: dest, report: takeover.NewReport(o.DryRun)}, options: o, store: c.Store,
-		prepared: map[string]*mount.Mounted{}, creating: map[mountKind][]creatingRoute{}}
+	r := &importRun{Config: c, source: &source{dest: dest, report: takeover.NewReport(o.DryRun)}, options: o, store: c.Store, prepared: map[string]*mount.Mounted{}}
 	if c.Scratch != nil {
 		r.staging = stage.New(c.Store, c.Scratch)
 		r.store = r.staging

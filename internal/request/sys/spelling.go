@@ -10,7 +10,7 @@ import (
 )
 
 // ignoringCase wraps a handler that ignores case and outer spaces in param, the last parameter of its path.
-// It applies the caller's rules for every spelling of that name. Unlike engine.Name, it needs no rule in lower case,
+// It applies the capabilities, but not the constraints, of every spelling of that name. Unlike engine.Name, it needs no rule in lower case,
 // so a policy may name a header as "X-Request-Id".
 func ignoringCase(param string, handler call.Handler) engine.Handler {
 	return call.Handle(func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -168,3 +168,14 @@ func TestMirrorWithholds(t *testing.T) {
 		withheld("auth/cert/certs/app")
 	}
 }
+
+func TestMirrorReportsGainedRights(t *testing.T) {
+	t.Parallel()
+	v := startRecordedVault(t)
+	v.responses["sys/policies/acl/templated"]["policy"] = `path "+/keys/*" { capabilities = ["create"] }`
+
+	notes := fmt.Sprint(v.copyOnce(t).Notes)
+	if !strings.Contains(notes, "templated gains a right") || !strings.Contains(notes, "transit/keys/") {
+		t.Errorf("the notes are %s", notes)
+	}
+}

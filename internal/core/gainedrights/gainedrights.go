@@ -1,4 +1,5 @@
-package migrate
+// Package gainedrights finds the imported policies that allow more here than in Vault.
+package gainedrights
 
 import (
 	"fmt"
@@ -7,83 +8,51 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
 // listedGains is how many paths the report names for one policy.
 const listedGains = 10
 
-// A creatingRoute creates an object with either create or update, where Vault accepts only one of them.
-type creatingRoute struct {
+// A Route creates an object with either create or update, where Vault accepts only one of them.
+type Route struct {
 	folder string           // the path before the object's name
 	nested bool             // the name may have slashes
 	gains  engine.Operation // the capability that Vault does not accept
 	sudo   bool
 }
 
-// creatingRoutes returns those of ns and its descendants, with folders as the policies of ns name them.
-func (r *importRun) creatingRoutes(ns *oldNamespace) (all []creatingRoute, _ error) {
-	for _, other := range r.namespaces {
-		below, ok := strings.CutPrefix(other.path, ns.path)
-		if !ok {
-			continue
-		}
-
-		for _, e := range other.table.Entries {
-			routes, err := r.creatingRoutesOf(e)
-			if err != nil {
-				return nil, fmt.Errorf("list the routes of %s%s: %w", other.path, e.Path, err)
-			}
-			for _, route := range routes {
-				route.folder = below + e.Path + route.folder
-				all = append(all, route)
-			}
-		}
-	}
-	return all, nil
+// byType has the routes that set engine.Route.VaultCreatesWith, for clients that have no engines. A test of the server compares them.
+var byType = map[string][]Route{
+	"system": {
+		{folder: "mounts/", nested: true, gains: engine.Create},
+		{folder: "auth/", nested: true, gains: engine.Create, sudo: true},
+		{folder: "namespaces/", gains: engine.Create},
+	},
+	"identity":  {{folder: "oidc/key/", gains: engine.Update}, {folder: "oidc/provider/", gains: engine.Update}},
+	"pki":       {{folder: "roles/", gains: engine.Create}},
+	"transit":   {{folder: "keys/", gains: engine.Create}},
+	"auth/cert": {{folder: "certs/", gains: engine.Create}},
+	"auth/ldap": {{folder: "users/", nested: true, gains: engine.Create}, {folder: "groups/", nested: true, gains: engine.Create}},
 }
 
-// creatingRoutesOf returns those of a mount, with folders relative to it.
-func (r *importRun) creatingRoutesOf(e mount.Entry) (routes []creatingRoute, _ error) {
-	kind, ok := r.Mounts.Type(e.Type, e.Auth())
-	if !ok || e.Plugin != nil { // a plugin tells create from update itself, as in Vault
-		return nil, nil
+// Routes returns the routes of a mount. namespace is the path from a policy's namespace to the mount's.
+func Routes(namespace, mountPath, mountType string) []Route {
+	mountType = strings.TrimPrefix(mountType, "ns_")
+	if strings.HasPrefix(mountPath, "auth/") {
+		mountType = "auth/" + mountType
 	}
 
-	key := mountKind{e.Type, e.Auth()}
-	if cached, ok := r.creating[key]; ok {
-		return cached, nil
+	routes := slices.Clone(byType[mountType])
+	for i := range routes {
+		routes[i].folder = namespace + mountPath + routes[i].folder
 	}
-
-	eng, err := kind.Factory(engine.Env{Mount: r.Mounts.Describe(e), Logger: r.Logger})
-	if err != nil {
-		return nil, err
-	}
-
-	for _, route := range eng.Routes() {
-		if !route.UpdateCreates() {
-			continue
-		}
-
-		gains := engine.Create
-		if route.VaultCreatesWith == engine.Create {
-			gains = engine.Update
-		}
-		folder, name, _ := strings.Cut(route.Path, "{")
-		routes = append(routes, creatingRoute{folder: folder, nested: strings.HasSuffix(name, "...}"), gains: gains, sudo: route.Sudo})
-	}
-	r.creating[key] = routes
-	return routes, nil
+	return routes
 }
 
-type mountKind struct {
-	name string
-	auth bool
-}
-
-// describeGains says where p allows creating objects that it did not allow in Vault, or returns "".
-func describeGains(p *policy.Policy, routes []creatingRoute) string {
+// Describe says where a policy allows creating objects that it did not allow in Vault, or returns "".
+func Describe(name, text string, routes []Route) string {
+	p := policy.Salvage(name, text).Policy
 	acl := policy.Compile(p)
 	gains := map[string]bool{}
 	for _, rule := range p.Rules {
@@ -107,11 +76,13 @@ func describeGains(p *policy.Policy, routes []creatingRoute) string {
 	if more := len(list) - listedGains; more > 0 {
 		list = append(list[:listedGains], fmt.Sprintf("and %d more", more))
 	}
-	return "the policy gains a right: unlike on the old server, it allows creating objects below " + strings.Join(list, ", ") +
+
+	// The name keeps a report from folding the lines of several policies into one.
+	return "the policy " + name + " gains a right: unlike on the old server, it allows creating objects below " + strings.Join(list, ", ") +
 		". If you do not want that, remove the capability, or limit the rule to existing names"
 }
 
-func (c creatingRoute) String() string {
+func (c Route) String() string {
 	if c.sudo { // which another of the token's policies may add
 		return fmt.Sprintf("%s (with %s, if the token has sudo there)", c.folder, c.gains)
 	}
@@ -119,7 +90,7 @@ func (c creatingRoute) String() string {
 }
 
 // isDecidedBy reports whether rule applies to some new object, and no other rule of acl overrides it or adds the other capability.
-func (c creatingRoute) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
+func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 	pattern := rule.Pattern()
 	acl = acl.With(&policy.Policy{Rules: []policy.Rule{{Path: pattern, Capabilities: rule.Capabilities}}})
 
@@ -139,12 +110,12 @@ func (c creatingRoute) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 }
 
 // creates reports whether a write to name, which is below the folder, can create an object.
-func (c creatingRoute) creates(name string) bool {
+func (c Route) creates(name string) bool {
 	folder := "/" + c.folder
 	switch {
 	case name == "":
 		return false
-	case !c.nested, strings.HasSuffix(folder, "/sys/namespaces/"):
+	case !c.nested:
 		return !strings.Contains(name, "/")
 	case strings.HasSuffix(folder, "/sys/mounts/"), strings.HasSuffix(folder, "/sys/auth/"):
 		return !strings.HasSuffix(name, "/tune")
