@@ -13,6 +13,9 @@ const (
 	maxNamespaceCost = 2 << 20   // all reconciliations of a namespace, except one
 	maxControlCost   = 512 << 10 // a probe, login or other request that returns no secret
 
+	// Up to smallCost, a reconciliation never waits. Its request could time out, and lose a credential that is already issued.
+	smallCost = 64 << 10
+
 	elementCost = 32  // of an array element or object member
 	objectCost  = 320 // of a map
 )
@@ -111,7 +114,7 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 	case a.cost+cost > a.limit:
 		return nil, errTooLarge
 	case n == nil || n.exempt == a:
-	case n.cost+cost <= maxNamespaceCost:
+	case a.cost+cost <= smallCost || n.cost+cost <= maxNamespaceCost:
 		n.cost += cost
 		a.shared += cost
 	case n.exempt == nil:

@@ -117,3 +117,21 @@ func TestLargeResponsesWaitOnlyForTheirOwnNamespace(t *testing.T) {
 		}
 	})
 }
+
+func TestSmallResponseDoesNotWaitForLargeOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		vault := server(time.Hour)
+		pool := started(t, vault)
+
+		// The first read exceeds the namespace's budget, and the second leaves too little for the third.
+		for _, size := range []int{3 << 20, 2<<20 - 4<<10, 8 << 10} {
+			vault.KV.Put("secret/app", map[string]any{"A": strings.Repeat("x", size)})
+			ctx, release := pool.WithBudget(t.Context(), "shop")
+			t.Cleanup(release)
+
+			if err := readTimes(ctx, pool, 1); err != nil {
+				t.Errorf("%d bytes: %v", size, err)
+			}
+		}
+	})
+}
