@@ -20,6 +20,13 @@ const (
 	objectCost  = 320 // of a map
 )
 
+// Spare workers also start when the operator or the API server is slow. So only maxLargeNamespaces at a time may have
+// a reconciliation that exceeds largeCost.
+const (
+	largeCost          = 256 << 10
+	maxLargeNamespaces = 16
+)
+
 var errTooLarge = errors.New("its responses are too large for the operator's memory: read fewer or smaller secrets in one resource")
 
 type accountKey struct{}
@@ -28,13 +35,15 @@ type accountKey struct{}
 type budgets struct {
 	mu         sync.Mutex
 	namespaces map[string]*namespaceBudget
+	large      int           // namespaces with large accounts
+	freed      chan struct{} // closed and replaced when an account is released
 }
 
 type namespaceBudget struct {
 	accounts int
 	cost     int
-	exempt   *account      // may exceed maxNamespaceCost, so that one reconciliation always makes progress
-	freed    chan struct{} // closed and replaced when an account is released
+	exempt   *account // may exceed maxNamespaceCost, so that one reconciliation always makes progress
+	large    int      // accounts above largeCost
 }
 
 // account is charged for the responses of one context. The mutex of budgets guards it.
@@ -55,7 +64,7 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 
 	n := b.namespaces[namespace]
 	if n == nil {
-		n = &namespaceBudget{freed: make(chan struct{})}
+		n = new(namespaceBudget)
 		b.namespaces[namespace] = n
 	}
 	n.accounts++
@@ -70,8 +79,11 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 		if n.exempt == a {
 			n.exempt = nil
 		}
-		close(n.freed)
-		n.freed = make(chan struct{})
+		if a.cost > largeCost {
+			b.countLarge(n, -1)
+		}
+		close(b.freed)
+		b.freed = make(chan struct{})
 
 		n.accounts--
 		if n.accounts == 0 {
@@ -80,12 +92,19 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 	}
 }
 
+// countLarge changes the number of large accounts in n.
+func (b *budgets) countLarge(n *namespaceBudget, delta int) {
+	b.large -= min(n.large, 1)
+	n.large += delta
+	b.large += min(n.large, 1)
+}
+
 // WithSmallResponses limits the responses of a request that returns no secret. Such a request never waits for a budget.
 func WithSmallResponses(ctx context.Context) context.Context {
 	return context.WithValue(ctx, accountKey{}, &account{budgets: new(budgets), limit: maxControlCost})
 }
 
-// charge adds cost to the account of ctx, if it has one. It waits while the namespace is over its budget.
+// charge adds cost to the account of ctx, if it has one. It waits while the namespace or the operator is over its budget.
 func charge(ctx context.Context, cost int) error {
 	a, ok := ctx.Value(accountKey{}).(*account)
 	if !ok {
@@ -110,9 +129,13 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 	a.budgets.mu.Lock()
 	defer a.budgets.mu.Unlock()
 
-	switch n := a.namespace; {
+	n := a.namespace
+	becomesLarge := n != nil && a.cost <= largeCost && a.cost+cost > largeCost
+	switch {
 	case a.cost+cost > a.limit:
 		return nil, errTooLarge
+	case becomesLarge && n.large == 0 && a.budgets.large >= maxLargeNamespaces:
+		return a.budgets.freed, nil
 	case n == nil || n.exempt == a:
 	case a.cost+cost <= smallCost || n.cost+cost <= maxNamespaceCost:
 		n.cost += cost
@@ -122,7 +145,11 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 		n.cost -= a.shared
 		a.shared = 0
 	default:
-		return n.freed, nil
+		return a.budgets.freed, nil
+	}
+
+	if becomesLarge {
+		a.budgets.countLarge(n, 1)
 	}
 	a.cost += cost
 	return nil, nil

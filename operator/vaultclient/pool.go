@@ -95,7 +95,7 @@ func NewPool(tokens TokenSource, dial DialFunc) *Pool {
 		sessions:  newSessionCache(authenticator{connections: connections, tokens: tokens, count: counters.login}),
 		reads:     &sharedReads{all: make(map[readKey]*sharedRead)},
 		explainer: newExplainer(),
-		budgets:   &budgets{namespaces: make(map[string]*namespaceBudget)},
+		budgets:   &budgets{namespaces: make(map[string]*namespaceBudget), freed: make(chan struct{})},
 	}
 }
 

@@ -135,3 +135,20 @@ func TestSmallResponseDoesNotWaitForLargeOnes(t *testing.T) {
 		}
 	})
 }
+
+func TestFewNamespacesHoldLargeResponsesAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		vault := server(time.Hour)
+		vault.KV.Put("secret/app", map[string]any{"A": strings.Repeat("x", 300<<10)})
+		pool := started(t, vault)
+
+		start := time.Now()
+		for i := range 33 {
+			ctx, release := pool.WithBudget(t.Context(), fmt.Sprint(i))
+			if err := readTimes(ctx, pool, 1); err != nil || time.Since(start) != time.Duration(i/16)*time.Second {
+				t.Errorf("namespace %d: after %s: %v", i, time.Since(start), err)
+			}
+			time.AfterFunc(time.Second, release)
+		}
+	})
+}
