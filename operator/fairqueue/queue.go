@@ -37,7 +37,7 @@ type queue struct {
 	due     *workqueue.Typed[reconcile.Request]
 	retries workqueue.TypedDelayingInterface[reconcile.Request] // only counts workqueue_retries_total, which has no other API
 	delayed map[reconcile.Request]*delay
-	fresh   map[reconcile.Request]*time.Timer // in flight for less than slowAfter
+	fresh   map[reconcile.Request]*time.Timer // in flight, and not yet slow
 }
 
 type delay struct {
@@ -147,7 +147,7 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 	priority = q.scheduler.start(request)
 
 	var timer *time.Timer
-	timer = time.AfterFunc(slowAfter, func() {
+	timer = time.AfterFunc(q.scheduler.patience(request), func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		if q.fresh[request] == timer {

@@ -62,8 +62,8 @@ func TestSlowNamespacesStallNoOther(t *testing.T) {
 		{1, 1280, time.Millisecond, 2 * time.Second},
 		{8, 128, 0, 3 * time.Second},
 		{8, 128, 2 * time.Second, 2 * time.Second},
-		{64, 32, 500 * time.Millisecond, 3 * time.Second},
-		{64, 32, 0, 7 * time.Second},
+		{64, 32, 500 * time.Millisecond, 15 * time.Second},
+		{64, 32, 0, 45 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			q, done := serve(t)
@@ -83,6 +83,20 @@ func TestSlowNamespacesStallNoOther(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestGeneralSlownessStartsNoSpareWorkers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, _ := serve(t)
+		for namespace := range 100 {
+			q.Add(request(namespace, 0))
+		}
+
+		time.Sleep(9 * time.Second)
+		if started := 100 - q.Len(); started != 16 {
+			t.Errorf("%d requests have started", started)
+		}
+	})
 }
 
 func TestThroughputFollowsConcurrency(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 const (
 	// After slowAfter, a reconciliation counts only against its own namespace's concurrency.
 	slowAfter = time.Second
+	// firstSlowAfter applies to a namespace's first worker. If each namespace has only one, the operator or the API server
+	// is probably the slow part, and more workers would only take memory.
+	firstSlowAfter = 10 * time.Second
 
 	// A controller's workers, in multiples of its concurrency. Only a namespace without a worker gets a reserved one.
 	sharedFactor   = 4
@@ -144,6 +147,14 @@ func (s *scheduler) start(request reconcile.Request) int {
 	priority := s.entries[request].priority
 	delete(s.entries, request)
 	return priority
+}
+
+// patience returns when a request that has just started counts as slow.
+func (s *scheduler) patience(request reconcile.Request) time.Duration {
+	if s.namespaces[request.Namespace].running == 1 {
+		return firstSlowAfter
+	}
+	return slowAfter
 }
 
 func (s *scheduler) finish(request reconcile.Request) {
