@@ -22,6 +22,8 @@ func TestCeremonyCommands(t *testing.T) {
 		{name: "all keys for an earlier release", args: []string{"operator", "generate-root", "-all-keys"}, stdin: "a\nb\nc\n", stdout: "hVsx\n",
 			answers: map[string]answer{"GET sys/generate-root/attempt": idle, "PUT sys/generate-root/attempt": ok(`{"nonce":"n-1","otp":"HTzh"}`),
 				"PUT sys/generate-root/update": ok(`{"complete":true,"encoded_token":"IAIJEA"}`)}},
+		{name: "the policy for a share", args: []string{"operator", "generate-root", "-output-policy", "-nonce=n-1", "k"},
+			stdout: "path \"sys/generate-root/update\" {\n  capabilities = [\"create\", \"update\", \"sudo\"]\n}\npath \"sys/generate-root/attempt\" {\n  capabilities = [\"read\", \"sudo\"]\n}\n"},
 		{name: "a share from stdin", args: []string{"operator", "generate-root", "-nonce=n-1", "-"}, stdin: "share\n",
 			answers: map[string]answer{"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running},
 			stdout:  "Nonce         n-1\nStarted       true\nProgress      1/3\nComplete      false\nOTP Length    28\n",

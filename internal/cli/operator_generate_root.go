@@ -163,13 +163,16 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		if c.isTable() {
 			c.complain("", "Operation nonce: "+nonce)
 		}
+		if strings.HasSuffix(nonce, publicNonceSuffix) {
+			c.complain("", "Anyone could have started this attempt. To be sure that it is the right one, pass the starter's -nonce.")
+		}
 	}
 	share, err := c.secretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err
 	}
 
-	expectsToken := st.Nonce != "" && st.Progress == st.Required-1
+	expectsToken := st != nil && st.Nonce != "" && st.Progress == st.Required-1
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
 		return apiError("Error submitting the key", err)
 	}

@@ -42,16 +42,14 @@ func (t *RootToken) Status(caller Caller) (sys.RootStatus, error) {
 	}
 	defer release()
 
-	only := t.onlyAttempt()
-	offersAnonymous := only != nil && only != t.shared
-	if !caller.Anonymous && !offersAnonymous {
-		return t.shared.status(c.Threshold), nil
+	st := cmp.Or(t.shared, t.anonymous.newest()).status(c.Threshold)
+	if t.shared != nil && !caller.Anonymous {
+		return st, nil
 	}
 
-	st := cmp.Or(t.shared, t.anonymous.newest()).status(c.Threshold)
 	st.Nonce = ""
-	if only != nil {
-		st.Nonce = only.publicNonce()
+	if a := t.onlyAttempt(); a != nil {
+		st.Nonce = a.publicNonce()
 	}
 	return st, nil
 }
