@@ -241,8 +241,8 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 	return nil
 }
 
-// maxImportedKey is in bytes. The time to parse an RSA key grows with the cube of its size.
-const maxImportedKey = 8 << 10
+// maxImportedKey fits RSA-4096, in bytes. The time to parse an RSA key grows with the cube of its size.
+const maxImportedKey = 3 << 10
 
 func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
