@@ -147,7 +147,7 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 	priority = q.scheduler.start(request)
 
 	var timer *time.Timer
-	timer = time.AfterFunc(q.scheduler.patience(request), func() {
+	timer = time.AfterFunc(q.scheduler.slowThreshold(request), func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		if q.fresh[request] == timer {

@@ -149,8 +149,8 @@ func (s *scheduler) start(request reconcile.Request) int {
 	return priority
 }
 
-// patience returns when a request that has just started counts as slow.
-func (s *scheduler) patience(request reconcile.Request) time.Duration {
+// slowThreshold returns when a request that has just started counts as slow.
+func (s *scheduler) slowThreshold(request reconcile.Request) time.Duration {
 	if s.namespaces[request.Namespace].running == 1 {
 		return firstSlowAfter
 	}
