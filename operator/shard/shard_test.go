@@ -92,7 +92,7 @@ func TestReplicasShare(t *testing.T) {
 	})
 }
 
-// A shard is not given up while something is under way in it, and its other namespaces are still served.
+// A shard is not released while a reconciliation runs in it, and its other namespaces are still served.
 func TestWhatIsUnderWayEndsFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := fake.NewClientset()

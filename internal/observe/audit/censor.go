@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// redacted replaces a value in a search result. It is no hash, because the record may come from another node's device.
+// redacted replaces a value in a search result. It is not a hash, because the record may come from another node's device.
 const redacted = "redacted"
 
 func redactTokens(record []byte) []byte {

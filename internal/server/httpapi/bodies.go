@@ -91,9 +91,9 @@ func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release 
 	}, nil
 }
 
-// read reads a body of at most limit bytes. It calls identify, which checks the token, only for a large body. patience is the
-// read timeout of a large body, starting when its memory is reserved; 0 sets none. Call release after the request is served.
-func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, patience time.Duration, identify func() sender) (body []byte, release func(), err error) {
+// read reads a body of at most limit bytes. It calls identify, which checks the token, only for a large body. timeout limits the
+// read of a large body, starting when its memory is reserved; 0 sets none. Call release after the request is served.
+func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, timeout time.Duration, identify func() sender) (body []byte, release func(), err error) {
 	release = func() {}
 	if r.Body == http.NoBody {
 		return nil, release, nil
@@ -128,8 +128,8 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		return nil, release, engine.Errorf(engine.Unavailable, "the server does not have enough free memory for a request of this size right now; nothing was done, try again")
 	}
 	release = reserved
-	if patience > 0 {
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience)) // on failure, the server's timeout applies
+	if timeout > 0 {
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(timeout)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
 		begin.Grow(int(min(size, b.known.size)) - begin.Len() + bytes.MinRead)

@@ -193,11 +193,11 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	if r.ContentLength > smallBody && h.local[path] == nil && h.node.Session() == nil && h.node.Reader() == nil && h.refuse(x) {
 		return // sealed, so skip reading the body
 	}
-	patience := h.config.BodyTime
+	readTimeout := h.config.BodyTime
 	if forwarded {
-		patience = 0 // the forwarding node has already read the whole body
+		readTimeout = 0 // the forwarding node has already read the whole body
 	}
-	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() sender { return h.senderOf(x) })
+	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, readTimeout, func() sender { return h.senderOf(x) })
 	defer release()
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)
