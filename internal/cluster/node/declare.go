@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// stanzaRunner applies the initialize stanzas while this node is active. Only the loop uses it.
+// stanzaRunner applies the initialize stanzas while this node is active. Node.sessionMu guards it.
 type stanzaRunner struct {
 	stop context.CancelFunc
 	done sync.WaitGroup

@@ -89,6 +89,9 @@ type Node struct {
 	readerState atomic.Uint64                  // Store.Replaced before the reader's keyring was loaded
 	flags
 
+	sessionMu sync.Mutex // held while the loop or a restore opens or closes the Session
+	declaring stanzaRunner
+
 	loopState
 	watch  watch
 	failed chan error // see Failed
@@ -106,8 +109,6 @@ type loopState struct {
 	changed    chan struct{} // wakes the loop
 	retryAt    time.Time     // when to try again to become active, or to record that
 	unrecorded bool          // a full disk kept the active node from recording its leadership
-
-	declaring stanzaRunner
 }
 
 // taskGroup tracks the goroutines that stop with the node.

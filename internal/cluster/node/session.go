@@ -107,7 +107,14 @@ func (n *Node) settleReader(ctx context.Context, m *member.Member, state uint64,
 	n.reader.Store(s)
 }
 
+// beginSession makes this node active, unless a restore is running. The restore wakes the loop when it is done.
 func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
+	n.sessionMu.Lock()
+	defer n.sessionMu.Unlock()
+	if n.restoring.Load() {
+		return nil
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	if err := restartTrackingAfterDowngrade(ctx, m); err != nil {
@@ -139,7 +146,11 @@ func (n *Node) recordLeadership(ctx context.Context, m *member.Member) error {
 	return err
 }
 
+// endSession returns once the Session's background work has stopped, even if another goroutine was opening or closing it.
 func (n *Node) endSession() {
+	n.sessionMu.Lock()
+	defer n.sessionMu.Unlock()
+
 	s := n.session.Swap(nil)
 	if s == nil {
 		return
