@@ -4,22 +4,26 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/url"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/vaultclient"
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // checkDestination refuses to send another namespace's headers and params to a server that the tenant chose, because
 // they may contain credentials. A VaultAuthGlobal with neither its own nor a default connection leaves that choice open.
-func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth, all settled, connection *v1beta1.VaultConnection) error {
+func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth, all settled, server vaultclient.Server) error {
 	inherits := !maps.Equal(all.spec.Headers, auth.Spec.Headers) || !maps.Equal(all.spec.Params, auth.Spec.Params)
 	if !inherits {
 		return nil
 	}
-	for _, chooser := range []string{auth.Namespace, connection.Namespace} {
+	for _, chooser := range []string{auth.Namespace, all.connection.Namespace} {
 		if r.Permits(nil, all.global.Namespace, chooser) {
 			return nil
 		}
@@ -38,10 +42,56 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	if !found && all.globalConnectionRef == "" {
 		return nil
 	}
-	if strings.TrimSuffix(intended.Spec.Address, "/") == strings.TrimSuffix(connection.Spec.Address, "/") {
+
+	trusted, err := r.Connections.Server(ctx, intended)
+	if err != nil {
+		return err
+	}
+	field := conflictingField(trusted, server)
+	if field == "" {
 		return nil
 	}
 	return condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"the headers and params of VaultAuthGlobal %s are only for the address of VaultConnection %s: remove vaultConnectionRef or mergeStrategy from VaultAuth %s/%s",
-		all.global, name, auth.Namespace, auth.Name)
+		"the headers and params of VaultAuthGlobal %s are only for the server of VaultConnection %s, but VaultConnection %s differs in %s: "+
+			"make them match, or remove vaultConnectionRef or mergeStrategy from VaultAuth %s/%s",
+		all.global, name, all.connection, field, auth.Namespace, auth.Name)
+}
+
+// conflictingField names the setting that lets chosen reach a server that trusted would not, or returns "".
+func conflictingField(trusted, chosen vaultclient.Server) string {
+	address, err := url.Parse(trusted.Address)
+	if err != nil || chosen.Address != trusted.Address {
+		return "address"
+	}
+
+	host := address.Hostname()
+	switch {
+	case address.Scheme == "http":
+		return ""
+	case !strings.EqualFold(cmp.Or(chosen.TLSServerName, host), cmp.Or(trusted.TLSServerName, host)):
+		return "tlsServerName" // even without verification, because a proxy can route by this name
+	case trusted.SkipTLSVerify:
+		return ""
+	case chosen.SkipTLSVerify:
+		return "skipTLSVerify"
+	case !includesCAs(trusted.CACert, chosen.CACert):
+		return "the certificates of caCertSecretRef"
+	}
+	return ""
+}
+
+// includesCAs reports whether the PEM bundle trusted has every CA in chosen. An empty bundle means the system's CAs.
+func includesCAs(trusted, chosen string) bool {
+	if trusted == chosen {
+		return true
+	}
+
+	allowed, _ := usertext.Certificates(trusted, usertext.Servers) // the client skips the same unusable blocks
+	certs, _ := usertext.Certificates(chosen, usertext.Servers)
+	for _, cert := range certs {
+		if !slices.ContainsFunc(allowed, cert.Equal) {
+			return false
+		}
+	}
+	return len(certs) > 0
 }

@@ -235,14 +235,17 @@ func (r Resolver) login(ctx context.Context, auth *v1beta1.VaultAuth, namespace,
 	if err != nil {
 		return vaultclient.Login{}, err
 	}
-	if err := r.checkDestination(ctx, auth, all, connection); err != nil {
-		return vaultclient.Login{}, err
-	}
 	if login.Tenant, err = r.tenant(ctx, namespace); err != nil {
 		return vaultclient.Login{}, err
 	}
-	login.Server, err = r.Connections.Server(ctx, connection)
-	return login, err
+
+	if login.Server, err = r.Connections.Server(ctx, connection); err != nil {
+		return vaultclient.Login{}, err
+	}
+	if err := r.checkDestination(ctx, auth, all, login.Server); err != nil {
+		return vaultclient.Login{}, err
+	}
+	return login, nil
 }
 
 // tenant is the UID of a namespace. A login outlives its last use for a while, and whoever gets a namespace of the same name

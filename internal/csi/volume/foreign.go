@@ -1,25 +1,56 @@
 package volume
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
+	"net/url"
 	"os"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
 // maxForeignBody is twice what the Secrets Store CSI driver accepts for a volume by default, in bytes.
 const maxForeignBody = 8 << 20
+
+// isForeign reports whether a class's address or TLS settings can reach a server that the provider's would not.
+func isForeign(class, provider config.Server) bool {
+	if strings.HasPrefix(class.Address, "unix://") {
+		return false
+	}
+	address, err := url.Parse(class.Address)
+	if err != nil || strings.TrimRight(class.Address, "/") != strings.TrimRight(provider.Address, "/") {
+		return true
+	}
+
+	host := address.Hostname()
+	switch {
+	case address.Scheme == "http":
+		return false
+	case !strings.EqualFold(cmp.Or(class.ServerName, host), cmp.Or(provider.ServerName, host)):
+		return true // even without verification, because a proxy can route by this name
+	case provider.SkipVerify:
+		return false
+	}
+	return class.SkipVerify || cmp.Or(class.CACert, class.CAPath) != cmp.Or(provider.CACert, provider.CAPath)
+}
+
+func providerHeaders() map[string]any {
+	var headers map[string]any
+	_ = json.Unmarshal([]byte(os.Getenv(api.EnvVaultHeaders)), &headers) // with an invalid value, there is no client
+	return headers
+}
 
 // foreignTransport reaches a server that a SecretProviderClass chose. It limits responses, and withholds the provider's
 // VAULT_HEADERS, which may contain credentials.
 type foreignTransport struct{ base http.RoundTripper }
 
 func (t foreignTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	var private map[string]any
-	_ = json.Unmarshal([]byte(os.Getenv(api.EnvVaultHeaders)), &private) // with an invalid value, there is no client
 	request = request.Clone(request.Context())
-	for name := range private {
+	for name := range providerHeaders() {
 		request.Header.Del(name)
 	}
 

@@ -27,7 +27,7 @@ type Spec struct {
 	CertStamp string // version of the certificate files; set by Pool.Join
 
 	slots   chan struct{} // set by Pool.Join
-	foreign bool          // a SecretProviderClass chose another host than the default
+	foreign bool          // a SecretProviderClass may reach another server than the default
 }
 
 // Object is one secret of a volume. Its JSON field names match the fields in a SecretProviderClass's objects parameter.
@@ -92,8 +92,6 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 			*into = value
 		}
 	}
-	isDefault := strings.TrimRight(s.Server.Address, "/") == strings.TrimRight(defaults.Server.Address, "/")
-	s.foreign = !isDefault && !strings.HasPrefix(s.Server.Address, "unix://")
 
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
 		s.Server.CACert = "" // drop the default CA file, which would take precedence over vaultCADirectory
@@ -114,6 +112,12 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 	if err != nil {
 		return s, nil, err
 	}
+
+	s.foreign = isForeign(s.Server, defaults.Server)
+	if s.foreign && len(providerHeaders()) > 0 {
+		warnings = append(warnings, "VAULT_HEADERS is not sent, because the address or TLS settings differ from the provider's: set them on the provider instead")
+	}
+
 	ignored, err := s.parseCommon(parameters)
 	return s, append(warnings, ignored...), err
 }
