@@ -197,7 +197,7 @@ func (e *entry) version(k kind, convergent int) (*version, error) {
 	case k.symmetric():
 		v.secret = e.Key
 	case t.bits > 0:
-		err = v.setRSA(e)
+		err = v.setRSA(e, t.bits)
 	case t.curve != nil:
 		err = v.setECDSA(e, t.curve)
 	case len(e.Key) == ed25519.PrivateKeySize:
@@ -212,7 +212,7 @@ func (e *entry) version(k kind, convergent int) (*version, error) {
 	return v, err
 }
 
-func (v *version) setRSA(e *entry) error {
+func (v *version) setRSA(e *entry, bits int) error {
 	if e.RSA == nil {
 		if e.RSAPublic == nil || e.RSAPublic.N == nil || e.RSAPublic.E < 3 {
 			return errKind
@@ -221,9 +221,13 @@ func (v *version) setRSA(e *entry) error {
 		return nil
 	}
 	p := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: e.RSA.N, E: e.RSA.E}, D: e.RSA.D, Primes: e.RSA.Primes}
-	if p.N == nil || p.D == nil || len(p.Primes) != 2 || slices.Contains(p.Primes, nil) {
+
+	// The time to validate a key grows with the cube of its size, and nothing can interrupt it.
+	unfit := func(n *big.Int) bool { return n == nil || n.BitLen() > bits }
+	if unfit(p.N) || unfit(p.D) || len(p.Primes) != 2 || slices.ContainsFunc(p.Primes, unfit) {
 		return errKind
 	}
+
 	p.Precompute()
 	v.private = p
 	return p.Validate()
