@@ -26,7 +26,7 @@ type limitedConn struct {
 // Read implements io.Reader.
 func (b *limitedConn) Read(p []byte) (int, error) {
 	if b.left <= 0 {
-		return 0, fmt.Errorf("the directory's responses are larger than %d bytes", MaxBytes)
+		return 0, errTooComplex
 	}
 	n, err := b.Conn.Read(p[:min(len(p), b.left)])
 	b.left -= n

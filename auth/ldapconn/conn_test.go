@@ -15,7 +15,7 @@ func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
 func TestLessonAnswersAreBounded(t *testing.T) {
 	n, err := io.Copy(io.Discard, io.LimitReader(&limitedConn{endless{}, MaxBytes}, 2*MaxBytes))
-	if n != MaxBytes || err == nil {
+	if n != MaxBytes || !IsTooComplex(err) {
 		t.Errorf("%d bytes are read, %v", n, err)
 	}
 }

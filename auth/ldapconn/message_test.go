@@ -51,6 +51,7 @@ func TestDirectoryCannotExhaustMemory(t *testing.T) {
 	}{
 		"a photo":              {entry(element(4, make([]byte, 2<<20))), nil},
 		"a member of many":     {entry(bytes.Repeat(element(4, make([]byte, 100)), 20_000)), nil},
+		"many groups":          {bytes.Repeat(entry(element(4, make([]byte, 100))), 20_000), nil},
 		"nested elements":      {entry(nested), errTooComplex},
 		"nested in a control":  {message(result(0x65, 0), control), errTooComplex},
 		"many values":          {entry(bytes.Repeat([]byte{4, 0}, 100_000)), errTooComplex},

@@ -99,7 +99,7 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 	}
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
-		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 8192 bits")
+		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 16,384 bits")
 	}
 	if _, signed := public.(*ssh.Certificate); signed {
 		return nil, engine.Invalidf("public_key is a certificate: provide the public key instead (the .pub file, not the -cert.pub file)")

@@ -34,6 +34,10 @@ func connecting(err error) error {
 
 // running says why statements failed, in words that hold nothing of the secrets.
 func running(err error, secrets []string) error {
+	if errors.Is(err, errTooLarge) {
+		return &dbms.Failure{Text: errTooLarge.Error(), Doubt: true}
+	}
+
 	pg, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
 		return &dbms.Failure{Text: "the database did not respond: " + cause(err), Doubt: true}

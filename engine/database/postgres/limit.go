@@ -16,7 +16,7 @@ const (
 	retireAfter = 1 << 20  // bytes after which the pool replaces a connection, so that normal use never reaches maxReceived
 )
 
-var errTooLarge = errors.New("the connection was closed at its limit of 16 MiB: use statements that return fewer rows")
+var errTooLarge = errors.New("the database sent more than the limit of 16 MiB: set statements that return fewer rows and notices")
 
 // boundedConn fails after the peer has sent maxReceived bytes.
 type boundedConn struct {

@@ -64,7 +64,7 @@ func TestDatabaseCannotExhaustMemory(t *testing.T) {
 			t.Fatalf("operations that exceed the limit only together: %v", err)
 		}
 	}
-	if err := run(20); err == nil || !strings.Contains(err.Error(), "16 MiB") {
+	if err := run(20); err == nil || err.Error() != errTooLarge.Error() {
 		t.Errorf("one operation over the limit: %v", err)
 	}
 }
