@@ -164,7 +164,10 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 			c.complain("", "Operation nonce: "+nonce)
 		}
 		if strings.HasSuffix(nonce, publicNonceSuffix) {
-			c.complain("", "Anyone could have started this attempt. To be sure that it is the right one, pass the starter's -nonce.")
+			nonce, err = confirmPublicNonce(ctx, c, nonce)
+			if err != nil {
+				return err
+			}
 		}
 	}
 	share, err := c.secretArg(ctx, 0, "Unseal Key")
