@@ -4,7 +4,8 @@
 // browser/, where main.mjs lists them; each is a subtest here.
 //
 // STRONGROOM_UI_SHOTS names a folder that gets a picture of every page in both themes; STRONGROOM_UI_ONLY, a regular expression, picks steps.
-// STRONGROOM_UI_AXE=sample checks colour contrast only in the walk as root, and skips axe in the walk through a namespace.
+// STRONGROOM_UI_AXE=sample checks colour contrast once for each route, and does not check how pages look in a namespace.
+// Outside the walks, it runs axe only on dialogs, errors, and pages without the navigation.
 package ui_test
 
 import (

@@ -212,8 +212,12 @@ const colourRuleIds = ['color-contrast', 'link-in-text-block']
 const colourRules = { runOnly: { type: 'rule', values: colourRuleIds } }
 const otherRules = { rules: Object.fromEntries(colourRuleIds.map((id) => [id, { enabled: false }])) }
 
-/** Whether the costly accessibility checks run only where root walks through every page. */
+/** Whether to leave out the accessibility checks that mostly repeat others. See ui_test.go. */
 export const sampled = process.env.STRONGROOM_UI_AXE === 'sample'
+
+/** Whether the page shows what the walk never reaches: a dialog, an error, or a page without the navigation. */
+const isBeyondWalk = (page) => page.evaluate(() =>
+  Boolean(document.querySelector('dialog[open], [role="dialog"], [role="alertdialog"], main [role="alert"]')) || !document.querySelector('nav[aria-label="Main"]'))
 
 /** Has a page run axe's source, which its context keeps: sending that takes longer than all the rest. */
 async function bringAxe(page) {
@@ -237,9 +241,10 @@ export async function axe(page, name, rules = {}) {
 
 /**
  * Runs axe on the page in both themes, checks that it fits the window, and takes its picture.
- * `rules: false` skips axe, and `colours: false` skips its colour rules.
+ * `rules` says whether to run axe, and `colours` whether to include its colour rules.
  */
-export async function both(page, name, { fullPage = false, rules = true, colours = !sampled } = {}) {
+export async function both(page, name, { fullPage = false, rules = undefined, colours = !sampled } = {}) {
+  rules ??= !sampled || await isBeyondWalk(page)
   const scans = colours ? { light: {}, dark: colourRules } : { light: otherRules }
   const needsDark = (rules && colours) || shots
 

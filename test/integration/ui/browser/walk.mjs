@@ -25,15 +25,23 @@ function kindOf(href) {
   return { route, kind: mount === 'secret' || route.includes('$id') ? route : route.startsWith('/secrets') ? `/${mount}/${collection}${name ? '/one' : ''}` : path }
 }
 
-/** The options of `both` for each walk. A namespace has the same pages as the root. */
-const axeOptions = { root: { colours: true }, user: {}, namespace: { rules: !sampled } }
+/** The routes whose colour contrast has been checked. */
+const coloured = new Set()
 
-async function inspect(page, who, name) {
-  await noRawError(page)
-  await both(page, name, { fullPage: true, ...axeOptions[who] })
+async function checkAppearance(page, name) {
+  const { route } = kindOf(page.url())
+  await both(page, name, { fullPage: true, rules: true, colours: !sampled || !coloured.has(route) })
+  coloured.add(route)
+
   await page.setViewportSize({ width: 360, height: 720 })
   await both(page, `${name}-phone`, { fullPage: true, rules: false })
   await page.setViewportSize({ width: 1280, height: 820 })
+}
+
+/** Checks the page, and returns its links. */
+async function inspect(page, who, name) {
+  await noRawError(page)
+  if (!sampled || who !== 'namespace') await checkAppearance(page, name) // a namespace has the same pages as the root
   return page.locator('main a, nav[aria-label="Main"] a').evaluateAll((all) => all.map((a) => a.getAttribute('href')).filter((href) => href.startsWith('/ui/')))
 }
 
