@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,6 +42,8 @@ type world struct {
 	choices *rand.Rand
 	faults  map[string]int
 	bag     []int // faults still to come before any comes again
+
+	restarting atomic.Bool // the API server is not ready yet
 }
 
 func TestSoak(t *testing.T) {
@@ -158,7 +161,14 @@ func (w *world) write(ctx context.Context, seed uint64) {
 		short, cancel := context.WithTimeout(ctx, 2*time.Second)
 		_ = w.Put(short, namespaceOf(choices.IntN(tenants))+"/"+nameOf(choices.IntN(perTenant)), value(n)) // it may be down
 		cancel()
-		pause(ctx, 30*time.Millisecond)
+
+		// An API server becomes ready after hundreds of serial requests to itself. On a busy machine, the operator's
+		// requests can delay those for minutes (Kubernetes issue 97119).
+		interval := 30 * time.Millisecond
+		if w.restarting.Load() {
+			interval = 500 * time.Millisecond
+		}
+		pause(ctx, interval)
 	}
 }
 
@@ -200,7 +210,11 @@ func (w *world) fault(t *testing.T) {
 		{"server slow", func() { w.proxy.set(slow); some(time.Second, 3*time.Second) }},
 		{"server cut off", func() { w.proxy.set(partitioned); some(time.Second, 4*time.Second) }},
 		{"connections refused", func() { w.proxy.set(refuses); some(time.Second, 3*time.Second) }},
-		{"API server killed", func() { do(w.Plane.RestartAPIServer(t.Context())) }},
+		{"API server killed", func() {
+			w.restarting.Store(true)
+			defer w.restarting.Store(false)
+			do(w.Plane.RestartAPIServer(t.Context()))
+		}},
 		{"operator killed", func() {
 			for range 3 {
 				w.Operator.Kill()
