@@ -72,9 +72,13 @@ RACE := \
 	./operator/eventstream
 
 # Long tests in RACE that send one request at a time, or simulate days. make test runs them, and make test-release adds the race detector.
-SEQUENTIAL_PACKAGES := ./internal/storage/schedule ./internal/request/gateway ./internal/server
+SEQUENTIAL_PACKAGES := $(addprefix ./internal/,storage/schedule storage/raftstore storage/vaultstorage request/gateway request/stale \
+	cluster/verify observe/audit server)
 SEQUENTIAL := \
 	^TestExtraSnapshots ^TestSelectionNeverLosesBackedUpWrites$$ ^TestThinning$$ ^TestFilesOfEarlierReleases$$ ^TestBusyStoreBacksOff$$ \
+	^TestRandomReverts$$ ^TestInterruptionsAndDowngradesAreNotForks$$ ^TestTheCacheHoldsWhatIsRead$$ ^TestTruncationsMatchAModel$$ \
+	^TestReadsWhatBboltWrites$$ ^TestScanOf100000Secrets$$ ^TestMemoryDoesNotGrowWithRecords$$ ^TestLessonNoSecretIn(TheAuditLog|AnyRecord)$$ \
+	^TestRecreatedItemsInheritNothing$$ ^TestSnapshotsOnEveryRoute$$ \
 	^TestLeaseLife$$ ^TestWrappedMarkupFitsInABatch$$ \
 	^TestCostWithoutATokenIsLinear$$ ^TestParameterRulesCoverEveryRoute$$ ^TestRecoverOfALargeHistoryIsOneCommit$$ \
 	^TestSimilarNamesStayApartInEveryAuthMethod$$ ^TestOpenAPIDocumentIsValid$$ ^TestPatchNullClearsEveryField$$ ^Test(Vault|OpenBao)Parameters$$
