@@ -33,6 +33,10 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	if all.globalConnectionRef != "" {
 		name = Ref(all.global.Namespace, all.globalConnectionRef)
 	}
+	if name == all.connection {
+		return nil
+	}
+
 	intended := &v1beta1.VaultConnection{}
 	found, err := r.get(ctx, name, intended)
 	if err != nil {
@@ -44,9 +48,13 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	}
 
 	trusted, err := r.Connections.Server(ctx, intended)
+	if problem, ok := condition.As(err); ok {
+		return condition.Problemf(problem.Reason, "the headers and params of VaultAuthGlobal %s need a valid VaultConnection %s: %s", all.global, name, problem.Message)
+	}
 	if err != nil {
 		return err
 	}
+
 	field := conflictingField(trusted, server)
 	if field == "" {
 		return nil
