@@ -57,37 +57,3 @@ func TestSharesNeverMoveToAStrangersAttempt(t *testing.T) {
 		}
 	}
 }
-
-func TestTerminalConfirmsAnAnonymousAttempt(t *testing.T) {
-	const public = "theirs" + publicNonceSuffix
-	running := ok(`{"started":true,"required":3,"nonce":"` + public + `"}`)
-
-	for _, c := range []struct {
-		name  string
-		typed *string
-		args  []string
-		nonce string // that is sent with the key, or empty if the key must not be sent
-	}{
-		{"interrupted", new("^C"), []string{"k"}, ""},
-		{"starter's nonce", new("mine"), []string{"k"}, "mine"},
-		{"accepted", new(""), []string{"k"}, public},
-		{"prompted key", new("k"), nil, public},
-		{"non-interactive", new("^C"), []string{"-non-interactive", "k"}, public},
-		{"script", nil, []string{"k"}, public},
-	} {
-		server := serve(t, map[string]answer{"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running})
-		term := newTerminal(t, server)
-		term.password = c.typed
-		term.errIsTTY = true
-
-		got := term.run(append([]string{"operator", "generate-root"}, c.args...)...)
-
-		want := ""
-		if c.nonce != "" {
-			want = `{"key":"k","nonce":"` + c.nonce + `"}`
-		}
-		if sent := server.last().body; sent != want {
-			t.Errorf("%s: sent %q, want %q: %+v", c.name, sent, want, got)
-		}
-	}
-}

@@ -163,13 +163,14 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		if c.isTable() {
 			c.complain("", "Operation nonce: "+nonce)
 		}
-		if strings.HasSuffix(nonce, publicNonceSuffix) {
-			nonce, err = confirmPublicNonce(ctx, c, nonce)
-			if err != nil {
-				return err
-			}
+	}
+
+	if strings.HasSuffix(nonce, publicNonceSuffix) {
+		if err := warnBeforeKey(ctx, c, "Anyone could have started this attempt, and would get the root token."); err != nil {
+			return err
 		}
 	}
+
 	share, err := c.secretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -61,20 +60,4 @@ func chooseRootNonce(shown, saved string) (string, error) {
 		return "", usagef(advice, "the attempt in progress is not the one that you started")
 	}
 	return saved, nil
-}
-
-// confirmPublicNonce warns about an attempt that may be a stranger's, and returns the nonce to use. If the key is an
-// argument, it prompts on a terminal, so that the user sees the warning before the key is sent.
-func confirmPublicNonce(ctx context.Context, c *call, public string) (string, error) {
-	c.complain("", "Anyone could have started this attempt, and would get the root token. To be sure that it is the right one, pass the starter's -nonce.")
-
-	keyIsArgument := len(c.args) > 0 && c.args[0] != "-"
-	canPrompt := c.ReadPassword != nil && c.ErrIsTerminal && !c.options.nonInteractive
-	if !keyIsArgument || !canPrompt {
-		return public, nil
-	}
-
-	c.complain("", "Enter that nonce, or press Ctrl-C to stop. If you enter nothing, the key goes to this attempt.")
-	typed, err := c.secretInput(ctx, "Nonce")
-	return cmp.Or(typed, public), err
 }

@@ -172,7 +172,7 @@ func (r *rekey) createFirst(ctx context.Context, c *call, client *api.Client, do
 	return c.print(&res, func() string { return r.newKeys(&res) })
 }
 
-// provide gives one of the present keys.
+// provide submits one of the current keys.
 func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 	nonce := r.nonce
 	alsoNeeds(c, do.path+"init", "read", "sudo")
@@ -187,6 +187,13 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 		}
 		nonce = st.Nonce
 	}
+
+	if r.nonce == "" && c.anonymous {
+		if err := warnBeforeKey(ctx, c, "Anyone could have started this rekey, and chosen who can read the new keys."); err != nil {
+			return err
+		}
+	}
+
 	key, err := c.secretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err

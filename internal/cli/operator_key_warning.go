@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// keyWarningDelay is how long a user has to read a warning and press Ctrl-C.
+const keyWarningDelay = 10 * time.Second
+
+// warnBeforeKey warns that a key may go to a stranger's attempt. If the key is an argument, it then waits on a terminal,
+// so that the user can react. A prompt would block scripts that are started from a terminal.
+func warnBeforeKey(ctx context.Context, c *call, warning string) error {
+	c.complain("", warning+" To be sure, pass the -nonce that -init printed.")
+
+	keyIsArgument := len(c.args) > 0 && c.args[0] != "-"
+	if !keyIsArgument || !c.ErrIsTerminal || c.options.nonInteractive {
+		return nil
+	}
+
+	c.complain("", fmt.Sprintf("Sending the key in %v. Press Ctrl-C to stop.", keyWarningDelay))
+	select {
+	case <-time.After(keyWarningDelay):
+		return nil
+	case <-ctx.Done():
+		return usagef("The key was not sent.")
+	}
+}

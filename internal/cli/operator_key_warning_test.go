@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+// interruptingUser reads stderr, and presses Ctrl-C when it offers that.
+type interruptingUser struct {
+	seen      strings.Builder
+	interrupt context.CancelFunc
+}
+
+func (u *interruptingUser) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), "Ctrl-C") {
+		u.interrupt()
+	}
+	return u.seen.Write(p)
+}
+
+func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
+	const public = "theirs" + publicNonceSuffix
+	running := ok(`{"started":true,"required":3,"nonce":"` + public + `"}`)
+
+	for _, c := range []struct {
+		args                   string
+		terminal, warns, sends bool
+	}{
+		{args: "generate-root k", terminal: true, warns: true},
+		{args: "generate-root -nonce=" + public + " k", terminal: true, warns: true},
+		{args: "generate-root -nonce=mine k", terminal: true, sends: true},
+		{args: "generate-root -non-interactive k", terminal: true, warns: true, sends: true},
+		{args: "generate-root k", warns: true, sends: true},
+		{args: "rekey k", terminal: true, warns: true},
+		{args: "rekey -nonce=mine k", terminal: true, sends: true},
+		{args: "rekey k", warns: true, sends: true},
+	} {
+		server := serve(t, map[string]answer{
+			"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running,
+			"GET sys/rekey/init": running, "PUT sys/rekey/update": running,
+		})
+		env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": server.url}
+		lookup := func(name string) (string, bool) { return env[name], env[name] != "" }
+
+		ctx, cancel := context.WithCancel(t.Context())
+		user := &interruptingUser{interrupt: cancel}
+		sys := IO{Stdout: io.Discard, Stderr: user, ErrIsTerminal: c.terminal, LookupEnv: lookup}
+		code := Run(ctx, strings.Fields("vault operator "+c.args), sys, Build{}, nil)
+		cancel()
+
+		warned := strings.Contains(user.seen.String(), "-nonce")
+		sent := strings.Contains(strings.Join(server.lines(), "\n"), `"key":"k"`)
+		succeeded := code == 0
+		if warned != c.warns || sent != c.sends || succeeded != c.sends {
+			t.Errorf("%+v: exit code %d, requests %q, stderr %q", c, code, server.lines(), user.seen.String())
+		}
+	}
+}
+
+func TestKeyWarningNeedsNoInput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &call{args: []string{"k"}}
+		c.IO = IO{Stderr: io.Discard, ErrIsTerminal: true, LookupEnv: func(string) (string, bool) { return "", false }}
+		c.options = &options{}
+
+		if err := warnBeforeKey(t.Context(), c, "Careful."); err != nil {
+			t.Errorf("a script on a terminal fails: %v", err)
+		}
+	})
+}
