@@ -46,6 +46,10 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	if !found && all.globalConnectionRef == "" {
 		return nil
 	}
+	if !found {
+		return condition.Problemf(v1beta1.ReasonInvalidSpec,
+			"the headers and params of VaultAuthGlobal %s are only for VaultConnection %s: create it in a namespace that the operator watches", all.global, name)
+	}
 
 	trusted, err := r.Connections.Server(ctx, intended)
 	if problem, ok := condition.As(err); ok {

@@ -75,13 +75,7 @@ func TestInheritedHeadersNeedTheSameTLS(t *testing.T) {
 			has.connections = append(has.connections, v1beta1.VaultConnection{ObjectMeta: named(namespace, "c"), Spec: spec})
 		}
 
-		has.global = &v1beta1.VaultAuthGlobal{ObjectMeta: named("b", "g"), Spec: v1beta1.VaultAuthGlobalSpec{
-			AllowedNamespaces: []string{"a"}, VaultConnectionRef: "c", Headers: map[string]string{"key": "value"},
-		}}
-		has.auths[0].Spec.VaultConnectionRef = "c"
-		has.auths[0].Spec.VaultAuthGlobalRef = &v1beta1.VaultAuthGlobalRef{
-			Namespace: "b", Name: "g", MergeStrategy: &v1beta1.MergeStrategy{Headers: v1beta1.MergeUnion},
-		}
+		has.global = inheritHeaders(&has.auths[0])
 
 		login, err := r.Login(t.Context(), "a", "own", "")
 		ok := err == nil && login.ExtraHeaders["key"] == "value"
@@ -92,4 +86,35 @@ func TestInheritedHeadersNeedTheSameTLS(t *testing.T) {
 			t.Errorf("%s: headers %v, error %v", name, login.ExtraHeaders, err)
 		}
 	}
+}
+
+func TestUnusableSharedConnectionIsNamed(t *testing.T) {
+	own := v1beta1.VaultConnection{ObjectMeta: named("a", "c"), Spec: v1beta1.VaultConnectionSpec{Address: "https://v:1"}}
+	invalid := v1beta1.VaultConnection{ObjectMeta: named("b", "c"), Spec: v1beta1.VaultConnectionSpec{Address: "https://v:1", Timeout: "soon"}}
+
+	for want, connections := range map[string][]v1beta1.VaultConnection{
+		"b/c: create it":              {own},
+		"a valid VaultConnection b/c": {own, invalid},
+	} {
+		r, has := resolver()
+		has.connections = connections
+		has.global = inheritHeaders(&has.auths[0])
+
+		_, err := r.Login(t.Context(), "a", "own", "")
+		if !condition.Is(err, v1beta1.ReasonInvalidSpec) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+// inheritHeaders gives auth its own connection, and the headers of the returned global in namespace b.
+func inheritHeaders(auth *v1beta1.VaultAuth) *v1beta1.VaultAuthGlobal {
+	auth.Spec.VaultConnectionRef = "c"
+	auth.Spec.VaultAuthGlobalRef = &v1beta1.VaultAuthGlobalRef{
+		Namespace: "b", Name: "g", MergeStrategy: &v1beta1.MergeStrategy{Headers: v1beta1.MergeUnion},
+	}
+
+	return &v1beta1.VaultAuthGlobal{ObjectMeta: named("b", "g"), Spec: v1beta1.VaultAuthGlobalSpec{
+		AllowedNamespaces: []string{"a"}, VaultConnectionRef: "c", Headers: map[string]string{"key": "value"},
+	}}
 }
