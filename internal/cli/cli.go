@@ -14,6 +14,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -55,6 +56,8 @@ type IO struct {
 	outIsPipe    bool
 	inBackground func() bool // whether another process group has stderr's terminal; may be nil
 	statusLine   *statusLine // set by showStatus
+
+	resetInterrupt func() // lets SIGINT kill the process; may be nil
 }
 
 // ProcessIO is the IO of the running process.
@@ -70,6 +73,7 @@ func ProcessIO() IO {
 			group, err := unix.IoctlGetInt(unix.Stderr, unix.TIOCGPGRP)
 			return err != nil || group != syscall.Getpgrp()
 		},
+		resetInterrupt: func() { signal.Reset(os.Interrupt) },
 	}
 	if info, err := os.Stdout.Stat(); err == nil {
 		sys.outIsPipe = info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 // ksh builds pipelines from sockets

@@ -19,6 +19,11 @@ func warnBeforeKey(ctx context.Context, c *call, warning string) error {
 		return nil
 	}
 
+	// A shell stops a loop over the keys only if the signal kills the command.
+	if c.resetInterrupt != nil {
+		c.resetInterrupt()
+	}
+
 	c.complain("", fmt.Sprintf("Sending the key in %v. Press Ctrl-C to stop.", keyWarningDelay))
 	select {
 	case <-time.After(keyWarningDelay):

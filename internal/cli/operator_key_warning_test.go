@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -42,7 +44,7 @@ func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 			"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running,
 			"GET sys/rekey/init": running, "PUT sys/rekey/update": running,
 		})
-		env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": server.url}
+		env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": server.url, "VAULT_TOKEN": "expired"}
 		lookup := func(name string) (string, bool) { return env[name], env[name] != "" }
 
 		ctx, cancel := context.WithCancel(t.Context())
@@ -57,6 +59,22 @@ func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 		if warned != c.warns || sent != c.sends || succeeded != c.sends {
 			t.Errorf("%+v: exit code %d, requests %q, stderr %q", c, code, server.lines(), user.seen.String())
 		}
+	}
+}
+
+func TestRekeyThatNeedsATokenDoesNotWarn(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Vault-Token") == "" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		_, _ = io.WriteString(w, `{"started":true,"required":3,"nonce":"n"}`)
+	}))
+	defer server.Close()
+
+	got := newTerminal(t, &fakeServer{url: server.URL}).run("operator", "rekey", "k")
+	if got.code != 0 || got.stderr != "" {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -136,7 +136,7 @@ func (r *rekey) run(ctx context.Context, c *call, client *api.Client) error {
 	case r.verify:
 		return r.provideNew(ctx, c, do)
 	}
-	return r.provide(ctx, c, do)
+	return r.provide(ctx, c, client, do)
 }
 
 func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
@@ -172,8 +172,19 @@ func (r *rekey) createFirst(ctx context.Context, c *call, client *api.Client, do
 	return c.print(&res, func() string { return r.newKeys(&res) })
 }
 
+// isOpen reports whether the server allows a rekey without a token.
+func (r *rekey) isOpen(ctx context.Context, client *api.Client) bool {
+	do, err := r.api(client.WithRequestCallbacks(func(request *api.Request) { request.ClientToken = "" }))
+	if err != nil {
+		return false
+	}
+
+	_, err = do.status(ctx)
+	return err == nil
+}
+
 // provide submits one of the current keys.
-func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
+func (r *rekey) provide(ctx context.Context, c *call, client *api.Client, do rekeyAPI) error {
 	nonce := r.nonce
 	alsoNeeds(c, do.path+"init", "read", "sudo")
 	alsoNeeds(c, do.path+"update", "create", "update", "sudo")
@@ -188,7 +199,7 @@ func (r *rekey) provide(ctx context.Context, c *call, do rekeyAPI) error {
 		nonce = st.Nonce
 	}
 
-	if r.nonce == "" && c.anonymous {
+	if r.nonce == "" && r.isOpen(ctx, client) {
 		if err := warnBeforeKey(ctx, c, "Anyone could have started this rekey, and chosen who can read the new keys."); err != nil {
 			return err
 		}

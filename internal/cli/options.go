@@ -83,7 +83,7 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it (VAULT_WRAP_TTL). The token is valid for this duration, such as \"5m\".")
 	f.BoolVar(&o.curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
 	f.BoolVar(&o.policy, "output-policy", false, "Instead of sending the request, print the policy that it needs.")
-	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. The command fails if it needs a value that you did not pass.")
+	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt or pause on the terminal. The command fails if it needs a value that you did not pass.")
 	if kind >= formatted {
 		f.StringVar(&o.format, "format", o.format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" or \"raw\" (VAULT_FORMAT). \"pretty\" is the same as \"table\". Only the read command supports \"raw\".")
 	}
