@@ -55,8 +55,11 @@ func TestSlowLargeBodies(t *testing.T) {
 	shares, root := p.initialize()
 	p.unseal(shares)
 	p.want(204, "", "POST", "sys/mounts/secret", root, `{"type":"kv","options":{"version":"2"}}`)
+
+	// A body of unknown length reserves max_request_size, so these queue whatever their size.
+	// Keep them small, or the last ones exceed max_request_duration on a busy machine.
 	const clients = 20
-	body := large(8 << 20)
+	body := large(1 << 20)
 	var rest []*io.PipeWriter
 	answers := make(chan int, clients)
 	for i := range clients {
