@@ -62,19 +62,24 @@ func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 	}
 }
 
-func TestRekeyThatNeedsATokenDoesNotWarn(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("X-Vault-Token") == "" {
-			w.WriteHeader(http.StatusForbidden)
-			return
-		}
-		_, _ = io.WriteString(w, `{"started":true,"required":3,"nonce":"n"}`)
-	}))
-	defer server.Close()
+func TestRekeyWarnsUnlessATokenIsRequired(t *testing.T) {
+	t.Setenv("VAULT_MAX_RETRIES", "0")
 
-	got := newTerminal(t, &fakeServer{url: server.URL}).run("operator", "rekey", "k")
-	if got.code != 0 || got.stderr != "" {
-		t.Errorf("got %+v", got)
+	for status, warns := range map[int]bool{403: false, 429: true, 502: true} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("X-Vault-Token") == "" {
+				w.WriteHeader(status)
+				return
+			}
+			_, _ = io.WriteString(w, `{"started":true,"required":3,"nonce":"n"}`)
+		}))
+		t.Cleanup(server.Close)
+
+		got := newTerminal(t, &fakeServer{url: server.URL}).run("operator", "rekey", "k")
+		warned := got.stderr != ""
+		if got.code != 0 || warned != warns {
+			t.Errorf("status %d without a token: got %+v", status, got)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -172,15 +173,16 @@ func (r *rekey) createFirst(ctx context.Context, c *call, client *api.Client, do
 	return c.print(&res, func() string { return r.newKeys(&res) })
 }
 
-// isOpen reports whether the server allows a rekey without a token.
-func (r *rekey) isOpen(ctx context.Context, client *api.Client) bool {
+// needsToken reports whether the server refuses a rekey without a token. An outage or a rate limit does not show that.
+func (r *rekey) needsToken(ctx context.Context, client *api.Client) bool {
 	do, err := r.api(client.WithRequestCallbacks(func(request *api.Request) { request.ClientToken = "" }))
 	if err != nil {
 		return false
 	}
 
 	_, err = do.status(ctx)
-	return err == nil
+	refused, ok := errors.AsType[*api.ResponseError](err)
+	return ok && refused.StatusCode < http.StatusInternalServerError && refused.StatusCode != http.StatusTooManyRequests
 }
 
 // provide submits one of the current keys.
@@ -199,7 +201,7 @@ func (r *rekey) provide(ctx context.Context, c *call, client *api.Client, do rek
 		nonce = st.Nonce
 	}
 
-	if r.nonce == "" && r.isOpen(ctx, client) {
+	if r.nonce == "" && !r.needsToken(ctx, client) {
 		if err := warnBeforeKey(ctx, c, "Anyone could have started this rekey, and chosen who can read the new keys."); err != nil {
 			return err
 		}
