@@ -18,6 +18,7 @@ import (
 // Merge implements storage.Merger. Reads continue throughout. Writes wait while the last entry copies the existing data.
 // Only that entry can have an unknown outcome, and ctx does not interrupt it.
 func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
+	m, applied := s.watchMerge(m)
 	if err := m.Batch().Validate(); err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 		if err != nil {
 			return notChanged(err)
 		}
-		if _, err := r.proposals.propose(context.WithoutCancel(ctx), encodeMerge(id, count, m), s.onMerged()); err != nil {
+		if _, err := r.proposals.propose(context.WithoutCancel(ctx), encodeMerge(id, count, m), applied); err != nil {
 			return fmt.Errorf("raftstore: commit the merge: %w", err)
 		}
 		return nil

@@ -263,13 +263,14 @@ func raftConfig(cfg Config) *raft.Config {
 // wait, not the write: storage.ErrUnknownOutcome, wrapping ctx's error.
 // storage.ErrBusy answers at once where too many writes wait already. A full disk's error wraps syscall.ENOSPC.
 func (s *Store) Apply(ctx context.Context, batch storage.Batch) error {
+	batch = s.watchBatch(batch)
 	if err := batch.Validate(); err != nil {
 		return err
 	}
 	if err := s.writable(); err != nil {
 		return err
 	}
-	index, err := s.proposals.propose(ctx, encodeEntry(batch), s.onApplied(batch))
+	index, err := s.proposals.propose(ctx, encodeEntry(batch), batch.Applied)
 	if st := s.home.current.Load(); st != nil && err == nil {
 		st.values.cacheOverwritten(batch, index)
 	}

@@ -37,3 +37,37 @@ func TestWatch(t *testing.T) {
 		t.Errorf("the batch's own function ran %d times", own.Load())
 	}
 }
+
+func TestWatchInvalidatesAKey(t *testing.T) {
+	t.Parallel()
+	s := lead(t, Config{})
+	stop := s.Watch(&storage.Watcher{Wants: func(b storage.Batch) bool { return !b.Routine }, Applied: func(uint64) {}, Invalidates: "mark"})
+	write := func(key string, routine bool) error {
+		return s.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: key}}, Routine: routine})
+	}
+
+	for _, test := range []struct {
+		name    string
+		deletes bool
+		do      func() error
+	}{
+		{"a routine write", false, func() error { return write("a", true) }},
+		{"a write", true, func() error { return write("z", false) }},
+		{"a merge", true, func() error {
+			return s.Merge(t.Context(), storage.Merge{Puts: storagetest.Puts(storagetest.Put("m", ""))})
+		}},
+		{"a write after stop", true, func() error {
+			stop()
+			return write("a", false)
+		}},
+	} {
+		if err := errors.Join(write("mark", true), test.do()); err != nil {
+			t.Fatal(err)
+		}
+
+		version, err := s.Version(t.Context(), "mark")
+		if err != nil || (version == 0) != test.deletes {
+			t.Errorf("%s leaves the key at version %d: %v", test.name, version, err)
+		}
+	}
+}
