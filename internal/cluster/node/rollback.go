@@ -30,7 +30,7 @@ const restoreLimit = 10 * time.Minute
 // isMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
 func isMembership(key string) bool {
 	switch key {
-	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
+	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey, schedule.RevisionKey:
 		return true
 	}
 	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix)

@@ -1,165 +1,118 @@
 package offsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// abandonedAfter is how long an installation must outlast another to supersede it.
-// Nothing deletes the snapshots of a test copy, so without a limit a forgotten one would block every later restore.
-const abandonedAfter = 7 * 24 * time.Hour
+// Lineage has the newest snapshot of each installation of one cluster, newest first. [Lineage.Judge] needs nothing else from the bucket.
+type Lineage []head
 
-// installation is the snapshots of one installation of a cluster, newest first.
-type installation []Snapshot
+// head is the newest snapshot of an installation. Its Receipt is nil if it is unreadable, or cannot affect the verdict.
+type head struct {
+	Snapshot
+	lastStored time.Time // of any of the installation's snapshots, by the bucket's clock
 
-// outlasts reports whether i kept uploading for abandonedAfter after other stopped, by both the writers' clocks and the bucket's.
-// A writer's clock can be wrong, and copying a bucket resets its timestamps. A directory has no timestamps, so there it is never true.
-func (i installation) outlasts(other installation) bool {
-	lastStored := func(i installation) time.Time {
-		return slices.MaxFunc(i, func(a, b Snapshot) int { return a.stored.Compare(b.stored) }).stored
-	}
-	return i[0].Created.Sub(other[0].Created) >= abandonedAfter && lastStored(i).Sub(lastStored(other)) >= abandonedAfter
+	// legacy is the last snapshot from an earlier release's writer, if later writers followed.
+	// Their receipts do not record what it superseded.
+	legacy Snapshot
 }
 
-// supersedes reports whether s, whose receipt was read, makes the newest snapshot of another installation obsolete.
-func (s Snapshot) supersedes(newest Snapshot) bool {
-	if s.Receipt == nil || s.Installation() == newest.Installation() {
-		return false
+// Lineage reads the receipts that decide between the installations of w's cluster in l. If w is alone, it sends no request.
+// It reuses the receipts in known. After an error the result still has every installation, but lacks receipts.
+func (c *Catalog) Lineage(ctx context.Context, l Listing, w Writer, known Lineage) (Lineage, error) {
+	snapshots := filter(l.withReceipts(), func(s Snapshot) bool { return s.ClusterID == w.ClusterID })
+	for i, s := range snapshots {
+		if at := slices.IndexFunc(known, func(h head) bool { return h.Key == s.Key }); at >= 0 {
+			snapshots[i].Receipt = known[at].Receipt
+		}
 	}
-	if index, ok := s.Receipt.Supersedes[newest.Installation()]; ok {
-		return index >= newest.Index
-	}
-	// Earlier releases recorded only the time of a restore.
-	origin := s.Receipt.Origin
-	return origin != nil && origin.Index == 0 && newest.Created.Before(origin.Restored) && !newest.stored.After(s.stored)
+	return c.readLineage(ctx, snapshots, InstallationOf(w.ID))
 }
 
-// withReceipt returns the newest snapshot of i with its receipt. If that is unreadable, it tries the writer's two earlier receipts.
-func (c *Catalog) withReceipt(ctx context.Context, i installation) (s Snapshot, err error) {
-	s = i[0]
-	for _, earlier := range i[:min(3, len(i))] {
+// contenders returns [Verdict.Contenders] for one or more snapshots of a cluster.
+func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
+	lineage, err := c.readLineage(ctx, snapshots, snapshots[0].Installation())
+	if err != nil {
+		return nil, err
+	}
+	return lineage.Judge(Self{}).Contenders, nil
+}
+
+// readLineage ignores deleted snapshots unless all are deleted. So deleting a copy's snapshots removes that copy.
+// It reads no receipt if own is the only installation.
+func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, own string) (Lineage, error) {
+	installations := groupByInstallation(prefer(snapshots, isLive))
+
+	var lineage Lineage
+	for _, snapshots := range installations {
+		last := slices.MaxFunc(snapshots, func(a, b Snapshot) int { return a.stored.Compare(b.stored) })
+		lineage = append(lineage, head{Snapshot: snapshots[0], lastStored: last.stored})
+	}
+	slices.SortFunc(lineage, compareNewestFirst)
+	if len(lineage) == 1 && lineage[0].Installation() == own {
+		return lineage, nil
+	}
+
+	for i, h := range lineage {
+		newer := lineage[:i]
+		if slices.ContainsFunc(newer, func(other head) bool { return other.outlasts(h) && !other.receipt().Unchanged }) {
+			continue
+		}
+
+		err := c.readHead(ctx, &lineage[i], installations[h.Installation()])
+		mayBeArchived := slices.ContainsFunc(newer, func(other head) bool { return other.outlasts(h) })
+		if err != nil && !mayBeArchived {
+			return lineage, err
+		}
+	}
+	return lineage, nil
+}
+
+func compareNewestFirst(a, b head) int {
+	return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.WriterID, a.WriterID))
+}
+
+// readHead adds the receipts to h. snapshots are those of its installation, newest first.
+func (c *Catalog) readHead(ctx context.Context, h *head, snapshots []Snapshot) (err error) {
+	h.Snapshot, err = c.withReceipt(ctx, snapshots)
+	if err != nil {
+		return err
+	}
+
+	first := slices.IndexFunc(snapshots, func(s Snapshot) bool { return s.WriterID == s.Installation() })
+	if first > 0 {
+		h.legacy, err = c.withReceipt(ctx, snapshots[first:])
+	}
+	return err
+}
+
+// withReceipt returns the first snapshot with its receipt. If that is unreadable, it tries the writer's two earlier receipts.
+func (c *Catalog) withReceipt(ctx context.Context, snapshots []Snapshot) (Snapshot, error) {
+	s := snapshots[0]
+	for i, earlier := range snapshots[:min(3, len(snapshots))] {
 		if s.Receipt != nil || earlier.WriterID != s.WriterID {
 			break
 		}
-		s.Receipt, err = c.Receipt(ctx, earlier)
-		unreadable := errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) || earlier.Deleted() && errors.Is(err, bucket.ErrPermission)
-		if err != nil && !unreadable {
+
+		receipt, err := c.Receipt(ctx, earlier)
+		isForbiddenVersion := earlier.Deleted() && errors.Is(err, bucket.ErrPermission)
+		if errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) || isForbiddenVersion {
+			continue
+		}
+		if err != nil {
 			return s, err
 		}
+
+		if i > 0 { // it has the same ancestors, but says nothing about the later data
+			receipt = &Receipt{Origin: receipt.Origin, Supersedes: receipt.Supersedes, Copy: receipt.Copy, Cloned: receipt.Cloned}
+		}
+		s.Receipt = receipt
 	}
 	return s, nil
-}
-
-// contenders returns the newest snapshot of each installation of one cluster that no other supersedes, newest first.
-// A restore needs exactly one. If only one installation has uploaded recently, contenders sends no request. It ignores deleted
-// snapshots unless all are deleted, so deleting a test copy's snapshots removes it, and a schedule need not list versions.
-func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
-	all := slices.Collect(maps.Values(groupByInstallation(prefer(snapshots, isLive))))
-	recent := slices.DeleteFunc(slices.Clone(all), func(i []Snapshot) bool {
-		return slices.ContainsFunc(all, func(other []Snapshot) bool { return installation(other).outlasts(i) })
-	})
-	if len(recent) == 1 {
-		return recent[0][:1], nil
-	}
-	var heads, witnesses []Snapshot
-	for _, i := range recent {
-		head, err := c.withReceipt(ctx, i)
-		if err != nil {
-			return nil, err
-		}
-		heads, witnesses = append(heads, head), append(witnesses, head)
-		// A writer of an earlier release has its installation's ID. Later writers' receipts do not record what it superseded.
-		if first := slices.IndexFunc(i, func(s Snapshot) bool { return s.WriterID == s.Installation() }); first > 0 {
-			witness, err := c.withReceipt(ctx, i[first:])
-			if err != nil {
-				return nil, err
-			}
-			witnesses = append(witnesses, witness)
-		}
-	}
-	current := filter(heads, func(head Snapshot) bool {
-		return !slices.ContainsFunc(witnesses, func(s Snapshot) bool { return s.supersedes(head) })
-	})
-	if len(current) == 0 {
-		current = heads // receipts that form a cycle prove nothing
-	}
-	return newestFirst(current), nil
-}
-
-// otherInstallations returns the other installations of w's cluster, by ID.
-func (l Listing) otherInstallations(w Writer) map[string]installation {
-	others := map[string]installation{}
-	for id, snapshots := range groupByInstallation(l.ofCluster(w.ClusterID)) {
-		if id != InstallationOf(w.ID) {
-			others[id] = snapshots
-		}
-	}
-	return others
-}
-
-func (l Listing) ofCluster(id string) []Snapshot {
-	return filter(l.withReceipts(), func(s Snapshot) bool { return s.ClusterID == id })
-}
-
-// LastIndexes returns the index of the newest snapshot of each other installation of w's cluster.
-func (l Listing) LastIndexes(w Writer) map[string]uint64 {
-	indexes := map[string]uint64{}
-	for id, snapshots := range l.otherInstallations(w) {
-		indexes[id] = snapshots[0].Index
-	}
-	return indexes
-}
-
-// Rival returns the URL of a snapshot that keeps a restore from choosing w's newest one in l; "" if there is none.
-func (c *Catalog) Rival(ctx context.Context, w Writer, l Listing) (string, error) {
-	contenders, err := c.contenders(ctx, l.ofCluster(w.ClusterID))
-	for _, s := range contenders {
-		if s.Installation() != InstallationOf(w.ID) {
-			return s.URL, nil
-		}
-	}
-	return "", err
-}
-
-// SupersededUpTo returns the highest index of w's installation that another one has declared obsolete, or 0.
-func (c *Catalog) SupersededUpTo(ctx context.Context, w Writer, l Listing) (uint64, error) {
-	own := installation(l.Own(w))
-	var index uint64
-	for _, other := range l.otherInstallations(w) {
-		if len(own) > 0 && own.outlasts(other) {
-			continue // a restore ignores it, and its receipt may be archived
-		}
-
-		newest, err := c.withReceipt(ctx, other)
-		if err != nil {
-			return 0, err
-		}
-		if newest.Receipt != nil {
-			index = max(index, newest.Receipt.Supersedes[InstallationOf(w.ID)])
-		}
-	}
-	return index, nil
-}
-
-// RunningOriginal detects a test copy. It returns the newest snapshot of the installation that w was restored from, or nil.
-// That installation must not be a copy itself, must be past the index seen, and must still be in the restored snapshot's Raft term.
-// A cluster that has since lost power or quorum is in a later term.
-func (c *Catalog) RunningOriginal(ctx context.Context, w Writer, l Listing, term, seen uint64) (*Snapshot, error) {
-	if w.Origin == nil || !w.Copy || term == 0 {
-		return nil, nil
-	}
-	original := l.otherInstallations(w)[InstallationOf(w.Origin.Writer)]
-	if original == nil || original[0].Index <= seen {
-		return nil, nil
-	}
-	s, err := c.withReceipt(ctx, original[:1])
-	if err != nil || s.Receipt == nil || s.Receipt.Copy || s.Receipt.Term != term {
-		return nil, err
-	}
-	return &s, nil
 }

@@ -32,6 +32,7 @@ type Writer struct {
 
 	Supersedes map[string]uint64 // by installation ID, the index up to which that installation's snapshots are obsolete
 	Copy       bool              // the installation began with a restore, and may be a test copy
+	Cloned     []string          // the revisions with which a clone of this cluster's volumes may have begun
 }
 
 // Origin identifies the source of a restored cluster.
@@ -52,7 +53,10 @@ func NewID() string {
 // NewWriterID returns the installation ID with a random suffix.
 func NewWriterID(installation string) string { return installation + "-" + NewID() }
 
-// InstallationOf returns the ID of a writer's installation. Each writer of an earlier release is an installation of its own.
+// NewRevision returns a random [Receipt.Revision] for data that the installation changed last.
+func NewRevision(installation string) string { return installation + "-" + NewID() + NewID() }
+
+// InstallationOf returns the installation ID in a writer ID or a revision. Each writer of an earlier release is an installation of its own.
 func InstallationOf(writerID string) string {
 	id, _, _ := strings.Cut(writerID, "-")
 	return id

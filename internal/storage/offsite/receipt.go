@@ -31,6 +31,13 @@ type Receipt struct {
 	Term       uint64            `json:"term,omitempty"`
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
 	Copy       bool              `json:"copy,omitempty"`
+
+	// Revision names the data. Snapshots of one revision differ only in what does not trigger a backup, such as logins.
+	// It is empty if it is unknown.
+	Revision string `json:"revision,omitempty"`
+	// Unchanged means that the writer is a copy, and still has the revision with which it began.
+	Unchanged bool     `json:"unchanged,omitempty"`
+	Cloned    []string `json:"cloned,omitempty"` // see [Writer.Cloned]
 }
 
 // Receipt reads the receipt of s. The error matches [bucket.ErrNotFound] if there is none, and [ErrDamaged] if it is invalid.

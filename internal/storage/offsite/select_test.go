@@ -150,10 +150,12 @@ func TestSelectAfterRestores(t *testing.T) {
 	w := restored("earlier", first, 6)
 	earlier := f.add(w, 6, 3)
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, earlier.URL, last.URL)
-	if rival, err := f.Rival(t.Context(), w, f.list()); rival != last.URL || err != nil {
-		t.Errorf("the rival is %q, %v", rival, err)
+	lineage, err := f.Lineage(t.Context(), f.list(), w, nil)
+	verdict := lineage.Judge(offsite.Self{Writer: w})
+	if err != nil || verdict.Rival == nil || verdict.Rival.URL != last.URL {
+		t.Errorf("the rival is %+v, %v", verdict.Rival, err)
 	}
-	w.Supersedes = f.list().LastIndexes(w)
+	w.Supersedes = verdict.LastIndexes
 	f.wantSelected(offsite.Query{}, f.add(w, 7, 4))
 }
 
@@ -181,27 +183,4 @@ func TestSelectAmongWritersOfEarlierReleases(t *testing.T) {
 	f.wantSelected(offsite.Query{}, f.add(w, 3, 9))
 	f.add(original(), 4, 11)
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
-}
-
-func TestRunningOriginal(t *testing.T) {
-	for name, test := range map[string]struct {
-		term, index uint64
-		copy, want  bool
-	}{
-		"still running":    {term: 2, index: 21, want: true},
-		"nothing new":      {term: 2, index: 20},
-		"got power again":  {term: 3, index: 21},
-		"is itself a copy": {term: 2, index: 21, copy: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			w, u := restored("drill", f.add(original(), 1, 10), 2), upload(original(), 3, test.index)
-			u.Term, u.Writer.Copy = test.term, test.copy
-			_, uploadErr := f.Upload(t.Context(), u)
-			got, err := f.RunningOriginal(t.Context(), w, f.list(), 2, 20)
-			if err != nil || uploadErr != nil || (got != nil) != test.want {
-				t.Errorf("got %+v, %v, %v", got, err, uploadErr)
-			}
-		})
-	}
 }

@@ -26,6 +26,8 @@ type Upload struct {
 	Index, Term uint64    // of the last Raft entry in the snapshot
 
 	ClusterName, ServerVersion string // for the receipt; optional
+	Revision                   string // see [Receipt]
+	Unchanged                  bool
 
 	// Check receives the snapshot as it is read back. An error fails the upload. It may be nil.
 	Check func(io.Reader) error
@@ -56,6 +58,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		ClusterID: s.ClusterID, ClusterName: u.ClusterName, ServerVersion: u.ServerVersion,
 		Writer: s.WriterID, Schedule: u.Writer.Schedule, Origin: u.Writer.Origin,
 		Term: u.Term, Supersedes: u.Writer.Supersedes, Copy: u.Writer.Copy,
+		Revision: u.Revision, Unchanged: u.Unchanged, Cloned: u.Writer.Cloned,
 	}
 	if d, ok := c.store.(directory); ok {
 		d.removeTemporary(u.Writer)

@@ -2,6 +2,8 @@ package schedule
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -22,8 +24,12 @@ type attempt struct {
 	extra   bool // taken before the next interval snapshot is due
 	history *history
 	catalog *offsite.Catalog
-	writer  offsite.Writer
 	listing offsite.Listing // providers charge for listings, so an attempt lists once and updates the result
+	stored  bool            // the upload has succeeded
+
+	installation installation
+	self         offsite.Self
+	lineage      offsite.Lineage
 }
 
 // store takes a snapshot, uploads it and verifies it. size is valid even after an error.
@@ -35,15 +41,15 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 	defer a.catalog.Close()
 	a.history = h
 
-	size, err = a.storeOnce(ctx, h, announce)
+	size, err = a.storeOnce(ctx, announce)
 	if errors.Is(err, errForked) {
-		return a.storeOnce(ctx, h, announce)
+		return a.storeOnce(ctx, announce)
 	}
 	return size, err
 }
 
-func (a *attempt) storeOnce(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
-	if err := a.identify(ctx, h); err != nil {
+func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error) (size int64, err error) {
+	if err := a.identify(ctx); err != nil {
 		return 0, err
 	}
 	size, err = a.uploadMakingRoom(ctx, announce)
@@ -58,18 +64,9 @@ func (a *attempt) storeOnce(ctx context.Context, h *history, announce func(url s
 		return size, err
 	}
 
-	rival, err := a.catalog.Rival(ctx, a.writer, a.listing)
-	if err != nil {
-		a.Logger.Warn("cannot check whether another copy of this cluster stores snapshots in the same place", "name", a.name, "error", err)
-		return size, nil
-	}
-	h.Rival = rival
-	if rival == "" {
-		return size, nil
-	}
-
-	a.Logger.Warn(h.warning(a.name))
-	return size, a.checkSuperseded(ctx, a.listing.Snapshots[0].Index)
+	a.stored = true
+	a.history.Revision = a.self.Revision
+	return size, a.checkRival(ctx)
 }
 
 // uploadMakingRoom uploads a snapshot. After a failure it deletes snapshots, the least valuable first, and tries again.
@@ -111,14 +108,14 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 		return 0, fmt.Errorf("create a temporary file in the data directory: %w", err)
 	}
 	defer file.Close()
-	upload, err := a.spool(ctx, file)
+	upload, sum, err := a.spool(ctx, file)
 	if err != nil {
 		return 0, fmt.Errorf("write the snapshot to the data directory: %w", err)
 	}
 	if err := a.checkSpace(upload.Size); err != nil {
 		return upload.Size, err
 	}
-	if err := recordUpload(ctx, a.Store, upload); err != nil {
+	if err := recordUpload(ctx, a.Store, upload, sum); err != nil {
 		return 0, err
 	}
 	a.markExtra(upload.Created)
@@ -153,18 +150,48 @@ func spoolFile(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// spool writes a snapshot to file, and describes its upload.
-func (a *attempt) spool(ctx context.Context, file *os.File) (offsite.Upload, error) {
-	if err := a.Source.Snapshot(ctx, file); err != nil {
-		return offsite.Upload{}, err
+// spool writes a snapshot to file. It returns the snapshot's upload, and its SHA-256.
+func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, sum string, _ error) {
+	revision, err := ensureRevision(ctx, a.Raw(), a.installation.ID)
+	if err != nil {
+		return offsite.Upload{}, "", err
+	}
+
+	hash := sha256.New()
+	if err := a.Source.Snapshot(ctx, io.MultiWriter(file, hash)); err != nil {
+		return offsite.Upload{}, "", err
 	}
 	size, err := file.Seek(0, io.SeekCurrent)
 	if err != nil {
-		return offsite.Upload{}, err
+		return offsite.Upload{}, "", err
 	}
 	meta, _, err := snapshot.State(io.NewSectionReader(file, 0, size))
-	return offsite.Upload{File: file, Size: size, Writer: a.writer, FilePrefix: a.plan.FilePrefix, Created: meta.Created, Index: meta.Index, Term: meta.Term,
-		ClusterName: meta.ClusterName, ServerVersion: meta.ServerVersion}, err
+	if err != nil {
+		return offsite.Upload{}, "", err
+	}
+
+	a.self.Revision, err = loadRevision(ctx, a.Raw())
+	if err != nil {
+		return offsite.Upload{}, "", err
+	}
+	if a.self.Revision != revision {
+		a.self.Revision = "" // the snapshot may or may not have the change
+	}
+
+	upload := offsite.Upload{
+		File:          file,
+		Size:          size,
+		Writer:        a.self.Writer,
+		FilePrefix:    a.plan.FilePrefix,
+		Created:       meta.Created,
+		Index:         meta.Index,
+		Term:          meta.Term,
+		ClusterName:   meta.ClusterName,
+		ServerVersion: meta.ServerVersion,
+		Revision:      a.self.Revision,
+		Unchanged:     a.isUnchanged(),
+	}
+	return upload, hex.EncodeToString(hash.Sum(nil)), nil
 }
 
 // checkSpace enforces LocalMaxSpace. It counts only the snapshots that retention may delete, so that a lower Retain always helps.
@@ -199,14 +226,31 @@ func (a *attempt) markExtra(created time.Time) {
 const maxUndeleted = 1000
 
 func (a *attempt) describe() []Snapshot {
-	all := a.plan.describe(a.listing.Snapshots, a.writer)
+	all := a.plan.describe(a.listing.Snapshots, a.self.Writer)
 	for i, s := range all {
 		all[i].extra = slices.Contains(a.history.Extra, s.Created.UnixMilli())
 	}
 	return all
 }
 
-func (a *attempt) expired(how pruning) []Snapshot { return a.plan.expired(a.describe(), how) }
+// cloneGrace gives an original the time to notice a clone's upload, and to store a snapshot that the clone does not own.
+const cloneGrace = 2 * forkCheckEvery
+
+// expired returns the snapshots to delete. A process that has just started may be a clone, whose records are the original's.
+// So it spares the last snapshot from before its start, unless an upload needs the space.
+func (a *attempt) expired(how pruning) []Snapshot {
+	all := a.describe()
+	expired := a.plan.expired(all, how)
+	if !a.stored || time.Since(a.Started) >= cloneGrace {
+		return expired
+	}
+
+	inherited := slices.IndexFunc(all, func(s Snapshot) bool { return s.Own && s.Created.Before(a.Started) })
+	if inherited < 0 {
+		return expired
+	}
+	return slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == all[inherited].URL })
+}
 
 func (a *attempt) keepsAll() bool { return a.KeepAll != nil && a.KeepAll() }
 
@@ -233,5 +277,5 @@ func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 		a.listing.Snapshots = slices.Delete(a.listing.Snapshots, i, i+1)
 		a.history.Extra = slices.DeleteFunc(a.history.Extra, func(ms int64) bool { return ms == s.Created.UnixMilli() })
 	}
-	return errors.Join(err, a.catalog.Clean(ctx, a.writer, a.listing))
+	return errors.Join(err, a.catalog.Clean(ctx, a.self.Writer, a.listing))
 }

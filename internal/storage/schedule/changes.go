@@ -20,7 +20,7 @@ func isRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
 		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-") ||
-			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey
+			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey || key == RevisionKey
 	}
 	_, rest, _ = strings.Cut(rest, "/")
 	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/custom/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",

@@ -34,8 +34,6 @@ func (s *Scheduler) flushPlan(ctx context.Context, name string) error {
 		w, err := s.awaitWorker(ctx, name)
 		if err == nil && w.hasPending() {
 			_, err = w.submit(ctx, snapshotRequest{ifPending: true})
-		} else if err == nil && !w.backlog.oldest().IsZero() {
-			s.config.Logger.Info("skipping a final snapshot, because no change was recorded since the last one and the schedule has no on_change", "name", name)
 		}
 		switch {
 		case errors.Is(err, errWorkerStopped):

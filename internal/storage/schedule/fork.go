@@ -32,9 +32,9 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 	return found, err
 }
 
-// fork replaces the installation called id, so that retention spares all its snapshots. The new installation supersedes
-// only those from before the foreign snapshots. A restore therefore refuses to choose until a Resume.
-func (a *attempt) fork(ctx context.Context, id string, foreign []offsite.Snapshot) error {
+// fork starts a new installation, so that retention spares all snapshots of the old one.
+// It supersedes only those from before the unrecorded snapshots.
+func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 	w, _, err := ensureWriter(ctx, a.Store, a.Raw())
 	if err != nil {
 		return err
@@ -43,36 +43,36 @@ func (a *attempt) fork(ctx context.Context, id string, foreign []offsite.Snapsho
 	if err != nil {
 		return err
 	}
+	revision, err := loadRevision(ctx, a.Raw())
+	if err != nil {
+		return err
+	}
 
 	shared := slices.Max(append(slices.Collect(maps.Values(w.Uploads)), lastRestore))
-	for _, s := range foreign {
+	for _, s := range a.self.Unrecorded {
 		shared = min(shared, s.Index-1)
+	}
+
+	uploads := w.ledger(a.name)
+	next := installation{ID: offsite.NewID(), Index: shared, Copy: true}
+	switch side {
+	case offsite.ForkOriginal:
+		next.Copy = a.installation.Copy
+		next.Cloned = uploads.lastRevisions()
+	case offsite.ForkCopy:
+		// Only a stored snapshot proves that the other side has this revision too.
+		next.Provisional = revision != "" && revision == a.history.Revision
+		next.Taken = uploads.last().created()
 	}
 
 	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted", "name", a.name)
 	_, err = updateInstallation(ctx, a.Raw(), func(i *installation) {
-		if i.ID == id { // otherwise another plan has already replaced it
-			*i = installation{ID: offsite.NewID(), Index: shared, Copy: true}
+		if i.ID == a.installation.ID { // otherwise another plan has already replaced it
+			*i = next
 		}
 	})
-	return err
-}
-
-// checkSuperseded returns errForked if another installation had declared index obsolete before this one stored it.
-func (a *attempt) checkSuperseded(ctx context.Context, index uint64) error {
-	obsolete, err := a.catalog.SupersededUpTo(ctx, a.writer, a.listing)
 	if err != nil {
 		return err
 	}
-	if index > obsolete {
-		return nil
-	}
-
-	// An equal index does not prove a fork, and the next snapshot has a higher one.
-	if index < obsolete {
-		if err := a.fork(ctx, offsite.InstallationOf(a.writer.ID), nil); err != nil {
-			return err
-		}
-	}
-	return errForked
+	return a.loadSelf(ctx)
 }

@@ -11,8 +11,8 @@ import (
 // forkCheckEvery is how often an idle plan lists its snapshots. Providers charge for listings.
 const forkCheckEvery = time.Hour
 
-// watchForFork makes a snapshot due if the volumes were reverted or cloned. Until that snapshot is stored, a restore
-// chooses the other history without asking.
+// watchForFork makes a snapshot due if the volumes were reverted, or another copy of the cluster has uploaded.
+// Until that snapshot is stored, a restore may choose the other history without asking.
 func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	if st.Bucket.Writer == "" || st.ConsecutiveErrors > 0 {
 		return nil // the next attempt checks
@@ -24,7 +24,7 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	}
 	forked := i.ID != "" && i.ID != offsite.InstallationOf(st.Bucket.Writer) // another plan has noticed it
 	if !forked {
-		forked = w.pollForFork(ctx)
+		forked = w.pollForFork(ctx, st)
 	}
 	if !forked {
 		return nil
@@ -34,14 +34,14 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	return w.update(ctx, func(st *Status) { st.Due = true })
 }
 
-// pollForFork reports whether a listing is due and has an unrecorded snapshot.
-func (w *worker) pollForFork(ctx context.Context) bool {
+// pollForFork reports whether a listing is due and shows a copy that the last attempt did not see.
+func (w *worker) pollForFork(ctx context.Context, st Status) bool {
 	suspected := w.forkSuspected.Swap(false)
 	if !suspected && time.Now().Before(w.nextForkCheck) {
 		return false
 	}
 
-	foreign, err := w.listUnrecorded(ctx)
+	verdict, err := w.currentVerdict(ctx)
 	if ctx.Err() != nil {
 		return false
 	}
@@ -52,21 +52,25 @@ func (w *worker) pollForFork(ctx context.Context) bool {
 	}
 
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
-	return len(foreign) > 0
+	hasNewRival := verdict.Rival != nil && st.Bucket.Rival == ""
+	return verdict.Fork != offsite.NoFork || hasNewRival
 }
 
-func (w *worker) listUnrecorded(ctx context.Context) ([]offsite.Snapshot, error) {
+func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {
 	catalog, err := w.plan.openCatalog()
 	if err != nil {
-		return nil, err
+		return offsite.Verdict{}, err
 	}
 	defer catalog.Close()
 
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	listing, err := catalog.List(ctx)
-	if err != nil {
-		return nil, err
+
+	a := w.newAttempt()
+	a.catalog = catalog
+	if err := a.survey(ctx); err != nil {
+		return offsite.Verdict{}, err
 	}
-	return unrecorded(ctx, w.Store, listing.Uploads()...)
+	err = a.readLineage(ctx)
+	return a.judge(), err
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// runClone lets a copy of the store take one snapshot, and returns its URL.
+// runClone lets a copy of the store change something and take one snapshot, and returns its URL.
 func runClone(t *testing.T, store storage.Store) string {
 	t.Helper()
 	clone := &fakeCluster{taken: 100}
-	clone.start(t, cloneStore(t, store))
+	volume := cloneStore(t, store)
+	changeData(t, volume)
+	clone.start(t, volume)
 	defer clone.stop()
 
 	st, err := clone.scheduler.SnapshotNow(t.Context(), "local")

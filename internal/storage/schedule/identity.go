@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -12,11 +13,14 @@ import (
 
 // history is what a plan remembers about the snapshots in its bucket or directory. It is valid for one writer.
 type history struct {
-	Writer string `json:"writer"`
-	// Seen is the original's last index when this copy first listed the snapshots. Only a later snapshot proves that it is running.
-	Seen   *uint64 `json:"seen_index,omitempty"`
+	Writer string  `json:"writer"`
+	Seen   *uint64 `json:"seen_index,omitempty"` // see offsite.Self
 	Paused bool    `json:"paused,omitempty"`
-	Rival  string  `json:"rival,omitempty"` // see offsite.Catalog.Rival
+	Rival  string  `json:"rival,omitempty"` // the URL of offsite.Verdict.Rival
+	// Missing is the period whose changes only the rival has, if it is known.
+	Missing [2]time.Time `json:"missing,omitzero"`
+	// Revision is that of the last good snapshot.
+	Revision string `json:"revision,omitempty"`
 	// Extra identifies the stored snapshots that were taken between two interval snapshots, by their time in Unix milliseconds.
 	Extra []int64 `json:"extra,omitempty"`
 }
@@ -26,84 +30,181 @@ func (h history) warning(name string) string {
 	if h.Rival == "" {
 		return ""
 	}
+
+	missing := "That snapshot may have changes that this cluster lacks"
+	if !h.Missing[0].IsZero() {
+		missing = fmt.Sprintf("This cluster lacks any changes that were made there between %s and %s",
+			h.Missing[0].Format(time.RFC3339), h.Missing[1].Format(time.RFC3339))
+	}
 	return fmt.Sprintf("the snapshot was stored, but a restore would have to name it, because another copy of this cluster stored %s. "+
-		"If you reverted this cluster's volumes, that snapshot may have writes that the cluster has lost. "+
-		"If this cluster is the one to restore, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), name)
+		"%s. Restore that snapshot to get them. "+
+		"To give them up, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), missing, name)
 }
 
-// identify lists the snapshots and sets the writer. It fails if this cluster turns out to be a test copy.
-func (a *attempt) identify(ctx context.Context, h *history) error {
-	clusterID, err := a.ClusterID(ctx)
-	if err != nil {
-		return err
-	}
+// identify lists the snapshots, and sets the writer as offsite's verdict demands. It fails if the plan must pause.
+func (a *attempt) identify(ctx context.Context) error {
+	// A resume applies only to a listing that follows it.
 	w, err := loadWriter(ctx, storage.Begin(a.Store))
 	if err != nil {
 		return err
 	}
 	resumed := slices.Contains(w.Resumed, a.name)
-	if a.listing, err = a.catalog.List(ctx); err != nil {
+
+	// An earlier release changes data without deleting the revision.
+	if len(w.Uploads) > 0 && w.Ledgers == nil {
+		if err := dropRevision(ctx, a.Raw()); err != nil {
+			return err
+		}
+	}
+
+	if err := a.survey(ctx); err != nil {
 		return err
 	}
-	w, i, err := a.currentWriter(ctx)
-	if err == nil && resumed {
-		w, i, err = a.takeOver(ctx, a.listing.LastIndexes(w.forPlan(clusterID, a.name)))
+	_ = a.readLineage(ctx) // an unreadable receipt must not stop backups, and checkRival reports it
+
+	if side := a.judge().Fork; side != offsite.NoFork {
+		if err := a.fork(ctx, side); err != nil {
+			return err
+		}
 	}
+	if resumed {
+		if err := a.takeOver(ctx, a.judge().LastIndexes); err != nil {
+			return err
+		}
+	}
+
+	if a.history.Writer != a.self.Writer.ID {
+		*a.history = history{Writer: a.self.Writer.ID}
+	}
+	return a.checkOriginal()
+}
+
+func (a *attempt) judge() offsite.Verdict { return a.lineage.Judge(a.self) }
+
+// survey lists the snapshots, and compares them with the cluster's records.
+func (a *attempt) survey(ctx context.Context) (err error) {
+	a.listing, err = a.catalog.List(ctx)
 	if err != nil {
 		return err
 	}
-	if h.Writer != w.ID {
-		*h = history{Writer: w.ID}
-	}
-	a.writer = w.forPlan(clusterID, a.name)
-	a.writer.Copy = i.Copy
-	return a.checkOriginal(ctx, h, i.Term)
+	return a.loadSelf(ctx)
 }
 
-// currentWriter returns this cluster's writer and installation. An upload that the installation has no record of means that
-// the data volumes were restored from copies. That forks the Raft log, so a new installation begins.
-func (a *attempt) currentWriter(ctx context.Context) (w writer, i installation, err error) {
-	if w, i, err = ensureWriter(ctx, a.Store, a.Raw()); err != nil {
-		return w, i, err
+// loadSelf reads what the cluster knows about itself.
+func (a *attempt) loadSelf(ctx context.Context) error {
+	clusterID, err := a.ClusterID(ctx)
+	if err != nil {
+		return err
 	}
-
+	w, i, err := ensureWriter(ctx, a.Store, a.Raw())
+	if err != nil {
+		return err
+	}
 	foreign, err := unrecorded(ctx, a.Store, a.listing.Uploads()...)
-	if err != nil || len(foreign) == 0 {
-		return w, i, err
+	if err != nil {
+		return err
+	}
+	if len(foreign) > 0 {
+		foreign[0].Receipt, _ = a.catalog.Receipt(ctx, foreign[0]) // without it, the verdict is only more cautious
 	}
 
-	if err := a.fork(ctx, i.ID, foreign); err != nil {
-		return w, i, err
-	}
-	return ensureWriter(ctx, a.Store, a.Raw())
+	a.installation = i
+	a.self.Writer = w.forPlan(clusterID, a.name)
+	a.self.Writer.Copy = i.Copy
+	a.self.Writer.Cloned = i.Cloned
+	a.self.RestoredTerm = i.Term
+	a.self.Unrecorded = foreign
+	a.self.LastTerm = w.ledger(a.name).last().Term
+	return nil
+}
+
+func (a *attempt) readLineage(ctx context.Context) (err error) {
+	a.lineage, err = a.catalog.Lineage(ctx, a.listing, a.self.Writer, a.lineage)
+	return err
 }
 
 // takeOver carries out a Resume: this installation is no longer a copy, and supersedes the others up to the given indexes.
-func (a *attempt) takeOver(ctx context.Context, indexes map[string]uint64) (w writer, i installation, err error) {
-	if i, err = updateInstallation(ctx, a.Raw(), func(i *installation) { i.Copy, i.Supersedes = false, mergeIndexes(i.Supersedes, indexes) }); err != nil {
-		return w, i, err
+func (a *attempt) takeOver(ctx context.Context, indexes map[string]uint64) error {
+	_, err := updateInstallation(ctx, a.Raw(), func(i *installation) {
+		i.Copy = false
+		i.Provisional = false
+		i.Supersedes = mergeIndexes(i.Supersedes, indexes)
+	})
+	if err != nil {
+		return err
 	}
-	w, err = updateWriter(ctx, a.Store, func(w *writer) {
+
+	_, err = updateWriter(ctx, a.Store, func(w *writer) {
 		w.Supersedes = mergeIndexes(w.Supersedes, indexes)
 		w.Resumed = slices.DeleteFunc(w.Resumed, func(name string) bool { return name == a.name })
 	})
-	return w, i, err
+	if err != nil {
+		return err
+	}
+	return a.loadSelf(ctx)
 }
 
 // checkOriginal pauses the plan of a restored cluster if the original never stopped running.
-func (a *attempt) checkOriginal(ctx context.Context, h *history, term uint64) error {
-	if a.writer.Origin == nil {
+func (a *attempt) checkOriginal() error {
+	origin := a.self.Writer.Origin
+	if origin == nil {
 		return nil
 	}
-	if h.Seen == nil {
-		h.Seen = new(a.listing.LastIndexes(a.writer)[offsite.InstallationOf(a.writer.Origin.Writer)])
+
+	if a.history.Seen == nil {
+		a.history.Seen = new(a.judge().LastIndexes[offsite.InstallationOf(origin.Writer)])
 	}
-	original, err := a.catalog.RunningOriginal(ctx, a.writer, a.listing, term, *h.Seen)
-	if err != nil || original == nil {
-		return err
+	a.self.Seen = *a.history.Seen
+	original := a.judge().RunningOriginal
+	if original == nil {
+		return nil
 	}
-	h.Paused = true
+
+	a.history.Paused = true
 	return fmt.Errorf("paused: this cluster is a restored copy, and the original cluster is still running: it stored %s. "+
 		"Give this schedule another path_prefix, or stop the original cluster and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
 		original.URL, a.name)
+}
+
+// checkRival records whether a restore would choose the snapshot that the attempt has stored.
+// It returns errForked if another installation had already declared that snapshot's index obsolete.
+func (a *attempt) checkRival(ctx context.Context) error {
+	if err := a.readLineage(ctx); err != nil {
+		a.Logger.Warn("cannot check whether another copy of this cluster stores snapshots in the same place", "name", a.name, "error", err)
+		return nil
+	}
+
+	verdict := a.judge()
+	a.history.Rival, a.history.Missing = "", [2]time.Time{}
+	if verdict.Rival == nil {
+		return nil
+	}
+
+	a.history.Rival = verdict.Rival.URL
+	if verdict.Behind && a.installation.Taken.Before(verdict.Rival.Created) {
+		a.history.Missing = [2]time.Time{a.installation.Taken, verdict.Rival.Created}
+	}
+	a.Logger.Warn(a.history.warning(a.name))
+
+	index := a.listing.Snapshots[0].Index
+	if index > verdict.ObsoleteUpTo {
+		return nil
+	}
+
+	// An equal index does not prove a fork, and the next snapshot has a higher one.
+	if index < verdict.ObsoleteUpTo {
+		if err := a.fork(ctx, offsite.ForkUnknown); err != nil {
+			return err
+		}
+	}
+	return errForked
+}
+
+// isUnchanged reports whether this cluster is a copy that still has the revision with which it began.
+func (a *attempt) isUnchanged() bool {
+	inherited := a.self.Revision != "" && offsite.InstallationOf(a.self.Revision) != a.installation.ID
+	if a.installation.Provisional && inherited {
+		return true
+	}
+	return a.judge().UnchangedClone
 }

@@ -3,7 +3,8 @@ package schedule
 import (
 	"context"
 	"encoding/json"
-	"maps"
+	"reflect"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -24,16 +25,17 @@ type installation struct {
 	// Ancestors has, by installation ID, the index up to which the snapshot that was restored last continues or supersedes it.
 	// The snapshot's writer cannot tell: until a schedule runs, a restored cluster still has the writer of another Raft log.
 	Ancestors map[string]uint64 `json:"ancestors,omitempty"`
-}
 
-func (i installation) equal(o installation) bool {
-	return i.ID == o.ID && i.Index == o.Index && i.Term == o.Term && i.Copy == o.Copy &&
-		maps.Equal(i.Supersedes, o.Supersedes) && maps.Equal(i.Ancestors, o.Ancestors)
+	// Taken is the time of the last snapshot that this cluster shares with the history that it was copied from, if it is known.
+	Taken time.Time `json:"taken,omitzero"`
+	// Provisional means that it began as a copy, and has had no rollback or Resume. Until its first change, a restore may ignore it.
+	Provisional bool     `json:"provisional,omitempty"`
+	Cloned      []string `json:"cloned,omitempty"` // see offsite.Writer
 }
 
 // restoredFrom returns the installation that begins with a snapshot. record is the snapshot's value of InstallationKey, or nil.
 func restoredFrom(meta snapshot.Meta, record []byte) installation {
-	i := installation{Index: meta.Index, Term: meta.Term, Copy: true}
+	i := installation{Index: meta.Index, Term: meta.Term, Taken: meta.Created.UTC(), Copy: true, Provisional: true}
 
 	var source installation
 	if err := json.Unmarshal(record, &source); err != nil {
@@ -53,7 +55,16 @@ func restoredFrom(meta snapshot.Meta, record []byte) installation {
 // RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
 // record is the snapshot's value of InstallationKey, or nil.
 func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta, record []byte) error {
-	_, err := updateInstallation(ctx, raw, func(i *installation) { *i = restoredFrom(meta, record) })
+	if _, err := updateInstallation(ctx, raw, func(i *installation) { *i = restoredFrom(meta, record) }); err != nil {
+		return err
+	}
+
+	// A snapshot that was saved by hand, or by an earlier release, may have no revision.
+	var source installation
+	if err := json.Unmarshal(record, &source); err != nil || source.ID == "" {
+		return nil
+	}
+	_, err := ensureRevision(ctx, raw, source.ID)
 	return err
 }
 
@@ -63,8 +74,13 @@ func RecordRollback(ctx context.Context, raw storage.Store, meta snapshot.Meta, 
 	_, err := updateInstallation(ctx, raw, func(i *installation) {
 		i.Index, i.Term = restored.Index, 0
 		i.Ancestors = restored.Ancestors
+		i.Taken = restored.Taken
+		i.Provisional = false
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return dropRevision(ctx, raw)
 }
 
 // ensureInstallation returns the installation, and gives it an ID if it has none. w is the stored writer.
@@ -88,7 +104,8 @@ func updateInstallation(ctx context.Context, raw storage.Store, change func(*ins
 			return err
 		}
 		i = stored
-		if change(&i); i.equal(stored) {
+		change(&i)
+		if reflect.DeepEqual(i, stored) {
 			return nil
 		}
 		return storage.PutJSON(tx, InstallationKey, i)

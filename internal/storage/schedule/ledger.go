@@ -3,6 +3,7 @@ package schedule
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
@@ -25,6 +26,18 @@ type span struct {
 	Term    uint64    `json:"term"`
 	Indexes [2]uint64 `json:"indexes"`
 	Times   [2]int64  `json:"times"` // Unix milliseconds
+
+	// These describe the content of a single upload. A merged span has neither.
+	SHA256   string `json:"sha256,omitempty"`
+	Revision string `json:"revision,omitempty"`
+}
+
+// created returns the time of a single upload, and zero for any other span.
+func (p span) created() time.Time {
+	if p.SHA256 == "" {
+		return time.Time{}
+	}
+	return time.UnixMilli(p.Times[0]).UTC()
 }
 
 // ledgerUpTo returns a ledger that has every upload up to index.
@@ -32,17 +45,47 @@ func ledgerUpTo(index uint64) ledger {
 	return ledger{{Indexes: [2]uint64{0, index}, Times: [2]int64{0, math.MaxInt64}}}
 }
 
+// last returns the zero span if l is empty.
+func (l ledger) last() span {
+	if len(l) == 0 {
+		return span{}
+	}
+	return l[len(l)-1]
+}
+
+// lastRevisions returns the revisions of the last two uploads. A clone that uploads under this writer has seen all uploads,
+// except one that ran at the same time as its own.
+func (l ledger) lastRevisions() []string {
+	var revisions []string
+	for _, p := range l[max(0, len(l)-2):] {
+		if p.Revision != "" {
+			revisions = append(revisions, p.Revision)
+		}
+	}
+	return slices.Compact(revisions)
+}
+
+// has reports whether s was recorded. If its receipt was read, the content must match too.
 func (l ledger) has(s offsite.Snapshot) bool {
 	created := s.Created.UnixMilli()
 	return slices.ContainsFunc(l, func(p span) bool {
+		if s.Receipt != nil && p.SHA256 != "" && s.Receipt.SHA256 != p.SHA256 {
+			return false
+		}
 		return p.Indexes[0] <= s.Index && s.Index <= p.Indexes[1] && p.Times[0] <= created && created <= p.Times[1]
 	})
 }
 
-// add returns the ledger with u. Like append, it may modify l.
-func (l ledger) add(u offsite.Upload) ledger {
+// add returns the ledger with u, whose SHA-256 is sum. Like append, it may modify l.
+func (l ledger) add(u offsite.Upload, sum string) ledger {
 	created := u.Created.UnixMilli()
-	l = append(l, span{Term: u.Term, Indexes: [2]uint64{u.Index, u.Index}, Times: [2]int64{created, created}})
+	l = append(l, span{
+		Term:     u.Term,
+		Indexes:  [2]uint64{u.Index, u.Index},
+		Times:    [2]int64{created, created},
+		SHA256:   sum,
+		Revision: u.Revision,
+	})
 
 	if i := len(l) - exactUploads - 2; i >= 0 && l[i].Term == l[i+1].Term {
 		return l.mergeWithNext(i)

@@ -13,7 +13,7 @@ func TestLedgerStaysSmallAndForgetsNothing(t *testing.T) {
 	for perTerm, want := range map[uint64]int{1: maxSpans, 3: maxSpans, 1000: exactUploads + 1} {
 		var l ledger
 		for index := range uint64(1000) {
-			l = l.add(offsite.Upload{Index: index, Term: index / perTerm, Created: created(index)})
+			l = l.add(offsite.Upload{Index: index, Term: index / perTerm, Created: created(index)}, "")
 		}
 
 		if len(l) != want {
@@ -29,7 +29,7 @@ func TestLedgerStaysSmallAndForgetsNothing(t *testing.T) {
 
 func TestReplacedWriterMayNotUpload(t *testing.T) {
 	m := newModel(t)
-	err := recordUpload(t.Context(), m.production.store, offsite.Upload{Writer: offsite.Writer{ID: "replaced"}})
+	err := recordUpload(t.Context(), m.production.store, offsite.Upload{Writer: offsite.Writer{ID: "replaced"}}, "")
 	if err == nil {
 		t.Error("the upload may begin, although it is not recorded")
 	}

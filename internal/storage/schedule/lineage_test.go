@@ -24,6 +24,7 @@ type machine struct {
 	term  uint64
 	skew  time.Duration
 	data  []int // the IDs of the writes that it has
+	idle  bool  // otherwise it changes something before each backup
 	h     history
 	last  savedState // what its newest snapshot captured
 }
@@ -93,6 +94,10 @@ func (m *model) newMachine() *machine { return &machine{model: m, store: storage
 func (m *model) backUp(c *machine) {
 	ctx := m.t.Context()
 	m.must(ensureAnchor(ctx, c.store))
+	if !c.idle {
+		changeData(m.t, c.store)
+	}
+
 	a := m.newAttempt(c)
 	before, url := m.list(), ""
 	_, err := a.store(ctx, &c.h, func(announced string) error { url = announced; return nil })
@@ -106,8 +111,8 @@ func (m *model) backUp(c *machine) {
 	}
 	after := m.list()
 	for _, s := range before {
-		if s.WriterID != a.writer.ID && !slices.ContainsFunc(after, func(kept offsite.Snapshot) bool { return kept.URL == s.URL }) {
-			m.t.Fatalf("step %d: %s deleted %s", m.step, a.writer.ID, s.URL)
+		if s.WriterID != a.self.Writer.ID && !slices.ContainsFunc(after, func(kept offsite.Snapshot) bool { return kept.URL == s.URL }) {
+			m.t.Fatalf("step %d: %s deleted %s", m.step, a.self.Writer.ID, s.URL)
 		}
 	}
 }
@@ -138,6 +143,7 @@ func (m *model) act() (unambiguous bool) {
 		m.backUp(m.restore(c, m.anySnapshot(), RecordRollback))
 	case action == 2: // a test copy, or a cluster that is restored by mistake
 		m.others = append(m.others, m.restore(m.newMachine(), m.anySnapshot(), RecordRestore))
+		m.others[len(m.others)-1].idle = true
 		m.backUp(m.others[len(m.others)-1])
 	case action == 3: // all is lost
 		c.term++
@@ -153,6 +159,7 @@ func (m *model) act() (unambiguous bool) {
 		fallthrough
 	default:
 		c.data = append(c.data, m.step)
+		changeData(m.t, c.store)
 		m.backUp(c)
 	}
 	return len(m.others) == 0

@@ -20,6 +20,8 @@ import (
 
 // Host gives a Scheduler access to its node.
 type Host struct {
+	// Started is when the process started.
+	Started time.Time
 	// Watch reports writes from below the barrier, where rekeys and rotations are visible too. nil: changes are not detected.
 	Watch func(*storage.Watcher) (stop func())
 	// Raw returns the store below the barrier.
@@ -64,7 +66,7 @@ func New(c Config) *Scheduler {
 func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
 	stopWatching := func() {}
 	if s.config.Watch != nil {
-		stopWatching = s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})
+		stopWatching = s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange, Invalidates: RevisionKey})
 	}
 	running.Go(func() {
 		defer stopWatching()
@@ -132,6 +134,12 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	if err := ensureAnchor(ctx, s.config.Store); err != nil {
 		return err
 	}
+	revision, err := loadRevision(ctx, s.config.Raw())
+	if err != nil {
+		return err
+	}
+	isBackedUp := revision != "" && revision == st.Bucket.Revision
+
 	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
 	now := time.Now()
@@ -141,7 +149,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	}
 	ctx, w.cancel = context.WithCancel(ctx)
 	s.setWorker(name, w)
-	if s.changed.Load() || st.Start.IsZero() || st.Due { // after setWorker, so that no change is missed
+	if s.changed.Load() || !isBackedUp || st.Start.IsZero() || st.Due { // after setWorker, so that no change is missed
 		w.backlog.add()
 	}
 	go w.run(ctx)

@@ -31,6 +31,7 @@ type fakeCluster struct {
 	taken   int
 	takes   time.Duration // each snapshot, after it has read the state
 
+	started   time.Time // of its process
 	scheduler *Scheduler
 	stop      func()
 }
@@ -102,7 +103,9 @@ func testHost(store storage.Store) Host {
 func (f *fakeCluster) start(t *testing.T, store storage.Store) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
-	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
+	host := testHost(store)
+	host.Started = f.started
+	f.scheduler = New(Config{Host: host, Store: store, Source: f, Logger: hclog.NewNullLogger()})
 	f.scheduler.Start(ctx, &done)
 	f.stop = func() { cancel(); done.Wait() }
 }
@@ -295,7 +298,7 @@ func TestScheduleChanges(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		for k := range store.Keys(t.Context(), "core/", "") {
-			if k != anchorKey && k != writerKey && k != InstallationKey {
+			if k != anchorKey && k != writerKey && k != InstallationKey && k != RevisionKey {
 				t.Errorf("left %s", k)
 			}
 		}

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Resume write its status.
@@ -22,6 +24,8 @@ type worker struct {
 	requests  chan snapshotRequest
 	cancel    context.CancelFunc
 	done      chan struct{}
+
+	firstUpload time.Time // see offsite.Self
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
 	forkSuspected atomic.Bool // set by a rehearsal
@@ -94,14 +98,26 @@ func (w *worker) tick(ctx context.Context) error {
 	return w.watchForFork(ctx, st)
 }
 
+func (w *worker) newAttempt() *attempt {
+	return &attempt{Config: w.Config, name: w.name, plan: w.plan, self: offsite.Self{Started: w.Started, FirstUpload: w.firstUpload}}
+}
+
 // snapshot runs one attempt and records its outcome.
 func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) error {
 	h, intervalStart := before.Bucket, w.plan.extraAfter(before, start)
-	a := &attempt{Config: w.Config, name: w.name, plan: w.plan, extra: !intervalStart.IsZero()}
+	a := w.newAttempt()
+	a.extra = !intervalStart.IsZero()
+
 	sealVersion, err := w.Store.Version(ctx, sealKey)
 	if err != nil {
 		return err
 	}
+	if before.SealVersion != 0 && before.SealVersion != sealVersion { // a seal migration runs before the Scheduler starts
+		if err := dropRevision(ctx, w.Raw()); err != nil {
+			return err
+		}
+	}
+
 	w.backlog.begin()
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
@@ -134,6 +150,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	}
 	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
+	w.firstUpload = cmp.Or(w.firstUpload, end)
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
 	return w.prune(ctx, a)

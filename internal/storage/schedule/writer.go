@@ -151,7 +151,7 @@ func updateWriter(ctx context.Context, store storage.Store, change func(*writer)
 }
 
 // recordUpload must commit before the upload begins. It returns errForked if another plan has replaced the writer meanwhile.
-func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload) error {
+func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload, sum string) error {
 	return transact(ctx, store, func(tx *storage.Tx) error {
 		w, err := loadWriter(ctx, tx)
 		if err != nil {
@@ -165,7 +165,7 @@ func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload) er
 		if w.Ledgers == nil {
 			w.Ledgers = map[string]ledger{}
 		}
-		w.Ledgers[name] = w.ledger(name).add(u)
+		w.Ledgers[name] = w.ledger(name).add(u, sum)
 		w.Uploads = mergeIndexes(w.Uploads, map[string]uint64{name: u.Index})
 		return storage.PutJSON(tx, writerKey, w)
 	})

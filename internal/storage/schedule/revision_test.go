@@ -1,0 +1,177 @@
+package schedule
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+)
+
+// changeData does to the revision what a watched write does.
+func changeData(t *testing.T, store storage.Store) {
+	t.Helper()
+	if err := dropRevision(t.Context(), store); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// boot starts a new process on a volume.
+func boot(t *testing.T, volume storage.Store) *fakeCluster {
+	time.Sleep(time.Minute)
+	c := &fakeCluster{taken: 100, started: time.Now()}
+	c.start(t, volume)
+	return c
+}
+
+func (f *fakeCluster) backUp(t *testing.T) Status {
+	t.Helper()
+	time.Sleep(time.Minute)
+	st, err := f.scheduler.SnapshotNow(t.Context(), "local")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return st
+}
+
+// wantRestore checks what a restore chooses. An empty url means that it must refuse.
+func wantRestore(t *testing.T, dir, url string) {
+	t.Helper()
+	s, err := offsite.OpenDirectory(dir).Select(t.Context(), offsite.Query{})
+	if s.URL != url || errors.Is(err, offsite.ErrAmbiguous) != (url == "") {
+		t.Errorf("a restore chooses %q, %v; want %q", s.URL, err, url)
+	}
+}
+
+func dailyKeepingOne(p *Plan) {
+	p.Interval = day
+	p.Retain = 1
+}
+
+func TestFreshCloneCountsOnlyAfterAChange(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		time.Sleep(time.Minute)
+		newest := production.report(t).LastURL
+		volume := cloneStore(t, store)
+		clone := boot(t, volume)
+		defer clone.stop()
+
+		// Without the interval snapshot's protection, retention keeps only the clone's upload.
+		save(t, volume, "local", Plan{Interval: time.Minute, Retain: 1, PathPrefix: dir, FilePrefix: "nightly[1]"})
+		time.Sleep(3 * time.Minute)
+		if _, err := os.Stat(strings.TrimPrefix(newest, offsite.FileScheme)); err != nil {
+			t.Errorf("the clone deleted production's newest snapshot: %v", err)
+		}
+
+		changeData(t, store)
+		st := production.backUp(t)
+		clone.backUp(t)
+		wantRestore(t, dir, st.LastURL)
+
+		changeData(t, volume)
+		clone.backUp(t)
+		wantRestore(t, dir, "")
+	})
+}
+
+func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		shared := production.backUp(t)
+		volume := cloneStore(t, store)
+		changeData(t, store)
+		newest := production.backUp(t)
+
+		clone := boot(t, volume)
+		defer clone.stop()
+		warning := clone.backUp(t).LastError
+		wantRestore(t, dir, newest.LastURL)
+		missing := shared.LastStart.Format(time.RFC3339) + " and " + newest.LastStart.Format(time.RFC3339)
+		if !strings.Contains(warning, missing) {
+			t.Errorf("the warning does not name the changes between %s: %s", missing, warning)
+		}
+
+		changeData(t, volume)
+		clone.backUp(t)
+		wantRestore(t, dir, "")
+	})
+}
+
+func TestRestoredCopyCountsOnlyAfterAChange(t *testing.T) {
+	for name, change := range map[string]func(*model, *machine){
+		"a write":     func(m *model, c *machine) { changeData(m.t, c.store) },
+		"a rollback":  func(m *model, c *machine) { m.restore(c, c.last, RecordRollback) },
+		"a downgrade": func(m *model, c *machine) { m.must(dropLedgers(m.t.Context(), c.store)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newModel(t)
+			drill := m.restore(m.newMachine(), m.backedUp, RecordRestore)
+			drill.idle = true
+			m.backUpTimes(drill, 1)
+			m.production.term++ // otherwise the copy pauses
+
+			m.backUpTimes(m.production, 1)
+			m.backUpTimes(drill, 1)
+			m.wantSettled()
+
+			change(m, drill)
+			m.backUpTimes(drill, 1)
+			m.backUpTimes(m.production, 1)
+			m.wantFork()
+		})
+	}
+}
+
+func TestNextActiveNodeKnowsWhetherAChangeIsPending(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, _ func() Status) {
+		c.backUp(t)
+
+		for _, changed := range []bool{false, true, false} {
+			c.stop()
+			if changed {
+				changeData(t, store)
+			}
+			c.start(t, store)
+
+			before := c.count()
+			if err := c.scheduler.Flush(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if took := c.count() > before; took != changed {
+				t.Errorf("changed: %t, but took a final snapshot: %t", changed, took)
+			}
+		}
+	})
+}
+
+func TestRehearsalRefusesOtherContentUnderTheSameName(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, _ func() Status) {
+		name := filepath.Base(c.backUp(t).LastURL)
+		sum := sha256.Sum256(c.latest())
+
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			if !strings.HasSuffix(entry.Name(), name+".json") {
+				continue
+			}
+			file := filepath.Join(dir, entry.Name())
+			receipt, readErr := os.ReadFile(file)
+			replaced := strings.Replace(string(receipt), hex.EncodeToString(sum[:]), strings.Repeat("0", 64), 1)
+			if err := errors.Join(readErr, os.WriteFile(file, []byte(replaced), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if r := c.scheduler.Rehearse(t.Context(), "local", time.Minute); !r.Unrestorable() {
+			t.Errorf("the rehearsal trusts the name: %+v", r)
+		}
+	})
+}
