@@ -15,6 +15,11 @@ func (b *Bucket) ListDeleted(ctx context.Context, prefix string) iter.Seq2[Objec
 	return b.listDeleted(ctx, minio.ListObjectsOptions{Prefix: prefix, WithVersions: true})
 }
 
+// ListDeletedAfter is like ListDeleted, but starts after the given key, which need not exist.
+func (b *Bucket) ListDeletedAfter(ctx context.Context, prefix, key string) iter.Seq2[Object, error] {
+	return b.listDeleted(ctx, minio.ListObjectsOptions{Prefix: prefix, WithVersions: true, StartAfter: key})
+}
+
 // WalkDeleted is like ListDeleted, but yields the objects at every depth and no directories.
 func (b *Bucket) WalkDeleted(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return b.listDeleted(ctx, minio.ListObjectsOptions{Prefix: prefix, WithVersions: true, Recursive: true})

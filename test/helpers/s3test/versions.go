@@ -43,7 +43,7 @@ func (s *Server) listVersions(query url.Values) (page versionsPage) {
 	prefix := query.Get("prefix")
 	for _, key := range slices.Sorted(maps.Keys(s.versions)) {
 		rest, ok := strings.CutPrefix(key, prefix)
-		if !ok {
+		if !ok || key <= query.Get("key-marker") {
 			continue
 		}
 		if directory, _, nested := strings.Cut(rest, "/"); nested && query.Get("delimiter") == "/" {
