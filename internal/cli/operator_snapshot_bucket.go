@@ -104,7 +104,8 @@ func (b *snapshotBucket) describeError(attempt string, err error) error {
 // warnSkipped names a deleted snapshot that the selection ignored, because it may have been deleted by mistake.
 func warnSkipped(c *call, url string) {
 	if url != "" {
-		c.complain(ansiYellow, "WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. To use it, pass its URL: "+printable(url))
+		c.complain(ansiYellow, "WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. "+
+			"For another cluster's newest snapshot, pass -cluster-id. To use this one, pass its URL: "+printable(url))
 	}
 }
 

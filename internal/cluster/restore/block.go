@@ -84,7 +84,7 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 		return err
 	}
 	if s.Skipped != "" {
-		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it in the restore block", "url", s.Skipped)
+		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it or its cluster_id in the restore block", "url", s.Skipped)
 	}
 	r.config.Logger.Info("downloading a snapshot", "url", s.URL, "bytes", s.Size)
 	a, err := r.download(ctx, s)

@@ -39,3 +39,8 @@ func damagedError(s Snapshot, problem string) error {
 	}
 	return refusalError(ErrDamaged, "the snapshot %s is damaged: %s", s.URL, problem)
 }
+
+func tooManyObjectsError(url string, limit int) error {
+	return refusalError(errTooManyObjects,
+		"%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
+}

@@ -3,7 +3,6 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"maps"
 	"path"
@@ -68,32 +67,31 @@ func isLive(s Snapshot) bool { return !s.Deleted() }
 
 // List returns the snapshots directly below the prefix, of all clusters and writers. It reads no object.
 func (c *Catalog) List(ctx context.Context) (Listing, error) {
-	return c.collect(c.store.List(ctx, c.prefix))
+	objects, err := c.appendObjects(nil, c.store.List(ctx, c.prefix))
+	if err != nil {
+		return Listing{}, err
+	}
+	return c.pair(objects), nil
 }
 
-// ListWithDeleted is like List, but includes the snapshots that a versioned bucket keeps behind delete markers.
-// If there are too many of those, it returns only the live snapshots, provided that there are any.
-func (c *Catalog) ListWithDeleted(ctx context.Context) (Listing, error) {
-	if c.bucket == nil {
-		return c.List(ctx)
-	}
-	// Live objects go first, so that a concurrently deleted object is in at least one listing.
-	l, err := c.collect(c.bucket.List(ctx, c.prefix), c.bucket.ListDeleted(ctx, c.prefix))
-	if errors.Is(err, errTooManyObjects) {
-		if live, err := c.List(ctx); err != nil || len(live.Snapshots) > 0 {
-			return live, err
-		}
-	}
-	return l, err
-}
-
-// collect pairs snapshots with their receipts. If a key appears again, the last entry applies.
-func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listing, _ error) {
-	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
-	for object, err := range concat(c.URL(), c.limit, listings...) {
+// appendObjects appends the entries of a listing, and fails if the total exceeds the catalog's limit.
+func (c *Catalog) appendObjects(objects []bucket.Object, listing iter.Seq2[bucket.Object, error]) ([]bucket.Object, error) {
+	for object, err := range listing {
 		if err != nil {
-			return Listing{}, err
+			return nil, err
 		}
+		if len(objects) >= c.limit {
+			return nil, tooManyObjectsError(c.URL(), c.limit)
+		}
+		objects = append(objects, object)
+	}
+	return objects, nil
+}
+
+// pair matches snapshots with their receipts. If a key appears again, the last entry applies.
+func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
+	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
+	for _, object := range entries {
 		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
 		s, ours := parseKey(key)
 		s.URL, s.stored = c.store.URL(key), object.Modified
@@ -122,7 +120,7 @@ func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listin
 	// A receipt behind a delete marker does not imply a loss: a lifecycle rule may remove the snapshot's version first.
 	lost := filter(slices.Collect(maps.Values(receipts)), isLive)
 	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
-	return l, nil
+	return l
 }
 
 // concat yields the entries of several listings of url, and fails beyond limit entries.
@@ -132,7 +130,7 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 		for _, listing := range listings {
 			for object, err := range listing {
 				if entries++; entries > limit {
-					err = refusalError(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
+					err = tooManyObjectsError(url, limit)
 				}
 				if !yield(object, err) || err != nil {
 					return

@@ -32,7 +32,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if c.exact {
 		return c.selectExact(ctx, c.prefix, q)
 	}
-	l, err := c.ListWithDeleted(ctx)
+	l, err := c.ListFor(ctx, q)
 	if err != nil {
 		return Snapshot{}, err
 	}

@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -130,4 +132,48 @@ func TestStoreThatIgnoresTheVersionsParameter(t *testing.T) {
 	defer proxy.Close()
 	f.server.Endpoint = proxy.URL
 	f.in("prod").wantSelected(offsite.Query{}, s)
+}
+
+// addHistory stores 300 deleted snapshots from before hour 0, which is more than a page of versions.
+func (f fixture) addHistory(filePrefix string) {
+	for i := range 300 {
+		u := upload(original(), -1-i, 1)
+		u.FilePrefix = filePrefix
+		key := strings.TrimPrefix(f.URLFor(u), "s3://backups/")
+		f.server.SetObject(key, nil)
+		f.server.SetObject(key+".json", nil)
+		f.remove(offsite.Snapshot{Key: key})
+	}
+}
+
+func TestLongHistoryIsSkipped(t *testing.T) {
+	f := newVersionedFixture(t)
+	f.addHistory("daily")
+	f.addHistory("vault-snapshot")
+	lostCluster := f.remove(f.add(offsite.Writer{ClusterID: "lost", ID: "lost"}, 0, 1))
+	expired := f.remove(f.add(original(), 1, 2))
+	live := f.add(original(), 3, 3)
+
+	before := len(f.server.Requests())
+	l, err := f.ListFor(t.Context(), offsite.Query{})
+	if requests := len(f.server.Requests()) - before; err != nil || len(l.Snapshots) != 401 || requests != 4 {
+		t.Errorf("listed %d snapshots with %d requests: %v", len(l.Snapshots), requests, err)
+	}
+
+	// The live snapshot does not decide these.
+	f.wantSelected(offsite.Query{At: hour(2)}, expired)
+	f.wantSelected(offsite.Query{ClusterID: "lost"}, lostCluster)
+
+	// A newer deleted snapshot is found under any file prefix, even if its writer's clock was behind.
+	f.SetLimit(1000) // less than the whole history
+	for i, filePrefix := range []string{"vault-snapshot", "daily", "weekly"} {
+		u := upload(original(), 3, live.Index+1+uint64(i))
+		u.FilePrefix = filePrefix
+		u.Created = live.Created.Add(-20 * time.Minute)
+		newest, err := f.Upload(t.Context(), u)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.wantSelected(offsite.Query{}, f.remove(newest))
+	}
 }

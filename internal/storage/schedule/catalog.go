@@ -45,7 +45,7 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 	defer catalog.Close()
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	listing, err := catalog.ListWithDeleted(ctx)
+	listing, err := catalog.ListFor(ctx, offsite.Query{ClusterID: id})
 	current, _ := listing.SplitExpired()
 	var ours, others []Snapshot
 	for _, one := range p.describe(current, w.forPlan(id, name)) {
