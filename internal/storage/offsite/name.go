@@ -87,6 +87,7 @@ type Snapshot struct {
 	Receipt  *Receipt // set by Upload, Select and Find, if there is one
 	Previous string   // set by Select: the URL of the snapshot before, to offer if this one is damaged
 	Skipped  string   // set by Select: the URL of a deleted snapshot that the user may have wanted instead
+	Newer    string   // set by Select: the URL of a snapshot without a receipt that may be newer
 
 	schedule string
 	stored   time.Time // by the bucket's clock; zero if unknown
