@@ -101,9 +101,13 @@ func (b *snapshotBucket) describeError(attempt string, err error) error {
 	return answerf("%s: %s", attempt, text)
 }
 
-// warnSkipped names a deleted snapshot that the selection ignored, because it may have been deleted by mistake.
-func warnSkipped(c *call, url string) {
-	if url != "" {
+// warnSkipped names the snapshots that the selection ignored, but that the user may want instead.
+func warnSkipped(c *call, chosen offsite.Snapshot) {
+	if url := chosen.Newer; url != "" {
+		c.complain(ansiYellow, "WARNING! A restore ignores a snapshot that may be newer, because it has no upload receipt. "+
+			"To use it, pass its URL: "+printable(url))
+	}
+	if url := chosen.Skipped; url != "" {
 		c.complain(ansiYellow, "WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. "+
 			"For another cluster's newest snapshot, pass -cluster-id. To use this one, pass its URL: "+printable(url))
 	}
@@ -127,7 +131,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	if chosen.Deleted() {
 		fmt.Fprintln(c.Stderr, "This snapshot was deleted, but the bucket still has it behind a delete marker.")
 	}
-	warnSkipped(c, chosen.Skipped)
+	warnSkipped(c, chosen)
 	if chosen.Receipt == nil {
 		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")
 	}

@@ -62,7 +62,7 @@ type snapshotList struct {
 	Selected   string           `json:"selected"`          // URL that a restore would use; empty if it would fail
 	Problem    string           `json:"problem"`           // why a restore would fail
 
-	skipped string // see offsite.Snapshot
+	chosen offsite.Snapshot
 }
 
 type listedSnapshot struct {
@@ -80,7 +80,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	chosen, err := b.Select(ctx, b.query)
 	switch refusals := []error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged}; {
 	case err == nil:
-		list.Selected, list.skipped = chosen.URL, chosen.Skipped
+		list.Selected, list.chosen = chosen.URL, chosen
 	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
 		list.Problem = err.Error()
 	default:
@@ -128,7 +128,7 @@ func printSnapshots(c *call, list *snapshotList) error {
 	if n := len(list.Missing); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
 	}
-	warnSkipped(c, list.skipped)
+	warnSkipped(c, list.chosen)
 	if list.Problem != "" {
 		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+printable(list.Problem))
 	}

@@ -83,6 +83,10 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.Newer != "" {
+		r.config.Logger.Warn("ignoring a snapshot that may be newer, because it has no upload receipt; to restore it, name it in the restore block",
+			"url", s.Newer)
+	}
 	if s.Skipped != "" {
 		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it or its cluster_id in the restore block", "url", s.Skipped)
 	}

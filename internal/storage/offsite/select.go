@@ -1,6 +1,7 @@
 package offsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,9 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 	if len(all) == 0 {
 		return Snapshot{}, c.explainNone(ctx, l)
 	}
-	candidates, err := ofOneCluster(c.URL(), all, l.Legacy(ctx, c), q)
+
+	foreign := c.describeForeign(ctx, l.Foreign)
+	candidates, err := ofOneCluster(c.URL(), all, filter(foreign, isLegacy), q)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -67,10 +70,20 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
 		return Snapshot{}, damagedError(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
-	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
-		err = damagedError(s, "its upload receipt (a .json file) has just been deleted")
+
+	s.Receipt, err = c.Receipt(ctx, s)
+	if errors.Is(err, bucket.ErrNotFound) {
+		return s, damagedError(s, "its upload receipt (a .json file) has just been deleted")
 	}
-	return s, err
+	if err != nil {
+		return s, err
+	}
+
+	s.Newer, err = checkUnverified(s, slices.Concat(l.Unverified, foreign), q)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	return s, nil
 }
 
 // ofOneCluster returns the snapshots that match q. It fails if they and the legacy files span several clusters.
@@ -149,8 +162,10 @@ func fallbackURL(s Snapshot, valid []Snapshot) string {
 
 // explainNone returns the error for a listing without receipts.
 func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
-	slices.SortFunc(l.Foreign, func(a, b Snapshot) int { return strings.Compare(b.Key, a.Key) })
-	if unverified := slices.Concat(l.Unverified, l.Foreign); len(unverified) > 0 {
+	// After a rollback, the newest file has a foreign name.
+	unverified := slices.Concat(l.Unverified[:min(1, len(l.Unverified))], c.describeForeign(ctx, l.Foreign))
+	slices.SortFunc(unverified, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
+	if len(unverified) > 0 {
 		return refusalError(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
 	if l.directories {

@@ -98,6 +98,21 @@ func TestDamagedNewestIsNotSkipped(t *testing.T) {
 	f.wantRefused(offsite.Query{}, offsite.ErrDamaged, newest.URL, older.URL)
 }
 
+func TestNewerObjectWithoutAReceiptIsNamed(t *testing.T) {
+	f := newFixture(t)
+	valid := f.add(original(), 1, 1)
+	interrupted := f.remove(f.add(original(), 2, 2))
+
+	for _, key := range []string{interrupted.Key, "prod/vault-snapshot-20260301T020000.000Z.snap", "prod/backup.snap"} {
+		f.server.SetObject(key, nil)
+		got, err := f.Select(t.Context(), offsite.Query{})
+		if err != nil || got.URL != valid.URL || got.Newer != f.server.URL(key) {
+			t.Errorf("with %s: selected %s and named %q: %v", key, got.URL, got.Newer, err)
+		}
+		f.server.DeleteObject(key)
+	}
+}
+
 func TestExactName(t *testing.T) {
 	f := newFixture(t)
 	s := f.add(original(), 1, 1)
