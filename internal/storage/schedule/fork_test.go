@@ -101,7 +101,7 @@ func TestRevertKeepsAbandonedSnapshots(t *testing.T) {
 func TestRevertKeepsAnAbandonedSnapshotWithoutAReceipt(t *testing.T) {
 	m := newModel(t)
 	abandoned := m.revert()
-	m.must(os.Remove(abandoned + ".json"))
+	m.must(os.Remove(receiptFile(abandoned)))
 
 	m.backUpTimes(m.production, 5)
 	m.wantFile(abandoned)
@@ -160,7 +160,7 @@ func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
 		_, err := m.newAttempt(c).store(t.Context(), &history{}, func(string) error { return nil }) // the status is never stored
 		m.must(err)
 		if i == 5 {
-			m.must(os.Remove(filepath.Join(m.plan.PathPrefix, m.list()[0].Key+".json")))
+			m.must(os.Remove(receiptFile(filepath.Join(m.plan.PathPrefix, m.list()[0].Key))))
 		}
 		if i == 10 {
 			m.must(dropLedgers(t.Context(), c.store))

@@ -200,7 +200,7 @@ func TestWriterOfEarlierRelease(t *testing.T) {
 	index := m.backedUp.meta.Index
 	m.backUp(m.restore(m.production, m.backedUp, RecordRollback))
 	all := m.list()
-	receipt, err := os.ReadFile(m.plan.PathPrefix + "/" + all[0].Key + ".json")
+	receipt, err := os.ReadFile(receiptFile(m.plan.PathPrefix + "/" + all[0].Key))
 	m.must(err)
 	if len(all) != 2 || all[1].WriterID != id || all[0].Installation() != id || !bytes.Contains(receipt, fmt.Appendf(nil, `"origin":{"writer":%q,"index":%d,`, id, index)) {
 		t.Errorf("%+v\n%s", all, receipt)

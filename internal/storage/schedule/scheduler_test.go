@@ -144,6 +144,14 @@ func planned(t *testing.T, change func(*Plan), f func(t *testing.T, dir string, 
 	})
 }
 
+// receiptFile returns the path of a snapshot's receipt, under whichever name it has.
+func receiptFile(snapshotFile string) string {
+	if _, err := os.Stat(snapshotFile + ".json"); err == nil {
+		return snapshotFile + ".json"
+	}
+	return strings.TrimSuffix(snapshotFile, ".snap") + ".newest.snap.json"
+}
+
 // namesIn leaves out receipts.
 func namesIn(t *testing.T, dir string) []string {
 	t.Helper()
