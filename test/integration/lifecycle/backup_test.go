@@ -135,7 +135,9 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 		}
 		for _, name := range names {
 			// An upload counts once it has a receipt. Earlier releases wrote neither receipts nor IDs to directories.
-			if path.Ext(name) != ".snap" || strings.Contains(path.Base(name), "_") && !slices.Contains(names, name+".json") {
+			hasReceipt := slices.Contains(names, name+".json") || slices.Contains(names, strings.TrimSuffix(name, ".snap")+".newest.snap.json")
+			unverified := strings.Contains(path.Base(name), "_") && !hasReceipt
+			if path.Ext(name) != ".snap" || unverified {
 				continue
 			}
 			content, name := read(name), path.Base(name)
