@@ -119,7 +119,8 @@ func TestChoosingASnapshot(t *testing.T) {
 	if l := list(s, "-at=2020-03-01T10:00:00.250Z "+url); l.Selected != first.URL || len(l.Snapshots) != 2 || l.Snapshots[0].Size != int(second.Size) || l.Unverified[0].URL != unchecked.URL {
 		t.Errorf("%+v", l)
 	}
-	s.ok(snapshot+"restore "+url, `\AUsing `+regexp.QuoteMeta(second.URL), `^Downloading: .*\(100%\)$`, `^Uploading: .*\(100%\)`, `^Success! Restored s3://`, `log in again`)
+	s.ok(snapshot+"restore "+url, `\AUsing `+regexp.QuoteMeta(second.URL), `^Downloading: .*\(100%\)$`, `^Uploading: .*\(100%\)`, `^Success! Restored s3://`, `log in again`,
+		`may be newer.*`+regexp.QuoteMeta(unchecked.URL))
 	hasValue(s, "second")
 	s.ok(snapshot+"restore -at=2020-03-01T11:00 "+url, `at or before 2020-03-01T11:00:00.000Z \(2020-03-01 11:00:00 UTC, assuming this machine's time zone\)`)
 	hasValue(s, "first")
