@@ -6,6 +6,8 @@
 //   - init.json: its unseal keys and root token
 //   - given.txt: tokens and ids that clients were given
 //   - answers.txt: commands, each after ##, and what they printed
+//
+// b1d21557 has only init.json and backups.tgz, the files of a directory schedule. That schedule's path is not writable in a test.
 package released_test
 
 import (
@@ -60,6 +62,13 @@ func openWith(t *testing.T, dir string, stored time.Time, fill func(*release, *c
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		r.given[name] = strings.Trim(value, "'")
 	}
+
+	r.start(t, fill)
+	return r
+}
+
+func (r *release) start(t *testing.T, fill func(*release, *cluster.Node) error) {
+	t.Helper()
 	var keys struct {
 		Shares []string `json:"unseal_keys_b64"`
 		Root   string   `json:"root_token"`
@@ -78,7 +87,6 @@ func openWith(t *testing.T, dir string, stored time.Time, fill func(*release, *c
 		}
 	}
 	r.awaitActive(t)
-	return r
 }
 
 func (r *release) read(t *testing.T, name string) string {

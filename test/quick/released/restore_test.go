@@ -29,3 +29,23 @@ func TestSnapshotsOfReleases(t *testing.T) {
 		})
 	}
 }
+
+// A restore finds the newest snapshot and its receipt in the directory of a release's schedule.
+func TestScheduledBackupsOfB1d21557(t *testing.T) {
+	r := &release{dir: filepath.Join("testdata", "b1d21557")}
+	dir := t.TempDir()
+	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
+		t.Fatal(err)
+	}
+
+	r.start(t, func(r *release, _ *cluster.Node) error {
+		out, err := r.run(t, "", "", "operator", "raft", "snapshot", "restore", "file://"+filepath.Join(dir, "backups"))
+		t.Log(out)
+		return err
+	})
+
+	got, err := r.run(t, r.root, "", "kv", "get", "-field=v", "secret/a")
+	if err != nil || got != "newest" {
+		t.Errorf("restored %q: %v", got, err)
+	}
+}
