@@ -168,6 +168,17 @@ func testDeleteMarkers(t *testing.T, access s3test.Access) {
 	if _, err := must(offsite.Open(access.Config("versioned"))).Select(ctx, offsite.Query{}); !errors.Is(err, offsite.ErrNoMatch) {
 		t.Errorf("the parent: %v", err)
 	}
+
+	// A listing can start after a key that does not exist.
+	b := must(bucket.Open(access.Config("versioned/ü +")))
+	between := strings.TrimPrefix(urls[0], b.URL("")) + "z"
+	var listed []string
+	for object, err := range b.ListDeletedAfter(ctx, b.Prefix(), between) {
+		listed = append(listed, b.URL(must(object, err).Key))
+	}
+	if !slices.Equal(listed, []string{urls[1], urls[1] + ".json"}) {
+		t.Errorf("after %s: %q", between, listed)
+	}
 }
 
 func rcloneCat(t *testing.T, access s3test.Access, key string) []byte {
