@@ -56,12 +56,12 @@ func TestLostClusterGetsPowerAgain(t *testing.T) {
 	lost.start()
 	lost.unsealActive()
 	lost.write("stale")
-	lost.awaitBackup()
-	wantSelected(t, bucket, "")
+	wantSelected(t, bucket, lost.awaitBackup().LastURL) // so far, production looks like a copy that was only read
 	production.write("goes on")
 	if st := production.awaitBackup(); !strings.Contains(st.Error, "snapshot-auto/resume/r2") {
 		t.Fatalf("no warning: %+v", st)
 	}
+	wantSelected(t, bucket, "")
 	production.want(200, `"healthy":false`, "GET", autoPath+"summary", production.root, "")
 
 	lost.stop()

@@ -19,7 +19,7 @@ func matters(b storage.Batch) bool {
 func isRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
-		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-") ||
+		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/") ||
 			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey || key == RevisionKey
 	}
 	_, rest, _ = strings.Cut(rest, "/")

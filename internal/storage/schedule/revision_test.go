@@ -151,23 +151,13 @@ func TestNextActiveNodeKnowsWhetherAChangeIsPending(t *testing.T) {
 
 func TestRehearsalRefusesOtherContentUnderTheSameName(t *testing.T) {
 	planned(t, dailyKeepingOne, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, _ func() Status) {
-		name := filepath.Base(c.backUp(t).LastURL)
+		file := receiptFile(filepath.Join(dir, filepath.Base(c.backUp(t).LastURL)))
 		sum := sha256.Sum256(c.latest())
 
-		entries, err := os.ReadDir(dir)
-		if err != nil {
+		receipt, readErr := os.ReadFile(file)
+		replaced := strings.Replace(string(receipt), hex.EncodeToString(sum[:]), strings.Repeat("0", 64), 1)
+		if err := errors.Join(readErr, os.WriteFile(file, []byte(replaced), 0o600)); err != nil {
 			t.Fatal(err)
-		}
-		for _, entry := range entries {
-			if !strings.HasSuffix(entry.Name(), name+".json") {
-				continue
-			}
-			file := filepath.Join(dir, entry.Name())
-			receipt, readErr := os.ReadFile(file)
-			replaced := strings.Replace(string(receipt), hex.EncodeToString(sum[:]), strings.Repeat("0", 64), 1)
-			if err := errors.Join(readErr, os.WriteFile(file, []byte(replaced), 0o600)); err != nil {
-				t.Fatal(err)
-			}
 		}
 
 		if r := c.scheduler.Rehearse(t.Context(), "local", time.Minute); !r.Unrestorable() {
