@@ -54,6 +54,9 @@ func (f Facts) checkBackup(c *Check) {
 	if best.Behind > maxBehind {
 		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s", "Changes have waited %s for an off-site backup", duration(best.Behind))
 	}
+	for _, s := range good {
+		s.checkDelay(c)
+	}
 	if !slices.ContainsFunc(good, func(s Schedule) bool { return s.RestoreBlock == nil }) {
 		c.add(Warning, "restore_misconfigured", f.commands().configure(f.active(), "--set server.restore.url=<URL> --set server.restore.at=", "ssh -t {node} sudoedit <CONFIG_FILE>  # and restart"),
 			"The restore block would not restore the newest off-site snapshot: %v", best.RestoreBlock)
@@ -80,6 +83,19 @@ func (s Schedule) describe(now time.Time) string {
 		content = "is " + duration(s.Behind) + " behind"
 	}
 	return fmt.Sprintf("%s %s. The last rehearsal passed %s ago.", place, content, duration(now.Sub(s.Rehearsed)))
+}
+
+func (s Schedule) checkDelay(c *Check) {
+	if s.Delay == 0 {
+		return
+	}
+
+	delay := s.Delay.Round(time.Minute)
+	fix := fmt.Sprintf("vault write %s on_change=%.0fm  # accepts the delay; interval=2m shortens it instead, with 720 uploads a day",
+		s.path("config"), delay.Minutes())
+	c.add(Warning, "backup_behind", fix,
+		"Changes wait up to %s for the schedule %q, far beyond its on_change. They are too frequent for snapshots this large or slow",
+		duration(delay), s.Name)
 }
 
 // check adds the schedule's findings. severity applies to those that leave it without a usable backup.

@@ -76,6 +76,7 @@ func TestFindings(t *testing.T) {
 		{"critical backup_stale", 3, func(f *Facts, _ *Member) { f.Schedules[0].Stale = true }},
 		{"warning backup_stale", 3, func(f *Facts, _ *Member) { f.Schedules = append(f.Schedules, Schedule{Stale: true, Taken: f.Now}) }},
 		{"warning backup_behind", 3, func(f *Facts, _ *Member) { f.Schedules[0].Behind = 48 * time.Hour }},
+		{"warning backup_behind", 3, func(f *Facts, _ *Member) { f.Schedules[0].Delay = 16 * time.Minute }},
 		{"unknown not_checked", 3, func(f *Facts, _ *Member) { f.Errors = map[string]error{Backup: errors.New("no storage")} }},
 		{"unknown key_holders_unknown", 3, func(f *Facts, _ *Member) { f.Keys.MaybeDiscarded = true }},
 		{"warning unreadable_policy", 3, func(f *Facts, _ *Member) { f.UnreadablePolicies = []string{"admin"} }},

@@ -113,6 +113,7 @@ type Schedule struct {
 	Stale    bool
 	Taken    time.Time     // of the last good snapshot, or zero
 	Behind   time.Duration // the age of the oldest change that it lacks
+	Delay    time.Duration // how long cost limits make changes wait, or 0 unless that is far beyond on_change
 
 	Rehearsed    time.Time
 	Rehearsal    error // nil: a restore would work

@@ -47,7 +47,7 @@ func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]d
 	for i, r := range reports {
 		d := &all[i]
 		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Late(),
-			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind}
+			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind, Delay: r.Delay}
 		if r.Plan.S3 == nil {
 			continue
 		}

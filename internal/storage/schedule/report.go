@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -16,6 +17,8 @@ type Report struct {
 	Next   time.Time     // start of the next attempt; zero if the plan is paused
 	Behind time.Duration // age of the oldest change that no good snapshot has, rounded up to seconds; 0 if there is none
 	Age    time.Duration // of the last good snapshot, or of the plan if it has none
+	// Delay is how long the cost limits can make a change wait. It is 0 unless a pending or recent wait is far beyond OnChange.
+	Delay time.Duration
 }
 
 // Report returns a plan's state, or false if the plan does not exist.
@@ -37,13 +40,22 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	if err != nil {
 		return r, false, err
 	}
+
 	now := time.Now()
-	if w == nil || w.version != version {
-		if changed = r.Changed; changed.IsZero() {
-			changed = now // as its worker will assume
-		}
+	st := r.Status
+	var recentDelay time.Duration
+	if w != nil && w.version == version {
+		st = w.throttle.waiveDebt(st, now)
+		recentDelay = w.throttle.recentDelay(now)
+	} else {
+		changed = cmp.Or(r.Changed, now) // as its worker will assume
 	}
-	r.Name, r.Next = name, r.Plan.next(r.Status, changed, now).UTC()
+
+	r.Name = name
+	r.Next = r.Plan.next(st, changed, now).UTC()
+	if delay := max(r.Plan.excessiveDelay(st, changed), recentDelay); delay > 0 {
+		r.Delay = max(delay, min(r.lastCost(), r.Plan.Interval))
+	}
 	if !changed.IsZero() {
 		r.Behind = max(now.Sub(changed), 0).Truncate(time.Second) + time.Second
 	}
@@ -81,7 +93,7 @@ func (r Report) Overdue() bool { return r.Age-r.Plan.Interval > max(r.Plan.Inter
 
 // Lagging reports whether a change has waited much longer than OnChange and the cost limits explain.
 func (r Report) Lagging() bool {
-	return r.Plan.OnChange > 0 && r.Behind-r.Plan.OnChange > burst+2*cost(r.LastEnd.Sub(r.LastStart), r.LastSize)
+	return r.Plan.OnChange > 0 && r.Behind-r.Plan.OnChange > minBurst+2*r.lastCost()
 }
 
 // Late reports whether a snapshot should have been stored by now, for the interval or for a change.

@@ -96,6 +96,7 @@ func (s *Scheduler) run(ctx context.Context) {
 func (s *Scheduler) recordChange(uint64) {
 	s.changed.Store(true)
 	for _, w := range *s.workers.Load() {
+		w.throttle.recordChange()
 		w.backlog.add()
 	}
 }

@@ -69,30 +69,10 @@ func MarkAllDue(ctx context.Context, store storage.Store) error {
 	})
 }
 
-// Cost limits. They delay snapshots after changes, but never interval snapshots.
 const (
-	// minCost allows 130,000 snapshots a month. At three requests each, that fits the million free requests of Cloudflare R2.
-	minCost = 20 * time.Second
-	// timeFactor limits snapshots to a tenth of a node's time.
-	timeFactor = 10
-	// bytesPerSecond limits the average write rate to 8.6 GB a day.
-	bytesPerSecond = 100_000
-	// burst is the cost that a plan can accumulate before it must wait.
-	burst = 10 * time.Minute
-
 	firstRetry   = 5 * time.Second
 	longestRetry = 5 * time.Minute
 )
-
-// cost is the time that a snapshot takes from its plan's budget.
-func cost(took time.Duration, size int64) time.Duration {
-	return max(minCost, timeFactor*took, time.Duration(size/bytesPerSecond)*time.Second)
-}
-
-// charge takes c from the budget, a token bucket. However short the interval, the debt never exceeds one snapshot's cost.
-func (st *Status) charge(now time.Time, c time.Duration) {
-	st.PaidUntil = earliest(latest(st.PaidUntil, now), now.Add(burst)).Add(c)
-}
 
 // fail records a failed attempt of cost c, and schedules the next one.
 func (st *Status) fail(now time.Time, c time.Duration, cause string) {
@@ -113,7 +93,7 @@ func (p Plan) next(st Status, changed, now time.Time) time.Time {
 	case st.ConsecutiveErrors > 0 && !st.RetryAt.IsZero():
 		return earliest(next, st.RetryAt)
 	case p.OnChange > 0 && !changed.IsZero():
-		return earliest(next, latest(changed.Add(p.OnChange), st.PaidUntil.Add(-burst)))
+		return earliest(next, p.changeDue(st, changed))
 	case st.ConsecutiveErrors == 0 && !st.IntervalStart.IsZero(): // extra snapshots do not postpone it
 		return st.IntervalStart.Add(p.Interval)
 	}

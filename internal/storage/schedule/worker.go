@@ -20,6 +20,7 @@ type worker struct {
 	plan      Plan
 	version   uint64
 	backlog   backlog
+	throttle  throttle
 	rehearser rehearser
 	requests  chan snapshotRequest
 	cancel    context.CancelFunc
@@ -89,7 +90,7 @@ func (w *worker) tick(ctx context.Context) error {
 		return err
 	}
 	st.Due = st.Due || sealVersion != st.SealVersion && st.ConsecutiveErrors == 0
-	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
+	if next := w.plan.next(w.throttle.waiveDebt(st, now), changed, now); !next.IsZero() && !now.Before(next) {
 		return w.snapshot(ctx, st, now)
 	}
 	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
@@ -118,6 +119,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 		}
 	}
 
+	triggeredByChange := w.throttle.begin(w.plan, before, w.backlog.oldestSeen(), start)
 	w.backlog.begin()
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
@@ -143,7 +145,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 		st.SealVersion, st.IntervalStart = sealVersion, intervalStart
 		st.Changed = w.backlog.oldestWaiting().UTC()
 		if w.plan.OnChange > 0 {
-			st.charge(end, c)
+			st.charge(triggeredByChange)
 		}
 	}); err != nil {
 		return err
