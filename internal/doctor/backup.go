@@ -82,6 +82,9 @@ func (s Schedule) describe(now time.Time) string {
 	if s.Behind > 0 {
 		content = "is " + duration(s.Behind) + " behind"
 	}
+	if age := now.Sub(s.Listed); age >= time.Minute {
+		place += ", last checked " + duration(age) + " ago,"
+	}
 	return fmt.Sprintf("%s %s. The last rehearsal passed %s ago.", place, content, duration(now.Sub(s.Rehearsed)))
 }
 

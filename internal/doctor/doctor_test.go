@@ -13,7 +13,7 @@ import (
 
 func healthy(nodes int) Facts {
 	now := time.Now()
-	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Rehearsed: now}}}
+	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Listed: now, Rehearsed: now}}}
 	for i := range nodes {
 		local := &Local{Files: &Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
 		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,
@@ -90,6 +90,15 @@ func TestFindings(t *testing.T) {
 		if r := Evaluate(f); codes(r) != c.want || (r.Status == OK) != (c.want == "") {
 			t.Errorf("got %s with %q, want %q", r.Status, codes(r), c.want)
 		}
+	}
+}
+
+func TestCachedBackupCheckStatesItsAge(t *testing.T) {
+	f := healthy(3)
+	f.Schedules[0].Listed = f.Now.Add(-25 * time.Minute)
+
+	if summary := Evaluate(f).Check(Backup).Summary; !strings.Contains(summary, "25 minutes ago") {
+		t.Error(summary)
 	}
 }
 

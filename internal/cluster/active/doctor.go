@@ -39,8 +39,13 @@ func (s *Session) UnreadablePolicies(ctx context.Context) (names []string, err e
 	return names, err
 }
 
-// CheckSchedules returns the state of all snapshot schedules. See schedule.Scheduler.Rehearse for maxAge.
-func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]doctor.Schedule, error) {
+// CheckSchedules returns the state of all snapshot schedules. If cached is true, it reuses recent checks of their buckets.
+func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Schedule, error) {
+	var maxAge time.Duration
+	if cached {
+		maxAge = schedule.MonitorMaxAge
+	}
+
 	reports, err := s.schedules.Reports(ctx)
 	all := make([]doctor.Schedule, len(reports))
 	var rehearsals sync.WaitGroup
@@ -56,6 +61,7 @@ func (s *Session) CheckSchedules(ctx context.Context, maxAge time.Duration) ([]d
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
 				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
+				d.Listed = result.Listed
 				d.Rehearsing, d.Shared = errors.Is(result.Err, schedule.ErrRehearsing), errors.Is(result.Err, offsite.ErrAmbiguous)
 			})
 		}

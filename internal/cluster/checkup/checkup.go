@@ -24,7 +24,7 @@ const (
 	localTimeout  = 12 * time.Second
 	reportTimeout = localTimeout + 3*time.Second
 
-	// scrapeMaxAge is how long scrapes reuse the checks that providers charge for, or that write a record.
+	// scrapeMaxAge is how long scrapes reuse the checks of seals and audit devices, which cost money or write a record.
 	scrapeMaxAge = 45 * time.Second
 	// A scrape reuses a report for scrapeReuse. If a new one takes longer than scrapeWait, it accepts one up to scrapeFallback old.
 	scrapeReuse    = 10 * time.Second
@@ -71,7 +71,7 @@ type Collector struct {
 
 type request struct {
 	since  time.Time     // a report that began later will do
-	maxAge time.Duration // of the checks of seals, buckets and audit devices
+	maxAge time.Duration // of the checks of seals and audit devices; 0 also checks the buckets afresh
 	done   chan *result  // receives nil if this node is not active
 }
 
@@ -126,10 +126,14 @@ func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Durati
 	}
 }
 
-// Report checks everything now. It returns storage.ErrNotLeader unless this node is active.
-func (c *Collector) Report(ctx context.Context) (doctor.Report, error) {
+// Report checks everything now, or if cached is true, reuses the checks that a scrape would.
+// It returns storage.ErrNotLeader unless this node is active.
+func (c *Collector) Report(ctx context.Context, cached bool) (doctor.Report, error) {
 	if c.Dev {
 		return doctor.ForDevelopment(time.Now()), nil
+	}
+	if cached {
+		return c.get(ctx, time.Now(), scrapeMaxAge)
 	}
 	return c.get(ctx, time.Now(), 0)
 }

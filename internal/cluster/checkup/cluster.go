@@ -27,7 +27,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	var keysErr, policiesErr, schedulesErr error
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
-	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge) })
+	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge > 0) })
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
 	stuck, stuckErr := s.CountStuck(ctx)

@@ -15,7 +15,7 @@ import (
 
 // Inspect is what may be looked at of the server that a Session is in.
 type Inspect struct {
-	Doctor  func(context.Context) (doctor.Report, error)
+	Doctor  func(ctx context.Context, cached bool) (doctor.Report, error)
 	Flights *inspect.Flights
 	Logs    *inspect.Logs
 	Config  map[string]any // of this node, without secrets; see sys/config/state

@@ -18,9 +18,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
+// MonitorMaxAge is the maxAge of Rehearse for callers that poll. It keeps an idle plan within providers' free requests.
+const MonitorMaxAge = 30 * time.Minute
+
 const (
-	rehearseEvery  = 24 * time.Hour
-	rehearsalRetry = 45 * time.Second
+	rehearseEvery = 24 * time.Hour
+	// The wait after a failure doubles from rehearsalRetry to longestRehearsalRetry.
+	rehearsalRetry        = 45 * time.Second
+	longestRehearsalRetry = time.Hour
 	// rehearsalRate limits the extra downloads that reports and failures cause, in bytes per second.
 	rehearsalRate = 10_000
 	// rehearsalWait is how long a report waits for a download, before it uses the previous result.
@@ -30,6 +35,7 @@ const (
 // Rehearsal says whether a restore from a plan's bucket would work.
 type Rehearsal struct {
 	At           time.Time // of the last download
+	Listed       time.Time // of the last selection
 	Err          error
 	RestoreBlock error // why Host.SelectRestore does not choose the plan's newest snapshot
 }
@@ -50,24 +56,27 @@ var (
 	ErrOldKeys = errors.New("the newest snapshot predates the last change of keys or seals, so keep the old ones")
 )
 
-// rehearser restores a plan's newest snapshot on trial. It runs beside the worker, so that a slow download delays no snapshot.
+// rehearser downloads and verifies a plan's newest snapshot. It runs beside the worker, so that a slow download delays no snapshot.
 // Its results stay in memory: a new active node or a changed plan rehearses again.
 type rehearser struct {
 	worker               *worker
 	requests             chan chan struct{} // each is closed after a download, if one was due
-	selected, downloaded atomic.Pointer[trial]
+	selected, downloaded atomic.Pointer[outcome]
 }
 
-// trial is the outcome of a selection or download, and the plan's status before it.
-type trial struct {
+// outcome is the result of a selection or download, and the plan's status before it.
+type outcome struct {
 	Rehearsal
 	status Status
 	read   int64 // bytes
 	again  bool  // an earlier snapshot failed too, so a new one is unlikely to help
+
+	failingFor time.Duration // from the first of the consecutive failures to this one
 }
 
 // Rehearse checks that a restore would choose the plan's newest snapshot, and adds the result of the last download.
-// It reuses a selection up to maxAge old. A maxAge of 0 also repeats the download, within rehearsalRate.
+// It reuses a selection up to maxAge old, unless there is a reason to doubt it.
+// A maxAge of 0 also repeats the download, within rehearsalRate.
 func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Duration) Rehearsal {
 	w := (*s.workers.Load())[name]
 	version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
@@ -86,11 +95,8 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	if sealVersion != st.SealVersion {
 		return Rehearsal{Err: unrestorableError{ErrOldKeys}}
 	}
-	selected := r.selected.Load()
-	if selected == nil || time.Since(selected.At) >= maxAge || selected.Err != nil && selected.status.LastURL != st.LastURL {
-		selected = r.fetchSnapshot(ctx, false)
-		r.selected.Store(selected)
-	}
+
+	selected := r.selection(ctx, st, maxAge)
 	last := r.downloaded.Load()
 	switch {
 	case selected.Err != nil:
@@ -98,7 +104,22 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	case last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour:
 		return Rehearsal{Err: ErrRehearsing}
 	}
-	return Rehearsal{At: last.At, Err: last.Err, RestoreBlock: selected.RestoreBlock}
+	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: selected.RestoreBlock}
+}
+
+// selection returns the last selection, or a new one if that is stale.
+func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Duration) *outcome {
+	last := r.selected.Load()
+	if last != nil && !last.stale(st, maxAge) {
+		return last
+	}
+
+	next := r.fetchSnapshot(ctx, false)
+	if last != nil && last.failed() {
+		next.continueFailure(last)
+	}
+	r.selected.Store(next)
+	return next
 }
 
 func (r *rehearser) request(ctx context.Context) {
@@ -135,6 +156,9 @@ func (r *rehearser) run(ctx context.Context) {
 				return
 			}
 			t.again = last.failedBefore(t)
+			if last != nil && last.Err != nil {
+				t.continueFailure(last)
+			}
 			if r.downloaded.Store(t); t.Err != nil {
 				r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", t.Err)
 			}
@@ -145,40 +169,77 @@ func (r *rehearser) run(ctx context.Context) {
 	}
 }
 
+func (t *outcome) failed() bool { return t.Err != nil || t.RestoreBlock != nil }
+
+// continueFailure lengthens the backoff of t, which follows the failure last.
+func (t *outcome) continueFailure(last *outcome) {
+	t.failingFor = last.failingFor + t.At.Sub(last.At)
+}
+
+// retryDue reports whether the backoff after the failure t has passed. A new snapshot shortens it, because it may be the repair.
+func (t *outcome) retryDue(st Status) bool {
+	wait := min(max(t.failingFor, rehearsalRetry), longestRehearsalRetry)
+	if t.status.LastURL != st.LastURL {
+		wait = min(t.failingFor, longestRetry)
+	}
+	return time.Since(t.At) >= wait
+}
+
+// stale reports whether the selection t must be repeated. A good upload is no reason, because it lists and verifies too.
+func (t *outcome) stale(st Status, maxAge time.Duration) bool {
+	uploadHealthChanged := (t.status.ConsecutiveErrors > 0) != (st.ConsecutiveErrors > 0)
+	rivalryChanged := (t.status.Bucket.Rival != "") != (st.Bucket.Rival != "")
+	writerChanged := t.status.Bucket.Writer != st.Bucket.Writer
+	if time.Since(t.At) >= maxAge || uploadHealthChanged || rivalryChanged || writerChanged {
+		return true
+	}
+	return t.failed() && t.retryDue(st)
+}
+
 // failedBefore reports whether a snapshot other than next's has failed, with no success since. t may be nil.
-func (t *trial) failedBefore(next *trial) bool {
+func (t *outcome) failedBefore(next *outcome) bool {
 	return t != nil && t.Err != nil && t.read > 0 && (t.again || t.status.LastURL != next.status.LastURL)
 }
 
 // due reports whether a download should follow t, which is nil before the first.
-func (t *trial) due(st Status, requested bool) bool {
-	switch {
-	case st.LastURL == "":
+func (t *outcome) due(st Status, requested bool) bool {
+	if st.LastURL == "" {
 		return false
-	case t == nil, t.status.SealVersion != st.SealVersion, t.Err != nil && !t.again && t.status.LastURL != st.LastURL:
+	}
+	if t == nil || t.status.SealVersion != st.SealVersion {
 		return true
 	}
-	age, pause := time.Since(t.At), time.Duration(t.read/rehearsalRate)*time.Second
-	return age >= rehearseEvery || age >= pause && (requested || t.Err != nil && age >= rehearsalRetry)
+
+	age := time.Since(t.At)
+	badSnapshotReplaced := t.Err != nil && t.read > 0 && !t.again && t.status.LastURL != st.LastURL
+	if age >= rehearseEvery || badSnapshotReplaced {
+		return true
+	}
+	if pause := time.Duration(t.read/rehearsalRate) * time.Second; age < pause {
+		return false
+	}
+
+	retry := t.Err != nil && t.retryDue(st)
+	return requested || retry
 }
 
 // fetchSnapshot selects the snapshot, and optionally downloads it. If a newer snapshot was stored meanwhile, retention may have caused
 // a failure, so it tries again.
-func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *trial {
-	t := new(trial)
+func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
+	t := new(outcome)
 	for attempt := range 3 {
 		st, err := r.status(ctx)
 		if attempt > 0 && (err != nil || t.Err == nil || st.LastURL == t.status.LastURL) {
 			break
 		}
-		if t = (&trial{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
+		if t = (&outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
 			t.Err = r.restore(ctx, t, download)
 		}
 	}
 	return t
 }
 
-func (r *rehearser) restore(ctx context.Context, t *trial, download bool) error {
+func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) error {
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
 	defer cancel()
@@ -222,7 +283,7 @@ func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) err
 
 // choose returns the snapshot that a restore would use. The restore block goes first, because its cluster_id can resolve
 // a prefix that several clusters share.
-func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *trial) (offsite.Snapshot, error) {
+func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *outcome) (offsite.Snapshot, error) {
 	requireNewest := func(s offsite.Snapshot, err error) (offsite.Snapshot, error) {
 		switch {
 		case err != nil:

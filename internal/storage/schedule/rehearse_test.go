@@ -44,7 +44,7 @@ func TestRehearsalIsDailyAndRetried(t *testing.T) {
 func TestExtraDownloadsAreRateLimited(t *testing.T) {
 	passed := Rehearsal{At: time.Now().Add(-time.Hour)}
 	failed := Rehearsal{At: passed.At, Err: ErrOldKeys}
-	for last, want := range map[*trial]bool{
+	for last, want := range map[*outcome]bool{
 		{Rehearsal: passed, read: 1 << 20}:                true,
 		{Rehearsal: passed, read: 100 << 20}:              false,
 		{Rehearsal: failed, read: 100 << 20}:              true,
@@ -58,8 +58,8 @@ func TestExtraDownloadsAreRateLimited(t *testing.T) {
 }
 
 func TestRetryOfOneSnapshotDoesNotDelayTheNext(t *testing.T) {
-	first := &trial{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, read: 1}
-	if first.failedBefore(first) || !first.failedBefore(&trial{status: Status{LastURL: "b"}}) {
+	first := &outcome{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, read: 1}
+	if first.failedBefore(first) || !first.failedBefore(&outcome{status: Status{LastURL: "b"}}) {
 		t.Error("only the failure of a second snapshot may slow the rehearsals")
 	}
 }

@@ -72,6 +72,9 @@ func MarkAllDue(ctx context.Context, store storage.Store) error {
 const (
 	firstRetry   = 5 * time.Second
 	longestRetry = 5 * time.Minute
+	// After lastingFailure attempts, a plan with no change to back up waits idleRetry. Providers count failed requests too.
+	lastingFailure = 20
+	idleRetry      = 30 * time.Minute
 )
 
 // fail records a failed attempt of cost c, and schedules the next one.
@@ -90,6 +93,8 @@ func (p Plan) next(st Status, changed, now time.Time) time.Time {
 		return time.Time{}
 	case st.Due || st.Start.IsZero() || st.Start.After(now): // a start in the future: the clock was set back
 		return now
+	case st.ConsecutiveErrors >= lastingFailure && changed.IsZero():
+		return earliest(next, latest(st.RetryAt, st.Start.Add(idleRetry)))
 	case st.ConsecutiveErrors > 0 && !st.RetryAt.IsZero():
 		return earliest(next, st.RetryAt)
 	case p.OnChange > 0 && !changed.IsZero():

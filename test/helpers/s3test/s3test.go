@@ -69,11 +69,12 @@ func Getenv(variables map[string]string) func(string) string {
 // Options configure the stand-in. The zero value is R2 over plain HTTP.
 type Options struct {
 	TLS          bool
-	Region       string        // behave as Amazon S3 in this region: refuse others, and accept server-side encryption
-	ClockOffset  time.Duration // how far the server's clock is ahead
-	SessionToken string        // require this token
-	Versioned    bool          // keep deleted objects behind delete markers; otherwise listing versions is not implemented
-	PageSize     int           // entries in a page of a listing; 0 means 1000
+	Region       string           // behave as Amazon S3 in this region: refuse others, and accept server-side encryption
+	ClockOffset  time.Duration    // how far the server's clock is ahead
+	Now          func() time.Time // the server's clock, for a client in a synctest bubble; nil means time.Now
+	SessionToken string           // require this token
+	Versioned    bool             // keep deleted objects behind delete markers; otherwise listing versions is not implemented
+	PageSize     int              // entries in a page of a listing; 0 means 1000
 }
 
 // Server is the stand-in. It keeps objects in memory, and allows only what a token for one bucket's objects may do.
@@ -105,6 +106,9 @@ func New(t testing.TB, options ...Options) *Server {
 	s.Access = Access{Region: "auto", Bucket: bucketName, AccessKeyID: accessKeyID, SecretAccessKey: secretAccessKey}
 	if len(options) > 0 {
 		s.options = options[0]
+	}
+	if s.options.Now == nil {
+		s.options.Now = time.Now
 	}
 	if s.options.Region != "" {
 		s.Region = s.options.Region
@@ -199,4 +203,4 @@ func (s *Server) Requests() []Request {
 	return slices.Clone(s.requests)
 }
 
-func (s *Server) now() time.Time { return time.Now().Add(s.options.ClockOffset).UTC() }
+func (s *Server) now() time.Time { return s.options.Now().Add(s.options.ClockOffset).UTC() }

@@ -37,7 +37,14 @@ func TestDamagedBackups(t *testing.T) {
 	}
 
 	outage := bucket.Inject(s3test.Fault{Action: s3test.Refuse})
+	const poll = "vault read -format=json sys/doctor cached=true"
+	if report := s.sh(poll); strings.Contains(report, "backup_not_rehearsed") {
+		t.Errorf("a poll contacted the bucket: %s", report)
+	}
 	s.finds(doctor.Backup, doctor.Unknown, "backup_not_rehearsed", "offsite")
+	if report := s.sh(poll); !strings.Contains(report, "backup_not_rehearsed") {
+		t.Errorf("a poll hides what the command found: %s", report)
+	}
 	outage.Release()
 	s.passes(doctor.Backup)
 

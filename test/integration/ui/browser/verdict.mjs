@@ -45,9 +45,12 @@ export async function refresh() {
   Object.assign(json.data, { status: 'ok', summary: 'No problems found.', checks })
   const page = await enter(await viewer(), '/secrets', { ahead: 0 })
   const pending = []
-  await page.route('**/v1/sys/doctor', (route) => { pending.push(route) })
+  await page.route('**/v1/sys/doctor*', (route) => { pending.push(route) })
+  let reads = 0
   const respond = async (response, status) => {
     await eventually(() => pending.length, 1, 'reads of the report')
+    equal(new URL(pending[0].request().url()).search, reads === 0 ? '' : '?cached=true', 'the query')
+    reads++
     await pending.pop().fulfill(response)
     await shows(page, status)
   }

@@ -8,7 +8,6 @@ import { Badge, counted, Loading } from '../../kit'
 import { Snippet } from '../../kit/parts'
 import { Moment } from '../../kit/When'
 
-/** Each read makes the server test its bucket, seals and audit devices. */
 const interval = 30_000
 
 /** The refusals that `vault operator doctor` reports as critical. */
@@ -24,10 +23,12 @@ const doctor = queryOptions({
   refetchInterval: interval,
   networkMode: 'always', // an offline browser must fail, not pause with the last report
   // A failure is a report too. So it replaces the last one, and is not retried early.
-  queryFn: async (): Promise<DoctorReport> => {
+  queryFn: async ({ client, queryKey }): Promise<DoctorReport> => {
+    // Only the first read checks everything afresh, because providers charge for requests to buckets and seals.
+    const query = client.getQueryData(queryKey) ? { cached: true } : {}
     const signal = AbortSignal.timeout(interval)
     try {
-      return (await read('sys/doctor', { signal })).data
+      return (await read('sys/doctor', { signal, query })).data
     } catch (e) {
       const outage = outages.find(([phrase]) => e instanceof Error && e.message.includes(phrase))
       if (outage) return { status: 'critical', summary: outage[1], checked_at: '', checks: [] }
