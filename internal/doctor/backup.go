@@ -107,7 +107,7 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or remove the cause that the error names\n" + backup
 	switch {
 	case s.Rival:
-		c.add(severity, "backup_failing", "vault write -f "+s.path("resume")+"  # after you have stopped the other cluster, if there is one", "%s", s.Problem)
+		c.add(severity, "backup_failing", s.rivalFix(), "%s", s.Problem)
 		return
 	case s.Failing:
 		c.add(Warning, "backup_failing", repair, "%s", s.Problem)
@@ -129,6 +129,21 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	case s.Rehearsal != nil:
 		c.add(Unknown, "backup_not_rehearsed", repair, "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
 	}
+}
+
+// rivalFix offers both histories. The less likely one is a comment, because owners paste a whole fix.
+func (s Schedule) rivalFix() string {
+	resume := "vault write -f " + s.path("resume")
+	restore := "vault operator raft snapshot restore " + quote(s.RivalURL)
+	if s.RivalAhead {
+		return restore + "  # replaces this cluster's data\n# Or give up that snapshot's changes: " + resume
+	}
+
+	resume += "  # after you have stopped the other cluster, if there is one"
+	if s.RivalURL == "" {
+		return resume
+	}
+	return resume + "\n# Or replace this cluster's data: " + restore
 }
 
 // duration formats d in its largest fitting unit.

@@ -115,6 +115,9 @@ type Schedule struct {
 	Behind   time.Duration // the age of the oldest change that it lacks
 	Delay    time.Duration // how long cost limits make changes wait, or 0 unless that is far beyond on_change
 
+	RivalURL   string // that copy's newest snapshot, or ""
+	RivalAhead bool   // this cluster began with older data than that snapshot has
+
 	Listed       time.Time // when the bucket was last checked
 	Rehearsed    time.Time
 	Rehearsal    error // nil: a restore would work

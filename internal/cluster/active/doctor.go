@@ -53,6 +53,9 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		d := &all[i]
 		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Late(),
 			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind, Delay: r.Delay}
+		if !r.Bucket.Paused {
+			d.RivalURL, d.RivalAhead = r.Bucket.Rival, r.Bucket.LacksRivalData()
+		}
 		if r.Plan.S3 == nil {
 			continue
 		}
@@ -62,7 +65,8 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
 				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
 				d.Listed = result.Listed
-				d.Rehearsing, d.Shared = errors.Is(result.Err, schedule.ErrRehearsing), errors.Is(result.Err, offsite.ErrAmbiguous)
+				d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
+				d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !errors.Is(result.Err, offsite.ErrCopies)
 			})
 		}
 	}

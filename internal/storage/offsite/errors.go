@@ -14,6 +14,8 @@ var (
 	ErrNoMatch = errors.New("no matching snapshot")
 	// ErrAmbiguous means that the user must choose between clusters or installations.
 	ErrAmbiguous = errors.New("ambiguous snapshots")
+	// ErrCopies is the ErrAmbiguous between installations of one cluster.
+	ErrCopies = fmt.Errorf("%w of one cluster", ErrAmbiguous)
 	// ErrDamaged means that a snapshot is missing or differs from its receipt, or that the receipt is invalid.
 	ErrDamaged = errors.New("damaged snapshot")
 )

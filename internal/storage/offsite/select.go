@@ -139,7 +139,7 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 		}
 		choices = append(choices, choice)
 	}
-	return Snapshot{}, refusalError(ErrAmbiguous, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
+	return Snapshot{}, refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
 		c.URL(), strings.Join(choices, " or "))
 }
 

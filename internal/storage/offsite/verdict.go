@@ -51,7 +51,7 @@ type Verdict struct {
 
 	// Rival is another installation's contender, or nil. While there is one, a restore does not choose this cluster by itself.
 	Rival *Snapshot
-	// Behind means that Rival continues past the point at which this cluster's data was copied.
+	// Behind means that this cluster is a copy, and that Rival continues past the point at which it was copied.
 	Behind bool
 	// RunningOriginal proves that this cluster is a copy beside its original, so it must pause. It is otherwise nil.
 	RunningOriginal *Snapshot
@@ -73,7 +73,8 @@ func (l Lineage) Judge(self Self) Verdict {
 	for _, s := range v.Contenders {
 		if s.Installation() != own.Installation() {
 			v.Rival = &s
-			v.Behind = s.isAheadOf(own)
+			isCopy := self.Writer.Copy && len(self.Writer.Cloned) == 0
+			v.Behind = isCopy && s.isAheadOf(own)
 			break
 		}
 	}

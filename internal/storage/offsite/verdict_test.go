@@ -144,7 +144,7 @@ func TestWhatAClusterMustDo(t *testing.T) {
 		"the original still runs":       {restored, Lineage{own, last("prod", 21, 3, Receipt{Term: 2})}, "rival, behind, pause"},
 		"the original got power again":  {restored, Lineage{own, last("prod", 21, 3, Receipt{Term: 3})}, "rival, behind"},
 		"the original is itself a copy": {restored, Lineage{own, last("prod", 21, 3, Receipt{Term: 2, Copy: true})}, "rival, behind"},
-		"a resumed copy never pauses":   {resumed, Lineage{own, last("prod", 21, 3, Receipt{Term: 2})}, "rival, behind"},
+		"a resumed copy never pauses":   {resumed, Lineage{own, last("prod", 21, 3, Receipt{Term: 2})}, "rival"},
 
 		"a clone has uploaded":      {forked(1, atHour(0), atHour(1)), Lineage{idle}, "fork as the original"},
 		"an old volume":             {forked(1, atHour(4), never), Lineage{idle}, "fork as a copy"},

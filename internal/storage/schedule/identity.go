@@ -17,13 +17,16 @@ type history struct {
 	Seen   *uint64 `json:"seen_index,omitempty"` // see offsite.Self
 	Paused bool    `json:"paused,omitempty"`
 	Rival  string  `json:"rival,omitempty"` // the URL of offsite.Verdict.Rival
-	// Missing is the period whose changes only the rival has, if it is known.
+	// Missing is the period whose changes only the rival has. It is zero unless this cluster is behind, and its start may be unknown.
 	Missing [2]time.Time `json:"missing,omitzero"`
 	// Revision is that of the last good snapshot.
 	Revision string `json:"revision,omitempty"`
 	// Extra identifies the stored snapshots that were taken between two interval snapshots, by their time in Unix milliseconds.
 	Extra []int64 `json:"extra,omitempty"`
 }
+
+// LacksRivalData reports whether this cluster began with older data than the rival has.
+func (h history) LacksRivalData() bool { return !h.Missing[1].IsZero() }
 
 // warning explains why a restore would not choose this plan's snapshots, or is "" if it would.
 func (h history) warning(name string) string {
@@ -32,12 +35,12 @@ func (h history) warning(name string) string {
 	}
 
 	missing := "That snapshot may have changes that this cluster lacks"
-	if !h.Missing[0].IsZero() {
+	if !h.Missing[0].IsZero() && h.Missing[0].Before(h.Missing[1]) {
 		missing = fmt.Sprintf("This cluster lacks any changes that were made there between %s and %s",
 			h.Missing[0].Format(time.RFC3339), h.Missing[1].Format(time.RFC3339))
 	}
 	return fmt.Sprintf("the snapshot was stored, but a restore would have to name it, because another copy of this cluster stored %s. "+
-		"%s. Restore that snapshot to get them. "+
+		"%s. To get them, restore that snapshot, which replaces this cluster's data. "+
 		"To give them up, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), missing, name)
 }
 
@@ -181,7 +184,7 @@ func (a *attempt) checkRival(ctx context.Context) error {
 	}
 
 	a.history.Rival = verdict.Rival.URL
-	if verdict.Behind && a.installation.Taken.Before(verdict.Rival.Created) {
+	if verdict.Behind {
 		a.history.Missing = [2]time.Time{a.installation.Taken, verdict.Rival.Created}
 	}
 	a.Logger.Warn(a.history.warning(a.name))

@@ -277,8 +277,8 @@ func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) err
 		return err
 	}
 
-	r.worker.forkSuspected.Store(true)
-	return unrestorableError{fmt.Errorf("a restore would choose %s, which was stored by a clone of this cluster, or before its volumes were reverted", s.URL)}
+	return unrestorableError{fmt.Errorf("a restore would choose %s, but this cluster did not upload that content. "+
+		"It may be from a clone, or from before the volumes were reverted", s.URL)}
 }
 
 // choose returns the snapshot that a restore would use. The restore block goes first, because its cluster_id can resolve
@@ -304,5 +304,12 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 			return s, nil
 		}
 	}
-	return requireNewest(catalog.Select(ctx, offsite.Query{}))
+
+	s, err := requireNewest(catalog.Select(ctx, offsite.Query{}))
+	_, isWrongSnapshot := errors.AsType[unrestorableError](err)
+	mayBeACopy := isWrongSnapshot || errors.Is(err, offsite.ErrCopies)
+	if mayBeACopy && t.status.Bucket.Rival == "" {
+		r.worker.forkSuspected.Store(true)
+	}
+	return s, err
 }

@@ -51,6 +51,8 @@ func MarkAllDue(ctx context.Context, store storage.Store) error {
 		if err != nil {
 			return err
 		}
+
+		tx.Delete(RevisionKey)
 		for _, name := range names {
 			p, _, err := LoadPlan(ctx, tx, name)
 			if err != nil {
