@@ -27,8 +27,9 @@ var (
 	ErrClock       = errors.New("clock is wrong")
 	ErrCertificate = errors.New("certificate is not trusted")
 	ErrEndpoint    = errors.New("endpoint is not an S3 API")
-	ErrUnavailable = errors.New("server is unreachable or failing") // temporary; a write may have taken effect
-	ErrRefused     = errors.New("request refused")                  // any other cause
+	ErrUnavailable = errors.New("server is unreachable or failing")    // temporary; a write may have taken effect
+	ErrUsageCap    = errors.New("request or bandwidth cap is reached") // says nothing about permissions or space
+	ErrRefused     = errors.New("request refused")                     // any other cause
 	ErrFull        = fmt.Errorf("%w for lack of space", ErrRefused)
 )
 
@@ -73,6 +74,11 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		return &causeError{cause, fmt.Sprintf(format, args...) + " (" + detail + ")"}
 	}
 	skew := time.Duration(b.transport.skew.Load()).Round(time.Second)
+
+	// Backblaze reports every cap as AccessDenied, so only the message tells them apart.
+	isStorageCap := verb == "write" && mentions("storage cap exceeded")
+	isStorageQuota := verb == "write" && mentions("quota") && !mentions("bandwidth", "transaction", "request quota")
+
 	switch {
 	case r.StatusCode >= 500 && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusInsufficientStorage,
 		r.StatusCode == http.StatusTooManyRequests, r.StatusCode == http.StatusRequestTimeout, is("RequestTimeout", "InternalError", "SlowDown", "BadDigest"):
@@ -101,10 +107,14 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		return fail(ErrNotFound, "the object does not exist")
 	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
 		return fail(ErrPermission, "Object Lock or a bucket lock rule protects the object")
-	case r.StatusCode == http.StatusForbidden && !mentions("quota"):
-		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
-	case r.StatusCode == http.StatusInsufficientStorage, mentions("quota"):
+	case isStorageCap:
+		return fail(ErrFull, "the account's storage is full; raise its cap at the provider, or remove old file versions")
+	case r.StatusCode == http.StatusInsufficientStorage, isStorageQuota:
 		return fail(ErrFull, "the bucket is full; free up space, or keep fewer snapshots")
+	case mentions("cap exceeded", "quota"):
+		return fail(ErrUsageCap, "the account has reached a usage cap; raise the cap at the provider, or wait until it resets")
+	case r.StatusCode == http.StatusForbidden:
+		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
 		return fail(ErrRefused, "the object store refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}
