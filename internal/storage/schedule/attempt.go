@@ -72,7 +72,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 // uploadMakingRoom uploads a snapshot. After a failure it deletes snapshots, the least valuable first, and tries again.
 func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string) error) (size int64, err error) {
 	size, err = a.upload(ctx, announce)
-	if errors.Is(err, errForked) {
+	if errors.Is(err, errForked) || errors.Is(err, bucket.ErrUsageCap) {
 		return size, err
 	}
 

@@ -47,13 +47,14 @@ const (
 
 // Fault makes matching requests fail. The client tries a request three times, so a Times below 3 hides a temporary failure.
 type Fault struct {
-	Action Action
-	Op     Op     // empty matches all
-	Suffix string // of the key: ".snap" matches snapshots, ".json" their receipts, and "" everything
-	Skip   int    // let this many matching requests pass first
-	Times  int    // 0 means until Release
-	Status int    // for Refuse; 0 means 403
-	Code   string // for Refuse; empty means AccessDenied, or InternalError from status 500
+	Action  Action
+	Op      Op     // empty matches all
+	Suffix  string // of the key: ".snap" matches snapshots, ".json" their receipts, and "" everything
+	Skip    int    // let this many matching requests pass first
+	Times   int    // 0 means until Release
+	Status  int    // for Refuse; 0 means 403
+	Code    string // for Refuse; empty means AccessDenied, or InternalError from status 500
+	Message string // for Refuse
 }
 
 // Injection is an active Fault.
