@@ -278,3 +278,24 @@ func TestServerSideEncryption(t *testing.T) {
 		}
 	}
 }
+
+func TestOldVersionIsStreamedInOneRequest(t *testing.T) {
+	const size = 9 << 20 // more than the limit for a listing
+	b := open(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if resumed := r.Header.Get("Range"); resumed != "" {
+			t.Errorf("the download was cut, and resumed with %s", resumed)
+		}
+		w.Header().Set("ETag", `"e"`)
+		http.ServeContent(w, r, "", time.Now(), io.NewSectionReader(zeros{}, 0, size))
+	}))
+
+	r, err := b.GetVersion(t.Context(), "a.snap", "1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+
+	if n, err := io.Copy(io.Discard, r); n != size || err != nil {
+		t.Errorf("read %d of %d bytes: %v", n, size, err)
+	}
+}

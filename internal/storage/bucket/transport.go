@@ -87,11 +87,14 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// checkResponse buffers every body except that of an object's current version. The library treats any web page as an empty listing,
+// checkResponse buffers every body except that of an object. The library treats any web page as an empty listing,
 // and any 404 as a missing object. A cluster that finds no snapshot may initialize itself, so both must be errors.
 func checkResponse(req *http.Request, resp *http.Response) error {
-	failed, listing := resp.StatusCode >= 300, req.URL.Query().Has("list-type")
-	object := req.Method == http.MethodGet && req.URL.RawQuery == ""
+	query := req.URL.Query()
+	query.Del("versionId")
+	failed := resp.StatusCode >= 300
+	listing := query.Has("list-type")
+	object := req.Method == http.MethodGet && len(query) == 0
 	if !failed && object && resp.Header.Get("Last-Modified") != "" {
 		return nil
 	}
