@@ -17,6 +17,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/smithy-go/logging"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"gopkg.in/ini.v1"
+
+	"github.com/strongroom/strongroom/usertext"
 )
 
 func (r *Reader) profileName() string {
@@ -57,6 +60,15 @@ func (r *Reader) bucketProfile(ctx context.Context) (aws.CredentialsProvider, er
 		if _, err := os.Stat(path); err != nil {
 			continue
 		}
+
+		keys := readStaticKeys(path, r.profileName())
+		if keys.HasKeys() {
+			return static(keys), nil
+		}
+		if keys.AccessKeyID != "" || keys.SecretAccessKey != "" {
+			return nil, fmt.Errorf("in %s, it is incomplete; set both aws_access_key_id and aws_secret_access_key", path)
+		}
+
 		file := credentials.FileAWSCredentials{Filename: path, Profile: r.profileName()}
 		v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: r.HTTPClient(http.ProxyFromEnvironment)})
 		if err == nil && v.AccessKeyID != "" {
@@ -67,6 +79,47 @@ func (r *Reader) bucketProfile(ctx context.Context) (aws.CredentialsProvider, er
 		}
 	}
 	return nil, nil
+}
+
+// readStaticKeys returns a profile's access key. Like the SDK, and unlike the S3 library, it ignores the case of setting names.
+// It returns no key for an unreadable file, which the S3 library then reports.
+func readStaticKeys(path, profile string) aws.Credentials {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return aws.Credentials{}
+	}
+	if text, err := usertext.Decode(content); err == nil { // a comment in another encoding is harmless
+		content = []byte(usertext.Lines(text))
+	}
+
+	file, err := ini.Load(content)
+	if err != nil {
+		return aws.Credentials{}
+	}
+	if !file.HasSection(profile) {
+		profile = "profile " + profile
+	}
+
+	section := file.Section(profile)
+	return aws.Credentials{
+		AccessKeyID:     lookupFold(section, "aws_access_key_id"),
+		SecretAccessKey: lookupFold(section, "aws_secret_access_key"),
+		SessionToken:    lookupFold(section, "aws_session_token"),
+	}
+}
+
+// lookupFold returns the value of a setting whose name may be in any case. An exact match takes precedence.
+func lookupFold(section *ini.Section, name string) string {
+	if section.HasKey(name) {
+		return section.Key(name).String()
+	}
+
+	for _, key := range section.Keys() {
+		if strings.EqualFold(key.Name(), name) {
+			return key.String()
+		}
+	}
+	return ""
 }
 
 // readProfile reads ~/.aws or the files that replace it. Only the default profile may be missing.

@@ -105,6 +105,21 @@ func TestCredentialSources(t *testing.T) {
 	wantError(t, open(t, c).Delete(t.Context(), "key"), bucket.ErrCredentials, "session token from the configuration")
 }
 
+func TestCredentialsFileIgnoresCase(t *testing.T) {
+	server := s3test.New(t, s3test.Options{SessionToken: sessionToken})
+	for _, format := range []string{
+		"[default]\nAWS_ACCESS_KEY_ID=%s\nAWS_SECRET_ACCESS_KEY=%s\nAWS_SESSION_TOKEN=%s\n",
+		"[profile default]\rAws_Access_Key_Id=%s\rAws_Secret_Access_Key=%s\rAws_Session_Token=%s\r",
+		"# caf\xe9\n[default]\naws_access_key_id=%s\nAWS_ACCESS_KEY_ID=other\naws_secret_access_key=%s\nAWS_SESSION_TOKEN=%s\n",
+	} {
+		path := writeFile(t, fmt.Sprintf(format, server.AccessKeyID, server.SecretAccessKey, sessionToken))
+		b := withEnv(t, server.Access, map[string]string{"AWS_SHARED_CREDENTIALS_FILE": path})
+		if err := b.Delete(t.Context(), "key"); err != nil {
+			t.Errorf("%q: %v", format, err)
+		}
+	}
+}
+
 func TestNoAnonymousRequest(t *testing.T) {
 	server := s3test.New(t)
 	mock, node := newIdentityMock(t, server.Access, time.Hour), newIdentityMock(t, server.Access, time.Hour)
@@ -112,6 +127,7 @@ func TestNoAnonymousRequest(t *testing.T) {
 		"no credentials found":         {"AWS_EC2_METADATA_DISABLED": "TRUE", "AWS_SHARED_CREDENTIALS_FILE": writeFile(t, "[other]\n")},
 		"secret access key is missing": {"AWS_ACCESS_KEY_ID": "id"},
 		"has no credentials":           {"AWS_PROFILE": "typo"},
+		"incomplete":                   {"AWS_SHARED_CREDENTIALS_FILE": writeFile(t, "[default]\nAWS_SECRET_ACCESS_KEY="+podToken)},
 		"unreadable":                   {"AWS_SHARED_CREDENTIALS_FILE": writeFile(t, "[default]\n"+podToken+"\n")},
 		"Not authorized: [redacted]":   {"AWS_WEB_IDENTITY_TOKEN_FILE": mock.tokenFile, "AWS_ROLE_ARN": "arn:other", "AWS_ENDPOINT_URL_STS": mock.url},
 		"HTTP 403":                     {"AWS_CONTAINER_CREDENTIALS_FULL_URI": mock.url + "/container"},
