@@ -29,9 +29,9 @@ In KV version 2, the snapshot's value becomes a new version. A secret that no lo
 history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
 secret, the snapshot's value replaces the live value.
 
--recursive works on a folder: it recovers the paths that are in the snapshot but missing from the live data. Paths
-that have a live value do not change, unless you add -overwrite. If an older snapshot has more missing paths, the
-command lists them and exits with status 2. It does not recover them, because they may have been deleted on purpose.`
+-recursive works on a folder: it recovers each missing path from the newest snapshot that has it. That includes
+paths that were deleted on purpose, so try -dry-run first. Paths that have a live value do not change, unless you
+add -overwrite. Their values then come only from the newest snapshot that has anything to recover.`
 
 type recoverOptions struct {
 	snapshotID, schedule, mount, from string
@@ -92,11 +92,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	if err := o.checkServer(ctx, c, client); err != nil {
 		return err
 	}
-	return o.recoverLoaded(ctx, c, client, source, target)
-}
 
-// recoverLoaded recovers from the snapshot o.snapshotID.
-func (o *recoverOptions) recoverLoaded(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	if o.recursive {
 		return o.recoverFolder(ctx, c, client, source, target)
 	}

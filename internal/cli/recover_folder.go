@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -19,6 +21,29 @@ type recoveredPath struct {
 	Outcome  string   `json:"outcome"` // the server's, or "deleted" (in the snapshot too), or "failed"
 	Error    string   `json:"error,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
+	Snapshot string   `json:"snapshot,omitempty"` // its URL, if a search chose it
+}
+
+func (p *recoveredPath) String() string {
+	return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s%s", p.Outcome, p.Path, p.Error, strings.Join(p.Warnings, " ")))
+}
+
+// folderReport has the result of recover -recursive for each path.
+type folderReport map[string]recoveredPath
+
+// isSettled reports whether path needs no older snapshot. A failure settles it, because an older value is not what the user expects.
+func (r folderReport) isSettled(path string) bool {
+	line, ok := r[path]
+	mayBeInOlder := line.Outcome == "deleted" && line.Snapshot != "" // only a search continues
+	return ok && !mayBeInOlder
+}
+
+// add records a result, and prints it if it is final.
+func (r folderReport) add(c *call, line recoveredPath) {
+	r[line.Path] = line
+	if c.isTable() && r.isSettled(line.Path) && line.Outcome != "unchanged" {
+		c.println(line.String())
+	}
 }
 
 func (t kvTarget) child(name string) kvTarget {
@@ -26,37 +51,62 @@ func (t kvTarget) child(name string) kvTarget {
 	return t
 }
 
-// recoverFolder sends one request for each path below source. A rejected path does not stop the others.
+// recoverFolder recovers a folder from the snapshot o.snapshotID.
 func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
-	names, err := o.listBelow(ctx, c, client, source, "")
+	s := snapshotSearch{options: *o, call: c, client: client, source: source, target: target, report: folderReport{}}
+	return s.finishReport(s.recoverUnsettled(ctx, ""))
+}
+
+// recoverUnsettled sends one request for each unsettled path in the loaded snapshot's folder. A rejected path does not stop the others.
+func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string) error {
+	names, err := s.options.listBelow(ctx, s.call, s.client, s.source, "")
 	if err != nil {
 		return err
 	}
 	if len(names) == 0 {
-		return answerf("The snapshot has nothing below %s. For a single secret, leave out -recursive", source.path("metadata"))
+		return answerf("The snapshot has nothing below %s. For a single secret, leave out -recursive", s.source.path("metadata"))
 	}
-	report, counts := make([]recoveredPath, 0, len(names)), map[string]int{}
-	var stopped error
+
 	for i, name := range names {
-		c.statusLine.set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
-		line := recoveredPath{Path: target.child(name).path("data")}
-		secret, err := o.sendRecovery(ctx, client, source.child(name), target.child(name))
-		if stopped = line.record(secret, err); stopped != nil {
-			stopped = apiError("Error recovering "+line.Path+". Run the command again to continue", stopped)
-			break
+		line := recoveredPath{Path: s.target.child(name).path("data"), Snapshot: snapshotURL}
+		if s.report.isSettled(line.Path) {
+			continue
 		}
-		report = append(report, line)
+
+		s.call.statusLine.set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
+		secret, err := s.options.sendRecovery(ctx, s.client, s.source.child(name), s.target.child(name))
+		if err := line.record(secret, err); err != nil {
+			return apiError("Error recovering "+line.Path+". Run the command again to continue", err)
+		}
+		s.report.add(s.call, line)
+	}
+	return nil
+}
+
+// finishReport prints the rest of a folder's report, and returns the command's error. stopped is the error that interrupted the recovery, or nil.
+func (s snapshotSearch) finishReport(stopped error) error {
+	if len(s.report) == 0 {
+		return stopped
+	}
+
+	var lines []recoveredPath
+	counts := map[string]int{}
+	for _, path := range slices.Sorted(maps.Keys(s.report)) {
+		line := s.report[path]
+		lines = append(lines, line)
 		counts[line.Outcome]++
-		if c.isTable() && line.Outcome != "unchanged" {
-			c.println(strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s%s", line.Outcome, line.Path, line.Error, strings.Join(line.Warnings, " "))))
+		if s.call.isTable() && !s.report.isSettled(path) {
+			s.call.println(line.String())
 		}
 	}
-	if err := errors.Join(c.print(report, func() string { return o.summary(counts) }), stopped); err != nil {
+
+	printErr := s.call.print(lines, func() string { return s.options.summary(counts) })
+	if err := errors.Join(printErr, stopped); err != nil {
 		return err
 	}
 	if counts["failed"] > 0 {
-		return answerf("%d of %d paths could not be recovered", counts["failed"], len(names))
+		return answerf("%d of %d paths could not be recovered", counts["failed"], len(lines))
 	}
 	return nil
 }

@@ -33,11 +33,12 @@ type snapshotSearch struct {
 	client         *api.Client // in the namespace of the path
 	root           *api.Client // in the root namespace, which has the schedules
 	source, target kvTarget
+	report         folderReport // empty without -recursive
 }
 
 func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
-	s := snapshotSearch{options: *o, call: c, client: client, root: client.WithNamespace(""), source: source, target: target}
+	s := snapshotSearch{options: *o, call: c, client: client, root: client.WithNamespace(""), source: source, target: target, report: folderReport{}}
 	snapshots, err := s.list(ctx)
 	if err != nil {
 		return err
@@ -46,9 +47,9 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 		paths, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
 		switch {
 		case err != nil:
-			return err
+			return s.finishReport(err)
 		case len(paths) > 0 && o.recursive:
-			return s.checkOlder(ctx, snapshots[i+1:], paths)
+			return s.finishReport(s.recoverOlder(ctx, snapshots[i+1:]))
 		case len(paths) > 0:
 			return nil
 		}
@@ -168,27 +169,42 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. If it is the right one, run:\n"+
 			"    VAULT_NAMESPACE= vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\nThen repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
 	}
-	return s.options.recoverLoaded(ctx, s.call, s.client, s.source, s.target)
+
+	if s.options.recursive {
+		return s.recoverUnsettled(ctx, snapshot.URL)
+	}
+	return s.options.recoverPath(ctx, s.call, s.client, s.source, s.target)
 }
 
-// checkOlder fails if an older snapshot has paths that are still missing from the folder. It does not recover them,
-// because they may have been deleted on purpose, weeks ago.
-func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapshot, recovered []string) error {
-	s.options.overwrite = false
-	isRecovered := make(map[string]bool, len(recovered))
-	for _, path := range recovered {
-		isRecovered[path] = true
-	}
+// recoverOlder recovers each path that the folder still lacks from the first of the snapshots that has it.
+func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot) error {
+	s.options.overwrite = false // or every secret that ever changed would lose its last change
+
 	for _, snapshot := range older {
-		paths, err := s.loadAndPlan(ctx, snapshot, nil)
+		var err error
+		if snapshot.Own {
+			_, err = s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
+		} else {
+			err = s.reportUnconfirmed(ctx, snapshot)
+		}
 		if err != nil {
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
-		if paths = slices.DeleteFunc(paths, func(path string) bool { return isRecovered[path] }); len(paths) > 0 {
-			return answerf("More paths are missing, and the older snapshot of %s has them: %s\n"+
-				"They may have been deleted on purpose, so they were not recovered. To recover one of them, run \"vault recover PATH\"",
-				formatTime(snapshot.Created), printable(strings.Join(paths, ", ")))
-		}
+	}
+	return nil
+}
+
+// reportUnconfirmed lists the missing paths that a snapshot has. It does not recover them, because a copy of this cluster may have written it.
+func (s snapshotSearch) reportUnconfirmed(ctx context.Context, snapshot scheduledSnapshot) error {
+	paths, err := s.loadAndPlan(ctx, snapshot, nil)
+	if err != nil {
+		return err
+	}
+
+	reason := fmt.Sprintf("the schedule %s cannot confirm that it wrote %s: if that snapshot is the right one, load it and pass -snapshot-id",
+		snapshot.schedule, printable(snapshot.URL))
+	for _, path := range paths {
+		s.report.add(s.call, recoveredPath{Path: path, Outcome: "failed", Error: reason, Snapshot: snapshot.URL})
 	}
 	return nil
 }
@@ -211,6 +227,10 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 	}
 	for _, pair := range pairs {
 		path := pair[1].path("data")
+		if s.report.isSettled(path) {
+			continue
+		}
+
 		secret, err := dry.sendRecovery(ctx, s.client, pair[0], pair[1])
 		switch {
 		case snapshotLacksPath(err):

@@ -3,6 +3,7 @@
 package snapshots_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
@@ -107,6 +108,13 @@ func TestRecoverDoesNotChooseAnotherWritersSnapshot(t *testing.T) {
 	s.ok(snapshot + "restore before.snap")
 	s.awaitActive()
 	advice := regexp.MustCompile(`snapshot load (.*)`).FindStringSubmatch(s.exits(2, "recover kv/a", "before a restore").stderr)
+
+	s.ok("kv put kv/b v=own")
+	s.ok(snapshot + "backup")
+	s.ok("kv delete kv/b")
+	s.exits(2, "recover -recursive kv", `^created +kv/b`, `^failed +kv/a .*cannot confirm`)
+	s.exits(2, "kv get kv/a")
+
 	s.ok("recover " + load(s, advice[1]) + "kv/a")
 	s.ok("kv get -field=v kv/a", `\Arolled-back\z`)
 }
@@ -120,21 +128,31 @@ func newScheduledServer(t *testing.T) shell {
 	return s
 }
 
-func TestRecoverReportsPathsThatOnlyOlderSnapshotsHave(t *testing.T) {
+func TestRecoverTakesEachPathFromItsNewestSnapshot(t *testing.T) {
 	t.Parallel()
 	s := newScheduledServer(t)
-	for _, name := range []string{"a", "b", "c"} {
-		s.ok("kv put secret/t/" + name + " v=1")
+	for _, value := range []string{"old", "right"} {
+		for _, name := range []string{"a", "b", "c", "d", "live"} {
+			s.ok("kv put secret/t/" + name + " v=" + value)
+		}
+		s.ok(snapshot + "backup")
 	}
-	s.ok(snapshot + "backup")
-	s.ok("kv metadata delete secret/t/a")
-	s.ok("kv delete secret/t/b")
-	s.ok(snapshot + "backup")
-	s.ok("kv metadata delete secret/t/c")
-	for _, flags := range []string{"-dry-run ", ""} {
-		s.exits(2, "recover -recursive "+flags+"secret/t", `^created  secret/data/t/c`, `has them: secret/data/t/a, secret/data/t/b$`, "deleted on purpose")
+	s.ok("kv delete secret/t/d")
+	for _, deletion := range []string{"metadata delete secret/t/a", "delete secret/t/b", "metadata delete secret/t/c"} {
+		s.ok("kv " + deletion)
+		s.ok(snapshot + "backup")
 	}
-	s.ok("recover -recursive secret/t", `^1 created, 1 updated, 1 unchanged`)
+	s.ok("kv metadata delete secret/t/d")
+
+	var report []struct{ Path, Outcome string }
+	if err := json.Unmarshal([]byte(s.ok("recover -recursive -dry-run -format=json secret/t").stdout), &report); err != nil || len(report) != 5 {
+		t.Errorf("want one line for each path, got %v, %v", report, err)
+	}
+
+	s.ok("recover -recursive -overwrite secret/t", `^3 created, 1 updated, 1 unchanged$`)
+	for _, name := range []string{"a", "b", "c", "d", "live"} {
+		s.ok("kv get -field=v secret/t/"+name, `\Aright\z`)
+	}
 }
 
 func TestRepeatedRecoverKeepsTheRecoveredValue(t *testing.T) {

@@ -116,6 +116,9 @@ function Rest({ tally: { kept, empty, failures, warnings } }: { tally: Tally }) 
       {failures.length > 0 && <p>{secrets(failures.length)} cannot be recovered:</p>}
       <Lines label="Errors" lines={failures} />
       <Lines label="Warnings" lines={warnings} />
+      <p>
+        Only this snapshot was checked. For secrets that it lacks, load another, or search all with <code>vault recover -recursive</code>.
+      </p>
     </>
   )
 }
