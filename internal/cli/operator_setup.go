@@ -35,6 +35,7 @@ shares and password. The command ends with the report and exit code of "operator
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
 			f.BoolVar(&s.platform, "platform-role", false, "Also give the service account vault-config in this namespace full control, to manage the server from Git.")
+			f.BoolVar(&s.allowShared, "allow-shared-prefix", false, "Back up to BACKUP_URL even if another cluster does.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if c.options.curl || c.options.policy {
@@ -53,11 +54,12 @@ const startOver = "choose another BACKUP_URL, and delete the pods and their volu
 // clusterSetup is one run of "operator setup".
 type clusterSetup struct {
 	*call
-	client   *api.Client
-	dir      string
-	platform bool
-	timeout  time.Duration
-	kit      recoveryKit
+	client      *api.Client
+	dir         string
+	platform    bool
+	allowShared bool
+	timeout     time.Duration
+	kit         recoveryKit
 }
 
 func (s *clusterSetup) run(ctx context.Context) error {

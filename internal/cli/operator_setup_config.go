@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -38,7 +40,6 @@ func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
 // The schedule gets its endpoint and credentials from the servers' environment, and a snapshot tests them.
 func (s *clusterSetup) configure(ctx context.Context) error {
 	fmt.Fprintln(s.Stderr, "Setting up secret/, Kubernetes logins and backups...")
-	name, prefix := s.kit.bucket.Bucket, s.kit.bucket.Prefix
 	objects := []serverObject{
 		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
 		{"sys/auth/kubernetes", map[string]any{"type": "kubernetes"}},
@@ -50,20 +51,39 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 			"audience": "strongroom", "token_policies": adminPolicy, "token_ttl": "1h",
 		}})
 	}
-	objects = append(objects, serverObject{schedulePath, map[string]any{
-		"storage_type": "aws-s3", "interval": "1h", "on_change": "10s", "aws_s3_bucket": name, "path_prefix": prefix,
-	}})
+
 	err := s.createMissing(ctx, objects...)
 	if err == nil {
-		err = s.write(ctx, schedulePath, map[string]any{"aws_s3_bucket": name, "path_prefix": prefix})
-	}
-	if err == nil {
-		err = s.write(ctx, snapshotAutoPath+"run/recommended", nil)
+		err = s.configureBackups(ctx)
 	}
 	if err != nil {
 		return answerf("%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. After a change to the Secret, restart the pods first", err)
 	}
 	return nil
+}
+
+func (s *clusterSetup) configureBackups(ctx context.Context) error {
+	exists, err := s.read(ctx, schedulePath, nil)
+	if err != nil {
+		return err
+	}
+
+	settings := map[string]any{"aws_s3_bucket": s.kit.bucket.Bucket, "path_prefix": s.kit.bucket.Prefix}
+	if !exists {
+		maps.Copy(settings, map[string]any{"storage_type": "aws-s3", "interval": "1h", "on_change": "10s"})
+	}
+	if s.allowShared {
+		settings["allow_shared_prefix"] = true
+	}
+
+	if err := s.write(ctx, schedulePath, settings); err != nil {
+		if strings.Contains(err.Error(), "allow_shared_prefix") {
+			return fmt.Errorf("%w\n\nChoose another BACKUP_URL, or pass -allow-shared-prefix and set server.restore.clusterId", err)
+		}
+		return err
+	}
+
+	return s.write(ctx, snapshotAutoPath+"run/recommended", nil)
 }
 
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {

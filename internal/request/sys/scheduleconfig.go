@@ -25,6 +25,7 @@ type snapshotPlan struct {
 	LocalMaxSpace int64 `param:"local_max_space" help:"For local storage: the maximum total size of this schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
 	Autoload      bool   `param:"autoload_enabled" help:"Must be false, because snapshots are not loaded automatically. To load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME."`
+	AllowShared   bool   `param:"allow_shared_prefix,writeonly" help:"Create or move the schedule even if path_prefix has snapshots of another cluster. A restore from there then needs a cluster ID. Applies only to this request."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
 }
 
@@ -72,40 +73,67 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	if err := cmp.Or(in.validateStorage(req.Data), in.validateSchedule()); err != nil {
 		return nil, err
 	}
+
 	p := in.plan()
+	warnings, err := s.checkStorage(ctx, req, old, p, in.AllowShared)
+	if err != nil {
+		return nil, err
+	}
+
 	var resp *engine.Response
-	if p.S3 != nil {
-		warnings, err := s.probeOnce(ctx, req, p)
-		// A full bucket fails the probe, and the remedy is to lower retain.
-		if err != nil && old.S3 != nil && *old.S3 == *p.S3 && old.PathPrefix == p.PathPrefix {
-			warnings = []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}
-		} else if err != nil {
-			return nil, engine.Invalidf("the schedule was not saved: %v", err)
-		}
-		if len(warnings) > 0 {
-			resp = &engine.Response{Warnings: warnings}
-		}
+	if len(warnings) > 0 {
+		resp = &engine.Response{Warnings: warnings}
 	}
 	return resp, p.Save(ctx, c.Tx, name)
 }
 
-// probeOnce probes the bucket only on the request's first attempt, because a retry may hold locks that other requests wait for.
-func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p schedule.Plan) ([]string, error) {
+// checkStorage fails if p must not be saved with its bucket or directory. For a new schedule, old is the zero Plan.
+func (s scheduleRoutes) checkStorage(ctx context.Context, req *engine.Request, old, p schedule.Plan, allowShared bool) (warnings []string, err error) {
+	inPlace := p.SharesPrefix(old)
+	if inPlace && p.S3 == nil {
+		return nil, nil
+	}
+
+	result, err := s.probeOnce(ctx, req, p)
+	switch {
+	case err != nil && sameStorage(old, p): // a full bucket fails the probe, and the remedy is to lower retain
+		return []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}, nil
+	case err != nil:
+		return nil, engine.Invalidf("the schedule was not saved: %v", err)
+	case result.Conflict == "":
+		return result.Warnings, nil
+	case inPlace || allowShared:
+		return append(result.Warnings, result.Conflict+
+			". This schedule never deletes those snapshots, but you will have to specify a cluster ID to restore from this prefix."), nil
+	}
+
+	return nil, engine.Invalidf("the schedule was not saved: %s. Use another path_prefix, or restore that cluster if you meant to. "+
+		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID", result.Conflict)
+}
+
+// sameStorage reports whether two plans use the same location with the same settings and credentials.
+func sameStorage(a, b schedule.Plan) bool {
+	return a.PathPrefix == b.PathPrefix && parametersOf(a).S3 == parametersOf(b).S3
+}
+
+// probeOnce probes the storage only on the request's first attempt, because a retry may hold locks that other requests wait for.
+func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p schedule.Plan) (schedule.ProbeResult, error) {
 	type probe struct {
-		plan     schedule.Plan
-		warnings []string
+		plan   schedule.Plan
+		result schedule.ProbeResult
 	}
 	first, err := engine.Once(req, "probe", func() (probe, error) {
-		warnings, err := s.scheduler.Probe(ctx, p)
-		return probe{p, warnings}, err
+		result, err := s.scheduler.Probe(ctx, p)
+		return probe{p, result}, err
 	})
-	switch {
-	case err != nil:
-		return nil, err
-	case *first.plan.S3 != *p.S3 || first.plan.PathPrefix != p.PathPrefix:
-		return nil, errors.New("another request changed the schedule while this request was testing access to the bucket: try again")
+	if err != nil {
+		return schedule.ProbeResult{}, err
 	}
-	return first.warnings, nil
+
+	if !sameStorage(first.plan, p) {
+		return schedule.ProbeResult{}, errors.New("another request changed the schedule while this request was testing its storage: try again")
+	}
+	return first.result, nil
 }
 
 // update applies the given parameters, and the defaults that depend on them.

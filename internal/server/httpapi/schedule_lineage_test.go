@@ -137,7 +137,7 @@ func TestNewClusterKeepsOldSnapshotsInDirectory(t *testing.T) {
 	old.configure(body)
 	old.awaitBackup()
 	old.stop()
-	empty.configure(body)
+	empty.want(200, "another cluster", "POST", autoPath+"config/r2", empty.root, strings.Replace(body, "{", `{"allow_shared_prefix":true,`, 1))
 	empty.awaitPruned()
 	if list := empty.list(); list[len(list)-1].Own {
 		t.Fatalf("%+v", list)

@@ -279,10 +279,39 @@ func TestNewClusterKeepsOldSnapshots(t *testing.T) {
 	old.configure(bucketSchedule(bucket.Access))
 	theirs := old.awaitBackup().LastURL
 	old.stop()
-	empty.want(200, "has snapshots of another cluster", "POST", autoPath+"config/r2", empty.root, bucketSchedule(bucket.Access, "interval", "1s"))
+	empty.want(200, "has snapshots of another cluster", "POST", autoPath+"config/r2", empty.root,
+		bucketSchedule(bucket.Access, "interval", "1s", "allow_shared_prefix", true))
 	empty.awaitPruned()
 	if list := empty.list(); list[len(list)-1].URL != theirs || list[len(list)-1].Own {
 		t.Fatalf("%+v", list)
+	}
+}
+
+func TestScheduleRefusesAnotherClustersPrefix(t *testing.T) {
+	t.Parallel()
+	const path = autoPath + "config/r2"
+	bucket, dir := s3test.New(t), t.TempDir()
+	first, second := aloneWithKV(t), aloneWithKV(t)
+
+	for _, test := range []struct {
+		body         string
+		updateStatus int
+	}{
+		{bucketSchedule(bucket.Access, "path_prefix", dir), 200},
+		{fmt.Sprintf(`{"storage_type":"local","interval":"24h","path_prefix":%q}`, dir), 204},
+	} {
+		first.configure(test.body)
+		first.awaitBackup()
+		first.want(204, "", "POST", autoPath+"config/same-cluster", first.root, test.body)
+
+		second.want(400, "allow_shared_prefix", "POST", path, second.root, test.body)
+		second.want(404, "", "GET", path, second.root, "")
+
+		second.configure(strings.Replace(test.body, dir, dir+"/own", 1))
+		second.want(400, "allow_shared_prefix", "POST", path, second.root, test.body)
+		second.want(200, "another cluster", "POST", path, second.root, fmt.Sprintf(`{"path_prefix":%q,"allow_shared_prefix":true}`, dir))
+		second.want(test.updateStatus, "", "POST", path, second.root, fmt.Sprintf(`{"path_prefix":%q,"file_prefix":"new","retain":3}`, dir+"/"))
+		second.want(204, "", "DELETE", path, second.root, "")
 	}
 }
 

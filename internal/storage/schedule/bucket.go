@@ -2,8 +2,10 @@ package schedule
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -36,31 +38,62 @@ func (p Plan) CredentialsSource() string {
 	return "environment"
 }
 
-// Probe checks that the plan's bucket can store snapshots. It warns if the prefix has snapshots of another cluster.
-func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err error) {
+// SharesPrefix reports whether two plans store their snapshots in the same directory, or under the same prefix of a bucket.
+func (p Plan) SharesPrefix(other Plan) bool {
+	other.FilePrefix = p.FilePrefix // a restore ignores it
+	return p.location() == other.location()
+}
+
+// ProbeResult describes a plan's bucket or directory.
+type ProbeResult struct {
+	Warnings []string
+	Conflict string // names another cluster that has snapshots there; empty if there is none
+}
+
+// Probe calls [Plan.Probe] for this cluster.
+func (s *Scheduler) Probe(ctx context.Context, p Plan) (ProbeResult, error) {
+	clusterID, err := s.config.ClusterID(ctx)
+	if err != nil {
+		return ProbeResult{}, err
+	}
+	return p.Probe(ctx, clusterID)
+}
+
+// Probe checks that the plan's bucket can store snapshots, and searches its bucket or directory for those of other clusters.
+func (p Plan) Probe(ctx context.Context, clusterID string) (result ProbeResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
+
 	catalog, err := p.openCatalog()
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	defer catalog.Close()
-	if warnings, err = catalog.Probe(ctx); err != nil {
-		return nil, err
+
+	if p.S3 != nil {
+		result.Warnings, err = catalog.Probe(ctx)
+		if err != nil {
+			return result, err
+		}
 	}
+
 	listing, err := catalog.List(ctx)
-	if err != nil {
-		return nil, err
+	switch {
+	case errors.Is(err, syscall.ENOTDIR): // no cluster has snapshots there
+		return result, nil
+	case err != nil && p.S3 == nil: // it may be usable on the other nodes
+		result.Warnings = []string{fmt.Sprintf("Cannot check whether another cluster uses the directory: %v. Snapshots fail until the server can read it.", err)}
+		return result, nil
+	case err != nil:
+		return result, err
 	}
-	id, err := s.config.ClusterID(ctx)
-	if err != nil {
-		return nil, err
+
+	for _, s := range slices.Concat(listing.Uploads(), listing.Legacy(ctx, catalog)) {
+		if s.ClusterID != "" && s.ClusterID != clusterID {
+			result.Conflict = fmt.Sprintf("%s has snapshots of another cluster (cluster ID %s, newest snapshot taken at %s)",
+				catalog.URL(), s.ClusterID, s.Created.Format(time.RFC3339))
+			break
+		}
 	}
-	if i := slices.IndexFunc(listing.Snapshots, func(one offsite.Snapshot) bool { return one.ClusterID != id }); i >= 0 {
-		other := listing.Snapshots[i]
-		warnings = append(warnings, fmt.Sprintf("%s has snapshots of another cluster (cluster ID %s, newest snapshot taken at %s). This schedule never deletes those snapshots, "+
-			"but you will have to specify a cluster ID to restore from this prefix. If you meant to restore that cluster instead of backing up this one, delete this schedule. Otherwise, use another path_prefix.",
-			catalog.URL(), other.ClusterID, other.Created.Format(time.RFC3339)))
-	}
-	return warnings, nil
+	return result, nil
 }

@@ -48,7 +48,7 @@ func TestDamagedBackups(t *testing.T) {
 	outage.Release()
 	s.passes(doctor.Backup)
 
-	start(t, cluster.Options{}).backUpTo(bucket.Access)
+	start(t, cluster.Options{}).backUpTo(bucket.Access, "allow_shared_prefix=true")
 	fix := s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "several clusters").Fix
 	s.sh(strings.Replace(fix, "<NEW_PREFIX>", "own", 1))
 	s.passes(doctor.Backup)

@@ -132,9 +132,10 @@ func (s site) passes(checks ...string) {
 }
 
 // backUpTo follows the advice about a missing backup.
-func (s site) backUpTo(b s3test.Access) {
+func (s site) backUpTo(b s3test.Access, parameters ...string) {
 	s.t.Helper()
 	fix := s.finds(doctor.Backup, doctor.Critical, "backup_missing", "no off-site backup").Fix
+	fix += " " + strings.Join(parameters, " ")
 	s.sh(strings.NewReplacer("<ENDPOINT>", b.Endpoint, "<BUCKET>", b.Bucket, "<ACCESS_KEY_ID>", b.AccessKeyID, "<SECRET_ACCESS_KEY>", b.SecretAccessKey).Replace(fix))
 }
 

@@ -111,6 +111,12 @@ func TestSetup(t *testing.T) {
 	login := []string{"login", "-method=userpass", "username=admin", "password=" + password}
 	p.vault(t, "Success", login...)
 	p.setup(t, "keeps its password", "2m")
+
+	s3.SetObject("kit/vault-snapshot-20260301T120000.000Z_another-cluster_9f86d081-884c7d65_4bb9df7d_42.snap", []byte("snapshot"))
+	p.vault(t, "Success", "delete", "sys/storage/raft/snapshot-auto/config/recommended")
+	output += p.setup(t, "pass -allow-shared-prefix", "2m")
+	p.vault(t, "keeps its password", "operator", "setup", "-dir="+p.dir, "-allow-shared-prefix")
+
 	readOnly = s3.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
 	output += p.setup(t, "The set-up is incomplete", "2m")
 	readOnly.Release()

@@ -7469,6 +7469,7 @@ export interface components {
             "sys/storage/raft/snapshot-auto/config/{name}": {
                 answers: null;
                 takes: {
+                    allow_shared_prefix?: boolean;
                     autoload_enabled?: boolean;
                     aws_access_key_id?: string;
                     aws_s3_bucket?: string;

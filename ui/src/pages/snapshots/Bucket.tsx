@@ -10,6 +10,7 @@ import { BucketFields } from './BucketFields'
 import { bodyOf, type Draft, draftOf } from './draft'
 import { KeepOutside } from './KeepOutside'
 import { auto, inBucket, type Plan } from './plans'
+import { confirmIfShared } from './sharedPrefix'
 
 const back = { to: '/cluster/snapshots' } as const
 
@@ -84,8 +85,9 @@ function Form({ name = '', plan }: { name?: string; plan?: Plan }) {
         const body = bodyOf(draft, plan && stored)
         const called = draft.name.trim()
         if (!called) throw new FieldError('name', 'Enter a name.')
-        const response = await guard.save({ kind: 'schedule', under: `${auto}/config/`, name: called, isNew: !plan }, (checked) =>
-          write(`${auto}/config/${called}`, body, checked),
+        const record = { kind: 'schedule', under: `${auto}/config/`, name: called, isNew: !plan }
+        const response = await confirmIfShared(guard, (consent) =>
+          guard.save(record, (checked) => write(`${auto}/config/${called}`, { ...body, ...consent }, checked)),
         )
         const warnings = (response as Envelope<null> | null)?.warnings ?? [] // a response with warnings has no data
         setEdits({})

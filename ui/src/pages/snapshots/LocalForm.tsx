@@ -6,6 +6,7 @@ import { ActForm } from '../../kit/parts'
 import { SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
 import { auto, type Plan } from './plans'
+import { confirmIfShared } from './sharedPrefix'
 
 const planned = ['interval', 'on_change', 'path_prefix', 'retain', 'file_prefix', 'local_max_space']
 
@@ -28,9 +29,9 @@ export function LocalForm({ name, plan, onClose, onDone }: { name: string; plan?
           disabled={!called.trim()}
           onSubmit={async (guard) => {
             const form = edits.of(schema, had)
-            await guard.save({ kind: 'schedule', under: `${auto}/config/`, name: called.trim(), isNew: !plan }, (checked) =>
-              write(`${auto}/config/${called.trim()}`, plan ? form.changes() : form.all([...planned, 'storage_type']), checked),
-            )
+            const body = plan ? form.changes() : form.all([...planned, 'storage_type'])
+            const record = { kind: 'schedule', under: `${auto}/config/`, name: called.trim(), isNew: !plan }
+            await confirmIfShared(guard, (consent) => guard.save(record, (checked) => write(`${auto}/config/${record.name}`, { ...body, ...consent }, checked)))
             await onDone()
             onClose()
           }}
