@@ -105,6 +105,7 @@ func newSchedule(o *owner, name string) *schedule {
 			s.params["on_change"] = "1s"
 		}
 	}
+	s.params["allow_shared_prefix"] = true // the owner keeps the location for a new cluster
 	s.params["interval"], s.params["retain"] = "24h", s.retain
 	return s
 }
