@@ -75,6 +75,9 @@ func (p Plan) keys() keys {
 	return extendedKeys
 }
 
+// Key returns the storage key of the plan with this name.
+func (p Plan) Key(name string) string { return p.keys().config + name }
+
 // location identifies where the plan's snapshots are stored, and under which names.
 func (p Plan) location() [4]string {
 	if p.S3 == nil {
