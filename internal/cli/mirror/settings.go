@@ -95,6 +95,10 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	if r.path != "" || r.from.Namespace() != "" {
 		return nil
 	}
+	if err := r.reportSchedules(ctx); err != nil {
+		return err
+	}
+
 	if r.to.Namespace() != "" {
 		return r.reportClusterSettings(ctx)
 	}
@@ -120,6 +124,31 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 		return err
 	}
 	return r.copyAuditSettings(ctx)
+}
+
+// reportSchedules reports the snapshot schedules that the new server lacks.
+func (r clusterCopy) reportSchedules(ctx context.Context) error {
+	const apiPath = "sys/storage/raft/snapshot-auto/config"
+	names, err := list(ctx, r.from, apiPath)
+	switch {
+	case isNotConfigured(err):
+		return nil
+	case isFatal(err):
+		return fmt.Errorf("list %s on the old server: %w", apiPath, err)
+	case err != nil:
+		r.reportLoss(apiPath, "cannot list it on the old server: "+summarizeError(err))
+	}
+	if len(names) == 0 {
+		return nil
+	}
+
+	existing, _ := list(ctx, r.to.WithNamespace(""), apiPath) // if this fails, all schedules are reported
+	for _, name := range names {
+		if !slices.Contains(existing, name) {
+			r.reportLoss(apiPath+"/"+name, "snapshot schedules are not copied; create it on the new server, with a new path_prefix")
+		}
+	}
+	return nil
 }
 
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {

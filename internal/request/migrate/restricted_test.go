@@ -322,9 +322,9 @@ func TestSettingsReadAsInVault(t *testing.T) {
 }
 
 // withAuditLog reopens s with an audit log, and returns the function that closes s and the log.
-func withAuditLog(t *testing.T, s *activetest.Server) func() {
+func withAuditLog(t *testing.T, s *activetest.Server, declared ...audit.Spec) func() {
 	t.Helper()
-	log, err := audit.Open(nil, audit.Options{Stdout: io.Discard})
+	log, err := audit.Open(declared, audit.Options{Stdout: io.Discard})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,8 +341,8 @@ func TestAuditDevices(t *testing.T) {
 	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := c.Import(t, s)
-		want := takeover.Note{Path: "sys/audit/plain", Text: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
-		if !slices.Contains(report.Notes, want) || strings.Contains(report.FormatLosses(100), "audit") {
+		want := takeover.Loss{Path: "sys/audit/plain", Reason: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
+		if !slices.Contains(report.Lost, want) {
 			t.Errorf("notes: %q, lost:\n%s", report.Notes, report.FormatLosses(100))
 		}
 		s.Fails(engine.Invalid, "no device", s.Root, engine.Update, "sys/audit-hash/plain", `{"input":"hello"}`)
@@ -368,7 +368,12 @@ func TestOrdinaryClustersLoseNothing(t *testing.T) {
 		c := vaultdata.Load(t, "ordinary-"+version)
 		for _, inPlace := range []bool{false, true} {
 			c.Run(t, func(t *testing.T, s *activetest.Server) {
-				defer withAuditLog(t, s)()
+				var declared []audit.Spec
+				if !inPlace {
+					declared = []audit.Spec{{Path: "own", Type: "file", Options: map[string]string{"file_path": "discard"}}}
+				}
+				defer withAuditLog(t, s, declared...)()
+
 				if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{FailOnLoss: true, InPlace: inPlace}); err != nil {
 					t.Errorf("Vault %s: %v", version, err)
 				}
@@ -391,6 +396,15 @@ func TestPeriodicRecordsAreNotLosses(t *testing.T) {
 	if got := lost("pki-certificate-counts/2026/12", "sys/billing/local/2026/12/normalizedCertsIssued/", "sys/counters/activity/acme-regeneration", "core/raft/autopilot/state"); got != lost() {
 		t.Errorf("lost:\n%s", got)
 	}
+}
+
+func TestSchedulesAmongRaftRecordsAreLosses(t *testing.T) {
+	c := loadRestricted(t, patch{"core/raft/snapshots/daily", "", "{}"})
+	c.Run(t, func(t *testing.T, s *activetest.Server) {
+		if lost := c.Import(t, s).FormatLosses(100); !strings.Contains(lost, "snapshot-auto") {
+			t.Errorf("lost:\n%s", lost)
+		}
+	})
 }
 
 func TestUnknownRecordsAreFolded(t *testing.T) {

@@ -76,6 +76,18 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 			return err
 		}
 	}
+
+	// Vault Enterprise does not document the keys of its snapshot schedules. Outside this internal prefix, reportUnread finds them.
+	for key, err := range r.snapshot.Unread(ns.prefix + "core/raft/") {
+		if err != nil {
+			return err
+		}
+		if strings.Contains(key, "snapshot") {
+			r.report.AddLoss("sys/storage/raft/snapshot-auto/config", "not imported: create the snapshot schedules on this cluster, with a new path_prefix")
+			break
+		}
+	}
+
 	for _, prefix := range internalPrefixes {
 		if err := r.snapshot.Skip(ns.prefix + prefix); err != nil {
 			return err
