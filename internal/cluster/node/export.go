@@ -39,11 +39,22 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	if err != nil {
 		return err
 	}
+	omitted, err := omittedSettings(ctx, m)
+	if err != nil {
+		return err
+	}
+
 	encrypted, err := recipients.Encrypt(w)
 	if err != nil {
 		return err
 	}
-	out, err := exportfile.NewWriter(encrypted, exportfile.Header{Created: time.Now().UTC(), ClusterName: name.Name, ClusterID: name.ID, ServerVersion: s.version})
+	out, err := exportfile.NewWriter(encrypted, exportfile.Header{
+		Created:       time.Now().UTC(),
+		ClusterName:   name.Name,
+		ClusterID:     name.ID,
+		ServerVersion: s.version,
+		Omitted:       omitted,
+	})
 	if err != nil {
 		return err
 	}

@@ -39,18 +39,23 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	}
 	defer file.Close()
 	report := takeover.NewReport(o.DryRun)
-	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, report); err != nil {
+	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, o, report); err != nil {
 		return nil, preventForwarding(asRequestError(err))
 	}
-	report.Note("sys/storage/raft/snapshot-auto/config", "an export has no schedules with a bucket, on_change or retain_*: create them again. "+
-		"This cluster keeps its own schedules, instead of exported ones with the same names")
-	switch {
-	case o.Namespace != "":
+
+	if o.Namespace != "" {
+		o.Omitted = report.Lost
 		report, err = session.ImportRecords(ctx, decryptedRecords(m, file), o)
-	case !o.DryRun:
-		err = s.replaceData(ctx, m, file, callerToken)
+		return report, preventForwarding(err)
 	}
-	return report, preventForwarding(err)
+
+	if err := o.CheckLosses(report); err != nil {
+		return nil, err
+	}
+	if o.DryRun {
+		return report, nil
+	}
+	return report, preventForwarding(s.replaceData(ctx, m, file, callerToken))
 }
 
 // tempFile creates an unlinked temporary file, so that nothing is left on disk when the process exits.
@@ -135,12 +140,16 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 }
 
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore
-// reads. The record counts are added to report.
-func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
+// reads. The record counts and losses are added to report.
+func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, o migrate.Options, report *takeover.Report) error {
 	reader, err := exportfile.NewReader(r)
 	if err != nil {
 		return err
 	}
+	if err := reportOmitted(ctx, m, reader.Header.Omitted, report); err != nil {
+		return err
+	}
+
 	writer, counter := raftstore.NewStreamWriter(w), newRecordCounter(report)
 	for {
 		record, err := reader.Next()
@@ -157,6 +166,17 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
 			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit", exportfile.ErrDamaged, record.Key, len(value))
 		}
+
+		if name, isSchedule := strings.CutPrefix(record.Key, exportfile.SchedulePrefix); isSchedule && o.Namespace == "" {
+			admitted, err := admitSchedule(ctx, m, name, value, report)
+			if err != nil {
+				return err
+			}
+			if !admitted {
+				continue
+			}
+		}
+
 		ciphertext, err := m.Barrier.Encrypt(record.Key, value)
 		clear(value)
 		if err != nil {

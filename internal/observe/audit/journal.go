@@ -33,6 +33,17 @@ type Header struct {
 
 func stateKey(ns string) string { return "ns/" + ns + "/audit/state" }
 
+// DefaultHeaders returns the request headers that a new cluster records.
+func DefaultHeaders() map[string]Header {
+	return map[string]Header{"user-agent": {}, "correlation-id": {}, "x-correlation-id": {}}
+}
+
+// LoadState returns the stored state of the namespace ns, or the zero State.
+func LoadState(ctx context.Context, tx *storage.Tx, ns string) (s State, err error) {
+	_, err = storage.GetJSON(ctx, tx, stateKey(ns), &s)
+	return s, err
+}
+
 // Initialize gives a store that has none the state to begin with, in tx.
 func Initialize(ctx context.Context, tx *storage.Tx, ns string) error {
 	return initialize(ctx, tx, stateKey(ns))
@@ -42,7 +53,7 @@ func initialize(ctx context.Context, tx *storage.Tx, key string) error {
 	if e, err := tx.Get(ctx, key); err != nil || e.Exists() {
 		return err
 	}
-	s := State{Key: make([]byte, sha256.Size), Headers: map[string]Header{"user-agent": {}, "correlation-id": {}, "x-correlation-id": {}}}
+	s := State{Key: make([]byte, sha256.Size), Headers: DefaultHeaders()}
 	rand.Read(s.Key)
 	return storage.PutJSON(tx, key, s)
 }

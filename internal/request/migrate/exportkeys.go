@@ -3,6 +3,7 @@ package migrate
 import (
 	"bytes"
 	"context"
+	"crypto/subtle"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -10,11 +11,13 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 )
 
 // importRecord stores one record of the export under the corresponding key in this cluster.
@@ -48,7 +51,31 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 		}
 		return p.importNamespaceRecord(ctx, w, nsID, rest, value)
 	}
-	return nil // any other record is specific to the old cluster, or planExport has already read it
+	return p.reportClusterRecord(ctx, key, value)
+}
+
+// reportClusterRecord reports a setting of the whole cluster, which an import into a namespace skips.
+func (p *exportImporter) reportClusterRecord(ctx context.Context, key string, value []byte) error {
+	var apiPath string
+	switch {
+	case strings.HasPrefix(key, exportfile.SchedulePrefix):
+		apiPath = "sys/storage/raft/snapshot-auto/config/" + strings.TrimPrefix(key, exportfile.SchedulePrefix)
+	case strings.HasPrefix(key, catalog.Prefix):
+		apiPath = "sys/plugins/catalog/" + strings.TrimPrefix(key, catalog.Prefix)
+	case key == "core/browser":
+		apiPath = "sys/config/{cors,ui/headers}"
+	default:
+		return nil // the record is specific to the old cluster, or planExport has already read it
+	}
+
+	own, err := p.Store.Get(ctx, key)
+	if err != nil {
+		return err
+	}
+	if subtle.ConstantTimeCompare(own.Value, value) != 1 {
+		p.report.AddLoss(apiPath, reasonClusterWide)
+	}
+	return nil
 }
 
 func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
@@ -184,6 +211,9 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 		if engineKey, ok := p.builtinUUIDs[uuid]; ok {
 			uuid = engineKey
 		} else if p.mounts[uuid] == nil {
+			if name == "secret" {
+				p.report.Alert(item, "nothing will revoke this lease, because the old cluster was removing its mount. Revoke the credential yourself")
+			}
 			return nil
 		}
 		id, suffix := p.mapNamespace(nsID)

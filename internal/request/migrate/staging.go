@@ -41,10 +41,18 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	return r.report, nil
 }
 
+// CheckLosses returns an error if FailOnLoss forbids an import with this report.
+func (o Options) CheckLosses(report *takeover.Report) error {
+	if o.FailOnLoss && !o.DryRun && !report.Complete() {
+		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", report.FormatLosses(maxListedLosses))
+	}
+	return nil
+}
+
 // commit applies the imported data to the cluster, unless DryRun or FailOnLoss prevents it.
 func (r *importRun) commit(ctx context.Context) error {
-	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Complete() {
-		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.FormatLosses(maxListedLosses))
+	if err := r.options.CheckLosses(r.report); err != nil {
+		return err
 	}
 	if r.staging == nil {
 		return nil

@@ -4,18 +4,27 @@ import (
 	"bytes"
 	"io"
 	"mime/multipart"
+	"regexp"
 	"strings"
 	"testing"
 
 	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
-// importExport uploads an export to p, and returns the status code and the response body.
-func (p *peer) importExport(token, dryRun string, export []byte) (int, string) {
+// importExport uploads an export to p, and returns the status code and the response body. Each field is NAME=VALUE.
+func (p *peer) importExport(token, dryRun string, export []byte, fields ...string) (int, string) {
 	p.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	_ = form.WriteField("dry_run", dryRun) // writing to a Buffer cannot fail
+	for _, field := range fields {
+		name, value, _ := strings.Cut(field, "=")
+		_ = form.WriteField(name, value)
+	}
 	part, err := form.CreateFormFile("snapshot", "all.json")
 	if err != nil {
 		p.t.Fatal(err)
@@ -69,7 +78,7 @@ func TestExport(t *testing.T) {
 		t.Errorf("a dry run: %d %s", code, text)
 	}
 	fresh.want(404, "", "GET", "secret/data/k", newRoot, "")
-	if code, text := fresh.importExport(newRoot, "false", export); code != 200 {
+	if code, text := fresh.importExport(newRoot, "false", export, "fail_on_loss=true"); code != 200 {
 		t.Fatalf("%d %s", code, text)
 	}
 	for _, path := range []string{"secret/data/k?version=1", "secret/data/k", "secret/metadata/k", "sys/policies/acl/reader", "sys/mounts", "auth/token/lookup-self"} {
@@ -83,6 +92,64 @@ func TestExport(t *testing.T) {
 	if code, text := fresh.importExport(newRoot, "false", export); code != 400 || !strings.Contains(text, "already has data") {
 		t.Errorf("a second import: %d %s", code, text)
 	}
+}
+
+func TestImportReportsWhatAnExportOmits(t *testing.T) {
+	t.Parallel()
+	bucket, dir := s3test.New(t), t.TempDir()
+	log, err := audit.Open(nil, audit.Options{AllowAPI: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { log.Close() })
+
+	old := aloneWithKV(t, func(c *node.Config) { c.Session.Audit = log })
+	fresh := aloneWithKV(t)
+	old.write("imported")
+	old.configure(bucketSchedule(bucket.Access))
+	lost := []string{autoPath + "config/r2"}
+	for path, body := range map[string]string{
+		autoPath + "config/disk":                     `{"storage_type":"local","interval":"24h","path_prefix":"` + dir + `"}`,
+		"sys/audit/file":                             `{"type":"file","options":{"file_path":"discard"}}`,
+		"sys/config/auditing/request-headers/x-team": `{}`,
+		"sys/rotate/config":                          `{"interval":"48h"}`,
+		"sys/storage/raft/autopilot/configuration":   `{"min_quorum":3}`,
+	} {
+		old.want(204, "", "POST", path, old.root, body)
+		lost = append(lost, path)
+	}
+	old.want(200, "", "POST", autoPath+"run/disk", old.root, "")
+	old.want(204, "", "POST", "sys/config/cors", old.root, `{"allowed_origins":"https://example.com"}`)
+	_, _, export := old.send("POST", "sys/storage/export", old.root, strings.NewReader(`{"unencrypted":true}`))
+
+	wantRefused := func(into scheduled, export []byte, namespace string, losses ...string) string {
+		t.Helper()
+		code, text := into.importExport(into.root, "false", export, "fail_on_loss=true", "namespace="+namespace)
+		for _, loss := range losses {
+			if code != 400 || !strings.Contains(text, loss) {
+				t.Fatalf("%d %s, want a refusal that names %s", code, text, loss)
+			}
+		}
+		return text
+	}
+	wantRefused(fresh, export, "", lost...)
+
+	other := aloneWithKV(t)
+	other.want(200, "", "POST", "sys/namespaces/team", other.root, "")
+	wantRefused(other, export, "team", append(lost, "cors")...)
+
+	earlier := regexp.MustCompile(`,"omitted":\[.*?\]|,"sha256":"\w+"`).ReplaceAll(export, nil)
+	wantRefused(fresh, earlier, "", "an earlier release")
+
+	fresh.configure(bucketSchedule(bucket.Access, "path_prefix", "new"))
+	if text := wantRefused(fresh, export, "", "config/disk"); strings.Contains(text, "config/r2") {
+		t.Errorf("a recreated schedule is reported as lost: %s", text)
+	}
+
+	if code, text := fresh.importExport(fresh.root, "false", earlier); code != 200 {
+		t.Fatalf("%d %s", code, text)
+	}
+	fresh.want(404, "", "GET", autoPath+"config/disk", fresh.root, "")
 }
 
 // If the export has a token with the same custom ID as the caller's, they become one token, and one revocation is enough.

@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"bytes"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -86,8 +87,15 @@ func TestImportedExportKeepsSchedules(t *testing.T) {
 	add(old, oldDir, "old", "both")
 	add(s, newDir, "new", "both")
 	_, _, export := old.send("POST", "sys/storage/export", old.root, strings.NewReader(`{"unencrypted":true}`))
-	if code, text := s.importExport(s.root, "false", export); code != 200 || !strings.Contains(string(text), "on_change") {
-		t.Fatalf("%d %s, want a note about the schedules that exports omit", code, text)
+
+	// As on another machine, the directory has none of the old cluster's snapshots.
+	old.stop()
+	if err := os.RemoveAll(oldDir); err != nil {
+		t.Fatal(err)
+	}
+
+	if code, text := s.importExport(s.root, "false", export); code != 200 || !strings.Contains(text, path+"both") {
+		t.Fatalf("%d %s, want a note about the schedule that both clusters have", code, text)
 	}
 	for name, dir := range map[string]string{"old": oldDir, "both": newDir, "new": newDir} {
 		if code, _, text := s.send("GET", path+name, s.root, nil); !strings.Contains(string(text), dir) {

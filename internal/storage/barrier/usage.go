@@ -12,7 +12,7 @@ import (
 // Inside the barrier.
 const (
 	UsagePath  = "core/key-usage"     // usage
-	policyPath = "core/rotate-config" // RotatePolicy
+	PolicyPath = "core/rotate-config" // RotatePolicy
 )
 
 // How often the count of encryptions is stored: a node that dies without Tend
@@ -60,14 +60,14 @@ func (p RotatePolicy) Validate() error {
 // RotatePolicy is the stored policy, or the default.
 func (b *Barrier) RotatePolicy(ctx context.Context) (RotatePolicy, error) {
 	p := RotatePolicy{MaxOperations: MaxOperations, Enabled: true}
-	_, err := storage.GetJSON(ctx, b, policyPath, &p)
+	_, err := storage.GetJSON(ctx, b, PolicyPath, &p)
 	return p, err
 }
 
 // PutRotatePolicy stores p.
 func (b *Barrier) PutRotatePolicy(ctx context.Context, p RotatePolicy) error {
 	tx := storage.Begin(b)
-	if err := storage.PutJSON(tx, policyPath, p); err != nil {
+	if err := storage.PutJSON(tx, PolicyPath, p); err != nil {
 		return err
 	}
 	return tx.Commit(ctx)

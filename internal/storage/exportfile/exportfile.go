@@ -27,6 +27,14 @@ type Header struct {
 	ClusterName   string    `json:"cluster_name"`
 	ClusterID     string    `json:"cluster_id"`
 	ServerVersion string    `json:"server_version"`
+	// Omitted lists the cluster's settings that the export leaves out. It is nil, not empty, if an earlier release wrote the export.
+	Omitted []Setting `json:"omitted,omitzero"`
+}
+
+// Setting names a setting of the cluster itself, without its values.
+type Setting struct {
+	Path string `json:"path"`           // in the API
+	Type string `json:"type,omitempty"` // of an audit device, or of a schedule's storage
 }
 
 // Record is one stored value. Exactly one of the fields Record, JSON, Text and Base64 is set.

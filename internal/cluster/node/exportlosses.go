@@ -1,0 +1,141 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
+)
+
+const (
+	schedulesAPIPath = "sys/storage/raft/snapshot-auto/config/"
+	auditAPIPath     = "sys/audit/"
+
+	noteKeepsOwn = "this cluster keeps its own setting, instead of the old cluster's"
+)
+
+// omittedSettings lists what was configured through the API, and is not in an export. On success, the list is not nil.
+func omittedSettings(ctx context.Context, m *member.Member) ([]exportfile.Setting, error) {
+	omitted := []exportfile.Setting{}
+	tx := storage.Begin(m.Barrier)
+
+	names, err := schedule.Names(ctx, tx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		plan, _, err := schedule.LoadPlan(ctx, tx, name)
+		if err != nil {
+			return nil, err
+		}
+		if !exportfile.IncludesKey(plan.Key(name)) {
+			omitted = append(omitted, exportfile.Setting{Path: schedulesAPIPath + name, Type: plan.StorageType()})
+		}
+	}
+
+	state, err := audit.LoadState(ctx, tx, namespace.RootID)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(state.Key)
+	for _, device := range state.Devices {
+		omitted = append(omitted, exportfile.Setting{Path: auditAPIPath + strings.TrimSuffix(device.Path, "/"), Type: device.Type})
+	}
+	for _, name := range slices.Sorted(maps.Keys(state.Headers)) {
+		initial, isDefault := audit.DefaultHeaders()[name]
+		if !isDefault || initial != state.Headers[name] {
+			omitted = append(omitted, exportfile.Setting{Path: "sys/config/auditing/request-headers/" + name})
+		}
+	}
+
+	for _, setting := range []struct{ key, apiPath string }{
+		{barrier.PolicyPath, "sys/rotate/config"},
+		{membership.AutopilotPath, "sys/storage/raft/autopilot/configuration"},
+	} {
+		version, err := m.Store.Version(ctx, setting.key)
+		if err != nil {
+			return nil, err
+		}
+		if version != 0 {
+			omitted = append(omitted, exportfile.Setting{Path: setting.apiPath})
+		}
+	}
+	return omitted, nil
+}
+
+// reportOmitted reports the settings that an export left out. One that this cluster has its own version of is not a loss.
+func reportOmitted(ctx context.Context, m *member.Member, omitted []exportfile.Setting, report *takeover.Report) error {
+	if omitted == nil {
+		report.AddLoss("sys/", "an earlier release wrote this export, and did not list what it left out. "+
+			"Recreate any snapshot schedules with a bucket, on_change or retain_*, and any audit, autopilot or key rotation settings")
+		return nil
+	}
+
+	own, err := omittedSettings(ctx, m)
+	if err != nil {
+		return err
+	}
+
+	for _, setting := range omitted {
+		switch {
+		case slices.Contains(own, setting):
+			report.Note(setting.Path, noteKeepsOwn)
+		case strings.HasPrefix(setting.Path, schedulesAPIPath):
+			report.AddLoss(setting.Path, "not imported: an export omits schedules with a bucket, on_change or retain_*. "+
+				"To continue these backups, create the schedule on this cluster, with a new path_prefix")
+		case strings.HasPrefix(setting.Path, auditAPIPath):
+			report.Alert(setting.Path, "not imported: an export omits audit devices. Enable the device on this cluster with: vault audit enable")
+		default:
+			report.AddLoss(setting.Path, "not imported: an export omits this setting. Write it again on this cluster")
+		}
+	}
+	return nil
+}
+
+// admitSchedule reports whether an exported schedule may start in this cluster. If not, it adds the reason to report.
+func admitSchedule(ctx context.Context, m *member.Member, name string, value []byte, report *takeover.Report) (bool, error) {
+	_, exists, err := schedule.LoadPlan(ctx, storage.Begin(m.Barrier), name)
+	if err != nil {
+		return false, err
+	}
+	if exists {
+		report.Note(schedulesAPIPath+name, noteKeepsOwn)
+		return false, nil
+	}
+
+	var plan schedule.Plan
+	if err := json.Unmarshal(value, &plan); err != nil || plan.S3 != nil {
+		return false, fmt.Errorf("%w: the schedule %q is malformed", exportfile.ErrDamaged, name)
+	}
+
+	cluster, err := m.Name(ctx)
+	if err != nil {
+		return false, err
+	}
+	result, err := plan.Probe(ctx, cluster.ID)
+	if err != nil {
+		return false, err
+	}
+
+	for _, warning := range result.Warnings {
+		report.Note(schedulesAPIPath+name, warning)
+	}
+	if result.Conflict != "" {
+		report.AddLoss(schedulesAPIPath+name, "not imported: "+result.Conflict+
+			". Create the schedule on this cluster, with a new path_prefix or with allow_shared_prefix=true")
+		return false, nil
+	}
+	return true, nil
+}
