@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -86,7 +87,7 @@ type ocspResult struct {
 }
 
 func newOCSPChecker() *ocspChecker {
-	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: &http.Client{Timeout: ocspRequestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
+	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: &http.Client{Timeout: ocspRequestTimeout, Transport: &http.Transport{DialContext: egress.Dial, ForceAttemptHTTP2: true, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
 }
 

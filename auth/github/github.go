@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -39,7 +40,8 @@ func Factory(engine.Env) (engine.Engine, error) {
 		lookupToken: auth.Secret(os.Getenv("VAULT_AUTH_CONFIG_GITHUB_TOKEN")),
 		client: &http.Client{
 			Transport: &http.Transport{
-				Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+				DialContext: egress.Dial,
+				Proxy:       http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 				IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 			},
 			// On a redirect, net/http would send the token to another port or a subdomain.

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -70,7 +71,7 @@ func (r *remote) client(ca string) (*http.Client, error) {
 	}
 	c := &http.Client{
 		Timeout:       fetchTimeout,
-		Transport:     &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
+		Transport:     &http.Transport{DialContext: egress.Dial, TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	if len(r.clients) >= maxKept {

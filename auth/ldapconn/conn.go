@@ -12,6 +12,8 @@ import (
 
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 // MaxBytes limits what a directory may send on one connection.
@@ -76,7 +78,7 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	wire, err := (&net.Dialer{}).DialContext(opening, "tcp", net.JoinHostPort(u.Hostname(), port))
+	wire, err := egress.Dial(opening, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
 		return nil, err
 	}

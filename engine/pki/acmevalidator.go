@@ -18,6 +18,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 const (
@@ -45,12 +47,16 @@ type resolver interface {
 
 func newValidator() validator {
 	return validator{resolver: newResolver, connect: func(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-		return (&net.Dialer{Timeout: validationTimeout / 3}).DialContext(ctx, "tcp", to.String())
+		return (&egress.Dialer{Timeout: validationTimeout / 3}).DialContext(ctx, "tcp", to.String())
 	}}
 }
 
 // validate returns nil if the challenge that the client chose is fulfilled. keyAuth is the expected key authorization.
 func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
+	if err := egress.Check(ctx); err != nil {
+		return problemf(serverInternal, "%v", err)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
 	filter, err := settings.addressFilter()
@@ -77,7 +83,7 @@ func newResolver(server string) resolver {
 		if err != nil {
 			return nil, err
 		}
-		return (&net.Dialer{}).DialContext(ctx, network, address)
+		return egress.Dial(ctx, network, address)
 	}}
 }
 

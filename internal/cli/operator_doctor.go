@@ -38,7 +38,7 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 // reportExit returns the exit code for a report's status.
 func reportExit(report doctor.Report) error {
 	switch report.Status {
-	case doctor.OK, doctor.Development:
+	case doctor.OK, doctor.Development, doctor.Trial:
 		return nil
 	case doctor.Critical:
 		return silent(1)

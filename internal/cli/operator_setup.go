@@ -67,6 +67,10 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if status.Trial {
+		return answerf("This server is in trial mode, which needs no set-up and has no kit of its own. Run this command on the production cluster")
+	}
+
 	if s.kit, err = readKit(s.dir, s.env); err != nil {
 		return err
 	}
@@ -114,16 +118,23 @@ func (s *clusterSetup) await(ctx context.Context, step string, check func() erro
 	}
 }
 
-// awaitServer waits until the server is unsealed, or is empty and has nothing to restore. It prints each new obstacle.
+// awaitServer waits until the server is unsealed, is a trial, or is empty and has nothing to restore. It prints each new obstacle.
 func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err error) {
 	if _, err := readKitHeader(s.dir); err != nil {
 		return nil, err
 	}
 	printed := ""
 	err = s.await(ctx, "Waiting for the server", func() error {
-		if status, err = fetchStatus(ctx, s.client); err != nil || !status.Sealed || status.Restore != nil && status.Restore.State == "no-snapshot" {
+		status, err = fetchStatus(ctx, s.client)
+		if err != nil {
 			return err
 		}
+
+		nothingToRestore := status.Restore != nil && status.Restore.State == "no-snapshot"
+		if !status.Sealed || status.Trial || nothingToRestore {
+			return nil
+		}
+
 		if text := strings.Join(status.Warnings, "\n"); text != printed {
 			printed = text
 			s.warnings(status.Warnings)

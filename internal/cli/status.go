@@ -66,6 +66,7 @@ func statusError(attempt string, err error) error {
 type sealStatus struct {
 	api.SealStatusResponse
 	Strongroom           string         `json:"strongroom_version,omitempty"`
+	Trial                bool           `json:"trial,omitempty"`
 	VaultData            string         `json:"vault_data,omitempty"`
 	Restore              *restoreStatus `json:"restore,omitempty"`
 	SharesUnseal         *bool          `json:"shares_unseal,omitempty"`
@@ -149,6 +150,9 @@ func (s *sealStatus) table() string {
 	rows = append(rows, sealRows(s.Seals)...)
 	if s.Sealed {
 		rows = append(rows, row("Unseal Progress", fmt.Sprintf("%d/%d", s.Progress, s.T)), row("Unseal Nonce", s.Nonce))
+	}
+	if s.Trial {
+		rows = append(rows, row("Mode", "trial"))
 	}
 	if s.VaultData != "" {
 		rows = append(rows, row("Vault Data", s.VaultData))

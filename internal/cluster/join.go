@@ -50,6 +50,7 @@ type Answer struct {
 	ClusterAddr string `json:"cluster_addr"`
 	CSR         []byte `json:"csr"` // PKCS#10, PEM
 	NonVoter    bool   `json:"non_voter"`
+	Trial       bool   `json:"trial,omitempty"` // prevents mistakes, so MAC need not cover it
 	MAC         []byte `json:"mac"`
 }
 

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,6 +59,8 @@ type Config struct {
 	// ReadIndex answers the nodes that ask up to where a read must go; an error
 	// says that this node does not lead. nil never leads.
 	ReadIndex func(context.Context) (storage.ReadIndex, error)
+	// Trial keeps this node apart from all nodes that are not in trial mode.
+	Trial bool
 	// Logger gets refused connections; nil is silence.
 	Logger hclog.Logger
 }
@@ -125,6 +128,9 @@ func (l *Listener) Advertise() string { return l.cfg.Advertise }
 // Identity is this node's, for new connections.
 func (l *Listener) Identity() *Identity { return l.identity.Load() }
 
+// Trial reports whether this node is in trial mode.
+func (l *Listener) Trial() bool { return l.cfg.Trial }
+
 // SetIdentity replaces it; connections that are open go on.
 func (l *Listener) SetIdentity(id *Identity) { l.identity.Store(id) }
 
@@ -169,11 +175,27 @@ func (l *Listener) accept() {
 	}
 }
 
+// trialPrefix renames a trial's protocols. A cloned volume has a production member's certificate, but without a common
+// protocol every handshake with production fails, whatever release production runs.
+const trialPrefix = "trial-"
+
+func (l *Listener) tlsConfig(protocols ...string) *tls.Config {
+	if !l.cfg.Trial {
+		return l.Identity().config(protocols...)
+	}
+
+	var renamed []string
+	for _, protocol := range protocols {
+		renamed = append(renamed, trialPrefix+protocol)
+	}
+	return l.Identity().config(renamed...)
+}
+
 // serveConn makes the peer prove itself and hands the connection to its protocol.
 func (l *Listener) serveConn(c net.Conn) {
 	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
-	p, err := l.handshake(ctx, tls.Server(c, l.identity.Load().config(protocolRaft, protocolForward, protocolIndex, protocolIndexV1, protocolRemoved)))
+	p, err := l.handshake(ctx, tls.Server(c, l.tlsConfig(protocolRaft, protocolForward, protocolIndex, protocolIndexV1, protocolRemoved)))
 	if err == nil && p.protocol == protocolRemoved {
 		l.tellRemoved(ctx, p)
 		p.Close()
@@ -221,7 +243,7 @@ func (l *Listener) handshake(ctx context.Context, c *tls.Conn) (*peer, error) {
 		return nil, err
 	}
 	s := c.ConnectionState()
-	p := &peer{Conn: c, id: s.PeerCertificates[0].Subject.CommonName, serial: serial(s.PeerCertificates[0]), protocol: s.NegotiatedProtocol}
+	p := &peer{Conn: c, id: s.PeerCertificates[0].Subject.CommonName, serial: serial(s.PeerCertificates[0]), protocol: strings.TrimPrefix(s.NegotiatedProtocol, trialPrefix)}
 	unwatch := context.AfterFunc(l.ctx, func() { c.NetConn().Close() })
 	p.forget = func() {
 		unwatch()
@@ -250,7 +272,7 @@ func (l *Listener) dial(ctx context.Context, addr, id string, protocols ...strin
 	if err != nil {
 		return nil, fmt.Errorf("cluster: dial %s: %w", addr, err)
 	}
-	p, err := l.handshake(ctx, tls.Client(c, l.identity.Load().config(protocols...)))
+	p, err := l.handshake(ctx, tls.Client(c, l.tlsConfig(protocols...)))
 	if err == nil && id != "" && p.id != id {
 		err = fmt.Errorf("reached node %q, but expected node %q", p.id, id)
 	}

@@ -77,3 +77,9 @@ func (o Outage) Report(now time.Time) Report {
 func ForDevelopment(now time.Time) Report {
 	return Report{Status: Development, Summary: "This is a development server, so nothing was checked.", CheckedAt: now.UTC(), Checks: []Check{}}
 }
+
+// ForTrial returns the report of a server in trial mode. Its backups, revocations and rotations are off on purpose.
+func ForTrial(now time.Time) Report {
+	const summary = "This cluster is a trial, so nothing was checked. It takes no backups, revokes no leases and rotates no passwords. Do not use it for production."
+	return Report{Status: Trial, Summary: summary, CheckedAt: now.UTC(), Checks: []Check{}}
+}

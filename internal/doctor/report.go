@@ -22,6 +22,8 @@ const (
 	Critical Status = "critical"
 	// Development is the status of a development server's report, which has no checks.
 	Development Status = "development"
+	// Trial is the status of a report in trial mode, which has no checks either.
+	Trial Status = "trial"
 )
 
 // Rank orders the severities from 0 to 3. It is the value of the metric doctor.status.
@@ -29,7 +31,7 @@ func (s Status) Rank() int { return slices.Index([]Status{OK, Warning, Unknown, 
 
 // Report is the response of sys/doctor.
 type Report struct {
-	Status    Status    `json:"status" help:"The worst status of all checks, or development on a development server."`
+	Status    Status    `json:"status" help:"The worst status of all checks. It is development on a development server, and trial in trial mode."`
 	Summary   string    `json:"summary"`
 	CheckedAt time.Time `json:"checked_at"`
 	Checks    []Check   `json:"checks"`

@@ -23,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -76,6 +77,8 @@ type Config struct {
 	Insecure   bool                     // believe whoever answers: a kubeconfig may say so
 	Namespace  string                   // of the pod or the kubeconfig's context; "" if unknown
 	RoundTrip  func() http.RoundTripper // for tests; nil: HTTPS
+
+	allowInTrial bool // the server's own client, for its pod and its peers
 }
 
 // Client asks one API server. Safe for concurrent use.
@@ -105,6 +108,8 @@ func InCluster(pod Pod) (*Client, error) {
 		CA:        func() ([]byte, error) { return os.ReadFile(pod.CAFile) },
 		Token:     TokenFile(pod.TokenFile),
 		Namespace: strings.TrimSpace(string(namespace)),
+
+		allowInTrial: true,
 	}), nil
 }
 
@@ -296,9 +301,15 @@ func (c *Client) transport(roots *x509.CertPool) http.RoundTripper {
 	if c.config.Cert != nil {
 		t.Certificates = []tls.Certificate{*c.config.Cert}
 	}
+
+	dial := (&egress.Dialer{Timeout: dialTimeout}).DialContext
+	if c.config.allowInTrial {
+		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
+	}
+
 	return &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		DialContext:         dial,
 		TLSClientConfig:     t,
 		TLSHandshakeTimeout: dialTimeout,
 		IdleConnTimeout:     90 * time.Second,

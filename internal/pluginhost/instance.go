@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 // maxCalls bounds the calls that wait for one instance, so that a plugin that hangs cannot fill the server's memory.
@@ -80,6 +82,10 @@ func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
 
 // attach returns the running attachment. The caller must call its calls.Done.
 func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
+	if err := egress.Check(ctx); err != nil { // a plugin can connect to anything
+		return nil, err
+	}
+
 	for range 3 { // it can be stopped, or crash, between its start and the call
 		a, pending, err := i.attachmentOrAttempt()
 		if pending == nil {

@@ -117,5 +117,5 @@ func openAudit(c *Config, opts Options, node string, logger hclog.Logger) (*audi
 			forbidden = append(forbidden, folder)
 		}
 	}
-	return audit.Open(c.Audit.Devices, audit.Options{AllowAPI: c.Audit.AllowAPI, Folders: c.Audit.folders(), AllowPrefix: c.Audit.AllowPrefix, Forbidden: forbidden, Node: node, Logger: logger.Named("audit")})
+	return audit.Open(c.Audit.Devices, audit.Options{AllowAPI: c.Audit.AllowAPI, Folders: c.Audit.folders(), AllowPrefix: c.Audit.AllowPrefix, Forbidden: forbidden, Node: node, Trial: c.isTrial(), Logger: logger.Named("audit")})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func (s *running) checkupOptions() checkup.Options {
-	return checkup.Options{Dev: s.opts.Dev, Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(),
+	return checkup.Options{Dev: s.opts.Dev, Trial: s.config.isTrial(), Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(),
 		LogFile: s.config.Log.File, Certificates: s.checkCertificates, ConfigChanges: s.watchConfig()}
 }
 

@@ -43,6 +43,7 @@ type Config struct {
 	Lockout     lockout.Defaults
 	Plugins     catalog.Catalog
 	PIDFile     string // empty: none
+	Trial       *bool  // nil: not set; see leaveTrial
 
 	SelfInit
 	Restore      *restore.Source      // nil: none

@@ -34,6 +34,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"cluster_name":                    settings.Text(&c.ClusterName),
 		"ui":                              settings.Boolean(&c.UI),
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
+		"trial":                           c.setTrial,
 		"pid_file":                        settings.Text(&c.PIDFile),
 		"emergency_token_file":            settings.Text(&c.EmergencyTokenFile),
 		"disable_mlock":                   settings.Boolean(&c.DisableMlock),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/settings"
@@ -32,6 +33,7 @@ type Options struct {
 	DevTLSSANs       []string
 	DevClusterJSON   string // file that describes the development server to test tools
 	PprofDumpDir     string
+	Trial            *bool // nil: not set
 
 	ignored []string // warnings about flags that have no effect
 }
@@ -101,6 +103,11 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", repeated(&o.ConfigPaths))
 	o.Log.Flags(flags)
 	flags.BoolVar(&o.CombineLogs, "combine-logs", false, "write the log to standard output, together with the startup information")
+	flags.BoolFunc("trial", "run as a test copy that takes no backups and contacts no external system, like trial = true", func(value string) error {
+		trial, err := strconv.ParseBool(value)
+		o.Trial = &trial
+		return err
+	})
 	flags.BoolVar(&o.Dev, "dev", false, "run in memory, unsealed, for development only")
 	flags.StringVar(&o.DevRootTokenID, "dev-root-token-id", o.DevRootTokenID, "root `token` of the development server (VAULT_DEV_ROOT_TOKEN_ID)")
 	flags.StringVar(&o.DevListenAddress, "dev-listen-address", o.DevListenAddress, "`host:port` of the development server (VAULT_DEV_LISTEN_ADDRESS)")
@@ -153,6 +160,9 @@ func (o *Options) Config() (c *Config, warnings []string, err error) {
 		return nil, warnings, err
 	}
 	c.Log = o.Log.Or(c.Log)
+	if o.Trial != nil && !c.isTrial() { // if the flag and the file disagree, a trial is the safe choice
+		c.Trial = o.Trial
+	}
 	if o.DevPluginDir != "" && !o.Dev {
 		warnings = append(warnings, "-dev-plugin-dir has no effect without -dev")
 	}

@@ -77,6 +77,7 @@ func sameSeals(a, b []SealStanza) bool {
 func (c *Config) differs(next *Config) []string {
 	old, now := c.Sanitized(), next.Sanitized()
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
+	old["trial"], now["trial"] = c.isTrial(), next.isTrial()
 	old["seals"], now["seals"] = true, sameSeals(c.Seals, next.Seals)
 	maps.DeleteFunc(old, func(name string, value any) bool {
 		return name == "audit" || name == "suggested_audit_file" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys

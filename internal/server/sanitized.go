@@ -33,6 +33,9 @@ func (c *Config) Sanitized() map[string]any {
 		"listeners":            listeners, "seals": seals, "audit": audits, "user_lockout": lockouts, "disable_user_lockout": c.Lockout.Off, "declared_requests": c.Declared.Len(),
 		"storage": map[string]any{"type": c.Storage.Type, "redirect_addr": c.APIAddr, "cluster_addr": c.ClusterAddr, "disable_clustering": c.Storage.Type != "raft", "node_id": c.Storage.NodeID, "path": c.Storage.Path},
 	}
+	if c.isTrial() {
+		out["trial"] = true
+	}
 	if c.Registration != nil {
 		out["service_registration"] = map[string]any{"type": "kubernetes"}
 	}

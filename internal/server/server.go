@@ -139,7 +139,13 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	logs, logger := inspect.NewLogs(logger, hclog.LevelFromString(config.Log.Level))
 	flights, registry := new(inspect.Flights), measure(config.Telemetry)
 	registry.Watch(httpapi.Gauges(flights))
-	nc, pod, err := openDependencies(config, config.Storage, opts, logger)
+
+	storage, err := applyTrialMode(config, logger)
+	if err != nil {
+		return nil, err
+	}
+
+	nc, pod, err := openDependencies(config, storage, opts, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -330,7 +336,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
 		Founding: node.InitConfig{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
 		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
-			Version: Version, BuildDate: BuildDate},
+			Version: Version, BuildDate: BuildDate, Trial: c.isTrial()},
 	}
 	if err := OpenSeals(&nc.Unseal, c.Seals); err != nil {
 		return nc, err

@@ -12,6 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 const (
@@ -63,7 +64,7 @@ func (c connector) Connect(ctx context.Context) (conn driver.Conn, err error) {
 }
 
 func dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
+	conn, err := egress.Dial(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"os"
 	"regexp"
@@ -15,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 const (
@@ -72,8 +72,8 @@ func configure(s dbms.Settings) (*pgconn.Config, error) {
 	if config.ConnectTimeout, err = timeout(o["connect_timeout"]); err != nil {
 		return nil, err
 	}
-	config.DialFunc = dialBounded(&net.Dialer{Timeout: config.ConnectTimeout, KeepAlive: 30 * time.Second})
-	config.LookupFunc = net.DefaultResolver.LookupHost
+	config.DialFunc = dialBounded(&egress.Dialer{Timeout: config.ConnectTimeout, KeepAlive: 30 * time.Second})
+	config.LookupFunc = egress.LookupHost
 	if config.ValidateConnect, err = role(o["target_session_attrs"]); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/strongroom/strongroom/internal/egress"
 )
 
 // The driver keeps some rows, and every parameter that the peer reports. So the limit applies to a connection's whole life.
@@ -32,7 +34,7 @@ func (c *boundedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func dialBounded(dialer *net.Dialer) pgconn.DialFunc {
+func dialBounded(dialer *egress.Dialer) pgconn.DialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := dialer.DialContext(ctx, network, addr)
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -99,6 +100,10 @@ type session struct {
 
 // connect logs in under a client name, and calls use. The connection is closed when ctx is done.
 func (s *Server) connect(ctx context.Context, client string, use func(*session) error) error {
+	if err := egress.Check(ctx); err != nil { // a tls.Dialer accepts only a net.Dialer
+		return connectFailure(err)
+	}
+
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()

@@ -59,6 +59,8 @@ type Config struct {
 	AllowNamespaceLog  func() bool // see namespace.NewForest
 	// Standby makes the Session read-only, with no background work.
 	Standby bool
+	// Trial turns off backups, and all background work in external systems.
+	Trial bool
 }
 
 // lockedNames limits how many names have their failed logins tracked, which takes at most 10 MB.
@@ -71,6 +73,7 @@ type Session struct {
 	store storage.Store
 	bus   *events.Bus // nil on a standby
 	usage usage       // active node only
+	trial bool
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
@@ -112,6 +115,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	}
 	deps := &sys.Config{Audit: journal, Node: c.Node, Version: c.Version, APIAddr: c.APIAddr, Metrics: c.Metrics, History: c.History, Inspect: c.Inspect, Browser: browser.Open(),
 		Quotas: quota.Open(namespace.RootID), Lockouts: lockout.New(lockedNames), Factors: mfa.NewGuard(), Consumers: consumer.New(consumer.DefaultLimits)}
+	deps.Trial = c.Trial
 	deps.Schedules = newScheduler(c)
 	deps.Loaded = loadedsnapshot.NewSlot(c.Loading, c.Logger)
 	deps.Stale = newStaleMonitor(c)
@@ -128,11 +132,12 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
+	s.trial = c.Trial
 	s.Stale = deps.Stale
 	s.Stale.Mounts, s.Stale.Events = s.mounts, s.bus
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
 		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Reads: s.Stale.Recorder, Standby: c.Standby,
-		AllowNamespaceLog: c.AllowNamespaceLog})
+		AllowNamespaceLog: c.AllowNamespaceLog, Trial: c.Trial})
 	if c.Standby {
 		return s, nil
 	}

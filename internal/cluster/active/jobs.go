@@ -17,7 +17,10 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
-	s.schedules.Start(ctx, &s.done) // first, so that it sees the writes of the other jobs
+	if !c.Trial {
+		s.startExternalJobs(ctx, c)
+	}
+
 	s.done.Go(func() { s.bus.Run(ctx) })
 	s.done.Go(func() { lease.Run(ctx, c.Logger.Named("sweep"), nil, s.storageJobs(c, root, consumers)) })
 	s.done.Go(func() {
@@ -32,12 +35,17 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		flatten := func(ctx context.Context) (int, error) { return 0, s.Namespaces().Flatten(ctx, c.Store) }
 		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"store namespaces in the format of earlier releases": flatten})
 	})
+	s.done.Go(func() { s.Stale.Run(ctx) })
+}
+
+// startExternalJobs starts the backups, the engines' background tasks and the plugins.
+func (s *Session) startExternalJobs(ctx context.Context, c Config) {
+	s.schedules.Start(ctx, &s.done) // first, so that it sees the writes of the other jobs
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
 		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the engines' background tasks": workers.Sweep})
 		workers.Wait()
 	})
-	s.done.Go(func() { s.Stale.Run(ctx) })
 	s.done.Go(func() { s.plugins.Run(ctx) })
 }
 
@@ -59,8 +67,7 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 
 // leaseJobs returns the jobs that start revocations in external systems, or check whether those are done. None waits for such a system.
 func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]lease.Job {
-	return map[string]lease.Job{
-		"revoke expired leases":              leases.Sweep,
+	jobs := map[string]lease.Job{
 		"revoke leases by prefix":            leases.SweepLater,
 		"revoke the leases of moved mounts":  leases.SweepMoved,
 		"delete the data of disabled mounts": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
@@ -73,4 +80,9 @@ func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]l
 			return n, err
 		},
 	}
+
+	if !c.Trial {
+		jobs["revoke expired leases"] = leases.Sweep
+	}
+	return jobs
 }

@@ -23,10 +23,19 @@ func newScheduler(c Config) *schedule.Scheduler {
 }
 
 // FlushBackups takes a snapshot for every schedule that has pending changes; see schedule.Scheduler.Flush.
-func (s *Session) FlushBackups(ctx context.Context) error { return s.schedules.Flush(ctx) }
+func (s *Session) FlushBackups(ctx context.Context) error {
+	if s.trial {
+		return nil
+	}
+	return s.schedules.Flush(ctx)
+}
 
 // PendingBackups returns the schedules that have pending changes.
 func (s *Session) PendingBackups(ctx context.Context) ([]string, error) {
+	if s.trial {
+		return nil, nil
+	}
+
 	names, err := schedule.Names(ctx, storage.Begin(s.store))
 	return slices.DeleteFunc(names, func(name string) bool { return !s.schedules.HasPending(name) }), err
 }
@@ -37,6 +46,10 @@ func scheduleLabels(name, storageType string) []metrics.Label {
 
 // emitSchedules emits the gauges of scheduled snapshots. If the schedules cannot be read it emits none, and the scheduler logs why.
 func (s *Session) emitSchedules(ctx context.Context, emit metrics.Emit) {
+	if s.trial {
+		return
+	}
+
 	reports, _ := s.schedules.Reports(ctx)
 	for _, r := range reports {
 		labels := scheduleLabels(r.Name, r.Plan.StorageType())

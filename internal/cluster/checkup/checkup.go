@@ -35,6 +35,7 @@ const (
 // Options describes the process that the node runs in.
 type Options struct {
 	Dev       bool
+	Trial     bool
 	Namespace string // in Kubernetes; "" on other machines
 	AuditFile string // see doctor.Facts
 	LogFile   string // a file, a directory or ""
@@ -129,6 +130,9 @@ func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Durati
 // Report checks everything now, or if cached is true, reuses the checks that a scrape would.
 // It returns storage.ErrNotLeader unless this node is active.
 func (c *Collector) Report(ctx context.Context, cached bool) (doctor.Report, error) {
+	if c.Trial {
+		return doctor.ForTrial(time.Now()), nil
+	}
 	if c.Dev {
 		return doctor.ForDevelopment(time.Now()), nil
 	}
@@ -141,7 +145,7 @@ func (c *Collector) Report(ctx context.Context, cached bool) (doctor.Report, err
 // EmitGauges emits the report on the active node.
 func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
 	session := c.Node.Session()
-	if c.Dev || session == nil {
+	if c.Dev || c.Trial || session == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, scrapeWait)

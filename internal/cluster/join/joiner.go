@@ -51,6 +51,7 @@ type Config struct {
 	Volume      *inplace.Volume // nil without a storage directory, or if the member's data is at its top level
 	ClusterAddr string          // "" for a node without a cluster port
 	APIAddr     string
+	Trial       bool
 	Logger      hclog.Logger
 }
 
@@ -282,7 +283,7 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
 		return nil, err
 	}
-	if err := j.config.Volume.CheckJoin(inv.Origin); err != nil {
+	if err := j.checkInvitation(inv); err != nil {
 		text := err.Error()
 		if last := j.refused.Swap(&text); last == nil || *last != text {
 			j.config.Logger.Warn(text, "leader_api_addr", t.LeaderAPIAddr)
@@ -290,6 +291,13 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 		return nil, err
 	}
 	return inv, nil
+}
+
+func (j *Joiner) checkInvitation(inv *invitation) error {
+	if inv.Trial != j.config.Trial {
+		return membership.ErrTrialMismatch
+	}
+	return j.config.Volume.CheckJoin(inv.Origin)
 }
 
 // VaultDataAt returns the address of a node that had unimported Vault data at the last PollTargets, or "".
@@ -312,6 +320,8 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 	if err != nil {
 		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", inv.Seal.Threshold)
 	}
+	answer.Trial = j.config.Trial
+
 	if inv.Origin != nil { // Vault needs raft/ if it returns to this volume
 		j.config.Volume.UseSubdirectory()
 	}

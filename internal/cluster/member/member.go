@@ -30,6 +30,7 @@ type Config struct {
 	Handler  http.Handler     // serves the other nodes
 	Raft     raftstore.Config // timeouts only; the rest is filled in
 	Logger   hclog.Logger
+	Trial    bool // see cluster.Config
 	// Drain finishes the work that a transfer of leadership would lose, and holds new work until resume. It may be nil.
 	Drain func(context.Context) (resume func())
 }
@@ -73,7 +74,7 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 		cfg.Heartbeat = 50 * time.Millisecond // no peers to wait for, so lead at once
 		_, cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(m.address))
 	} else {
-		port, err := cluster.Listen(cluster.Config{Listen: c.Bind, Advertise: c.Address, Identity: c.Identity,
+		port, err := cluster.Listen(cluster.Config{Listen: c.Bind, Advertise: c.Address, Identity: c.Identity, Trial: c.Trial,
 			Handler: c.Handler, Admit: m.CheckCertificate, ReadIndex: m.serveReadIndex, Logger: c.Logger.Named("cluster")})
 		if err != nil {
 			return nil, fmt.Errorf("node: cluster port: %w", err)

@@ -20,10 +20,14 @@ type Challenge struct {
 	Challenge cluster.Challenge `json:"challenge"`
 	Seal      seal.Config       `json:"seal_config"`      // see Config.ForInvitation
 	Origin    *member.Origin    `json:"origin,omitempty"` // nil unless the cluster was imported in place
+	Trial     bool              `json:"trial,omitempty"`
 }
 
 // ErrAlone means that the node has no cluster port.
 var ErrAlone = engine.Errorf(engine.Invalid, "this server cannot have peers, because it has no cluster port: configure storage \"raft\" and cluster_addr")
+
+// ErrTrialMismatch means that only one of a cluster and a joining node is in trial mode.
+var ErrTrialMismatch = engine.Invalidf("nodes in trial mode form a cluster only with each other: check the trial setting, and the addresses in retry_join")
 
 // Admission admits new nodes while this node is active.
 type Admission struct {
@@ -94,7 +98,7 @@ func (a *Admission) Challenge(ctx context.Context) (*Challenge, error) {
 	if err != nil {
 		return nil, engine.Errorf(engine.Unavailable, "%v", err)
 	}
-	out := &Challenge{Challenge: *ch, Seal: cfg.ForInvitation()}
+	out := &Challenge{Challenge: *ch, Seal: cfg.ForInvitation(), Trial: m.Port.Trial()}
 	if _, err := storage.GetJSON(ctx, m.Barrier, member.OriginPath, &out.Origin); err != nil {
 		return nil, err
 	}
@@ -114,6 +118,10 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err := c.Check(answer); err != nil {
 		return nil, a.refuseAnswer(err)
 	}
+	if answer.Trial != m.Port.Trial() { // an earlier release ignores Challenge.Trial
+		return nil, ErrTrialMismatch
+	}
+
 	a.roster.mu.Lock()
 	defer a.roster.mu.Unlock()
 	forgot, err := a.takesPlace(m, answer)

@@ -126,7 +126,7 @@ func New(config Config) *Node {
 	n := &Node{config: config, logger: config.Logger, loopState: loopState{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
-	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Logger: n.logger}
+	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Trial: config.Session.Trial, Logger: n.logger}
 	if config.ClusterBind != "" {
 		joining.ClusterAddr = config.ClusterAddr
 	}
@@ -308,6 +308,7 @@ func (n *Node) adoptMember(m *member.Member) {
 func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 	n.InPlace.releasePort()
 	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: drainer{n}.drain, Logger: n.logger}
+	c.Trial = n.config.Session.Trial
 	if c.Bind != "" {
 		mux := http.NewServeMux()
 		n.Membership.Serve(mux)

@@ -78,6 +78,10 @@ func flattenNamespaces(ctx context.Context, n *Node, m *member.Member) {
 }
 
 func backUpBeforeStopping(ctx context.Context, n *Node, m *member.Member) error {
+	if n.config.Session.Trial {
+		return nil
+	}
+
 	// Storage keys are not encrypted, so this works on a sealed node too.
 	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
 		return err

@@ -15,6 +15,7 @@ type State struct {
 	Initialized bool
 	Sealed      bool
 	Active      bool
+	Trial       bool
 	HA          bool
 	SealType    string
 	Recovery    bool // Shares, Threshold and Progress describe the recovery key
@@ -36,6 +37,7 @@ type State struct {
 func (n *Node) State() State {
 	seals := n.Unsealer.Seals()
 	st := State{Sealed: true, SealType: seals.Type(), Recovery: seals.Type() != seal.Shamir, Version: n.config.Session.Version, BuildDate: n.config.Session.BuildDate, StorageType: n.config.StorageType, HA: n.config.ClusterBind != ""}
+	st.Trial = n.config.Session.Trial
 	st.Progress, st.Nonce = n.Unsealer.Progress()
 	m := n.member.Load()
 	if m == nil {

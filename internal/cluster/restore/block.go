@@ -59,7 +59,8 @@ func (r *Restorer) hasCluster() bool {
 func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err error) {
 	source := r.config.Source
 	s, err = source.Select(ctx)
-	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // these imply that a snapshot exists
+	expectsSnapshot := !source.At.IsZero() || source.ClusterID != "" || r.config.Trial
+	if errors.Is(err, offsite.ErrEmpty) && expectsSnapshot {
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}
 	if r.ctx.Err() == nil && r.config.Node.Member() == nil {

@@ -24,9 +24,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// recordFile exists from before a restore writes Raft data until the first unseal. Without the node's identity beside
+// RecordFile exists from before a restore writes Raft data until the first unseal. Without the node's identity beside
 // it, it marks the Raft data as that of an interrupted restore.
-const recordFile = "restore.json"
+const RecordFile = "restore.json"
 
 // startOver is how to undo a restore.
 const startOver = "stop this server, delete its data and start it again (in Kubernetes, delete the pod and its PersistentVolumeClaim)"
@@ -51,7 +51,7 @@ func (s Snapshot) String() string {
 	return fmt.Sprintf("the snapshot of cluster %q taken at %s", s.ClusterName, s.Created.UTC().Format(time.RFC3339))
 }
 
-// record is the content of recordFile.
+// record is the content of RecordFile.
 type record struct {
 	Snapshot
 	Sums       []byte `json:"sums"`
@@ -103,7 +103,7 @@ func NewPending(files member.Files, logger hclog.Logger) *Pending {
 
 // resume loads the record of a complete restore, or removes an interrupted one.
 func (p *Pending) resume() error {
-	if p.files.Dir == "" || !exists(p.files.Path(recordFile)) {
+	if p.files.Dir == "" || !exists(p.files.Path(RecordFile)) {
 		return nil
 	}
 	unlock, err := p.lock()
@@ -115,13 +115,13 @@ func (p *Pending) resume() error {
 		p.logger.Warn("a restore was interrupted; removing its data, which leaves this server uninitialized")
 		return p.abort()
 	}
-	text, err := os.ReadFile(p.files.Path(recordFile))
+	text, err := os.ReadFile(p.files.Path(RecordFile))
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	r := new(record)
 	if err := json.Unmarshal(text, r); err != nil {
-		return fmt.Errorf("restore: %s is damaged, so the restored snapshot cannot be verified: %s", p.files.Path(recordFile), startOver)
+		return fmt.Errorf("restore: %s is damaged, so the restored snapshot cannot be verified: %s", p.files.Path(RecordFile), startOver)
 	}
 	p.record.Store(r)
 	p.log("this server has a restored snapshot that has not been unsealed yet", r)
@@ -134,7 +134,7 @@ func (p *Pending) log(message string, r *record) {
 
 // lock keeps a second server on the same directory from removing a restore that is still running.
 func (p *Pending) lock() (unlock func(), err error) {
-	file, err := os.Open(p.files.Path(recordFile))
+	file, err := os.Open(p.files.Path(RecordFile))
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
@@ -153,7 +153,7 @@ func (p *Pending) begin(r *record) (unlock func(), err error) {
 	}
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = atomicfile.Write(p.files.Path(recordFile), append(text, '\n'), 0o600)
+		err = atomicfile.Write(p.files.Path(RecordFile), append(text, '\n'), 0o600)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
@@ -177,7 +177,7 @@ func (p *Pending) abort() error {
 // clear removes the record durably.
 func (p *Pending) clear() error {
 	if p.files.Dir != "" {
-		if err := os.Remove(p.files.Path(recordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Remove(p.files.Path(RecordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("restore: %w", err)
 		}
 		if err := atomicfile.SyncDir(p.files.Path()); err != nil {

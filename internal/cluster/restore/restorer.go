@@ -53,6 +53,7 @@ type Config struct {
 	Source          *Source // nil: the configuration has no restore block
 	Founder         bool    // the only node that may create the cluster automatically
 	SelfInitializes bool    // the cluster refuses sys/init
+	Trial           bool    // an empty bucket is an error, because a new cluster would look like a successful trial
 }
 
 // Restorer restores a snapshot on a node without data. It is safe for concurrent use.

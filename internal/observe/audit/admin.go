@@ -65,6 +65,10 @@ func (s Spec) Redacted() Spec {
 
 // Enable adds the device s in tx, on all nodes, after it has been seen to open on this one.
 func (j *Journal) Enable(ctx context.Context, tx *storage.Tx, s Spec) error {
+	if j.log.options.Trial {
+		return invalidf("this server is in trial mode, so it ignores stored audit devices: add an audit block to its configuration instead")
+	}
+
 	s.Options = LowercaseKeywords(s.Options)
 	if err := j.log.options.permits(s); err != nil {
 		return err

@@ -47,6 +47,7 @@ type Options struct {
 	Forbidden   []string  // files and folders that no file device writes to, besides those of programs
 	Stdout      io.Writer // of file_path = "stdout"; nil: os.Stdout
 	Node        string    // this node's id, for who searches its files
+	Trial       bool      // only declared devices record: stored ones name production's collectors and files
 	Logger      hclog.Logger
 }
 

@@ -157,6 +157,11 @@ func (l *Log) devices(s *State, specs []Spec) *Devices {
 		if _, taken := overlap(specs, spec.Path); taken && !declared {
 			continue // the configuration has taken its place
 		}
+		if l.options.Trial && !declared {
+			l.options.Logger.Warn("trial mode ignores a stored audit device; only the devices in the configuration file record requests", "path", spec.Path)
+			continue
+		}
+
 		r := &recorder{path: spec.Path, headers: headers}
 		if ids = append(ids, spec.ID); len(s.Key) == 0 {
 			r.fault = errors.New("this cluster has no audit key yet: the active node will generate it")

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/call"
@@ -49,6 +50,8 @@ type Config struct {
 
 	// Standby makes the gateway serve reads from this node's state. Other requests fail with storage.ErrNotLeader, without effect.
 	Standby bool
+	// Trial makes responses explain trial mode. Package egress enforces it.
+	Trial bool
 }
 
 // Gateway serves requests. Safe for concurrent use.
@@ -65,6 +68,7 @@ type Gateway struct {
 	meter     *meter
 	reads     *stale.Recorder
 	standby   bool
+	trial     bool
 }
 
 // listingsKept bounds the listing cache, in bytes. A listing of 10,000 names takes about 200 KB.
@@ -72,6 +76,7 @@ const listingsKept = 8 << 20
 
 func New(c Config) *Gateway {
 	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root, c.AllowNamespaceLog), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
+	g.trial = c.Trial
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}
 	g.issuer = &leaseIssuer{revoker: c.Leases, gate: c.Gate, logger: c.Logger}
@@ -90,6 +95,11 @@ func New(c Config) *Gateway {
 // it may have had an effect, the error is a *PartialError. After storage.ErrNotLeader another node may repeat the request.
 func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	start := time.Now()
+	var wasRefused func() bool
+	if g.trial {
+		ctx, wasRefused = egress.Track(ctx)
+	}
+
 	effects := &storage.Effects{Context: ctx}
 	ctx = effects
 	do, rec := g.serveOnce, &requestAudit{auditor: g.auditor}
@@ -120,6 +130,13 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	if err == nil && resp.settled != nil && g.issuer.revoker.wakeAndPoll(ctx, resp.settled) {
 		resp.Data, resp.Empty = nil, len(resp.Warnings) == 0
 	}
+
+	if g.trial && err != nil {
+		err = explainTrial(err, wasRefused())
+	} else if g.trial && effects.Committed.Load() > 0 {
+		warnOfTrial(rec.last, resp)
+	}
+
 	if err != nil {
 		resp = nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -251,6 +252,10 @@ func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due
 
 // revoke asks the engine to revoke rec's secret, if the mount still exists.
 func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, rec *lease.Lease, memo *engine.Memo) error {
+	if egress.Check(ctx) != nil {
+		return errTrial
+	}
+
 	m, err := r.mounts.ByUUID(ctx, tx, ns, rec.Mount)
 	if err != nil {
 		return err

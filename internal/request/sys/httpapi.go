@@ -27,6 +27,8 @@ type Health struct {
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
 	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"Whether this standby knows which node is active. Set only on a standby."`
 
+	Trial bool `json:"trial,omitempty" help:"Whether the server is in trial mode, in which it takes no backups and contacts no external system."`
+
 	Warnings []string `json:"warnings,omitempty" help:"Set if this node's storage or audit devices fail. The status code does not change."`
 
 	// Vault Enterprise fields, constant here.
@@ -59,6 +61,8 @@ type SealStatus struct {
 	Removed          bool   `json:"removed_from_cluster"`
 	ClusterName      string `json:"cluster_name,omitempty"`
 	ClusterID        string `json:"cluster_id,omitempty"`
+
+	Trial bool `json:"trial,omitempty" help:"Whether the server is in trial mode, in which it takes no backups and contacts no external system."`
 
 	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys."`
 	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if Shamir is the only seal."`

@@ -14,7 +14,10 @@ import (
 
 // scheduleRoutes serve sys/storage/raft/snapshot-auto
 // (https://developer.hashicorp.com/vault/api-docs/system/storage/raftautosnapshots).
-type scheduleRoutes struct{ scheduler *schedule.Scheduler }
+type scheduleRoutes struct {
+	scheduler *schedule.Scheduler
+	trial     bool
+}
 
 func (s scheduleRoutes) routes() []engine.Route {
 	const auto = "storage/raft/snapshot-auto/"
@@ -23,12 +26,24 @@ func (s scheduleRoutes) routes() []engine.Route {
 		{Path: auto + "config", Help: "List the snapshot schedules.", Sudo: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPlans)},
 		{Path: auto + "config/{name}", Help: "Read, write or delete a snapshot schedule.", Sudo: true, Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
 			Answers: engine.Answers{engine.Read: param.Answer[snapshotPlan]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
+			Read:    call.Handle(readPlan), Write: s.unlessTrial(call.Handle(s.writePlan)), Delete: call.Handle(deletePlan)},
 		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
-		{Path: auto + "run/{name}", Help: "Take a schedule's snapshot now, and wait until it is stored and verified.", Sudo: true, External: true, Fields: name, Answers: engine.Answers{engine.Update: takenSnapshot{}}, Write: s.run},
-		{Path: auto + "resume/{name}", Help: "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
+		{Path: auto + "run/{name}", Help: "Take a schedule's snapshot now, and wait until it is stored and verified.", Sudo: true, External: true, Fields: name, Answers: engine.Answers{engine.Update: takenSnapshot{}}, Write: s.unlessTrial(s.run)},
+		{Path: auto + "resume/{name}", Help: "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: s.unlessTrial(call.Handle(resumePlan))},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
+	}
+}
+
+const noBackupsInTrial = "This server is in trial mode, so it runs no snapshot schedule."
+
+// unlessTrial guards a handler that writes to a schedule's storage, or makes the schedule do so.
+func (s scheduleRoutes) unlessTrial(handler engine.Handler) engine.Handler {
+	if !s.trial {
+		return handler
+	}
+	return func(context.Context, *engine.Request) (*engine.Response, error) {
+		return nil, engine.Invalidf("this server is in trial mode, so it runs no snapshot schedule: send this request to the production cluster")
 	}
 }
 
@@ -132,6 +147,11 @@ func (s scheduleRoutes) status(ctx context.Context, req *engine.Request) (*engin
 	if !ok {
 		return nil, engine.ErrNotFound
 	}
+
+	if s.trial {
+		r.Next = time.Time{}
+		return &engine.Response{Data: newPlanStatus(r), Warnings: []string{noBackupsInTrial}}, nil
+	}
 	return &engine.Response{Data: newPlanStatus(r)}, nil
 }
 
@@ -182,6 +202,9 @@ func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine
 	}
 	if !out.Offsite {
 		out.Problem = "No schedule writes snapshots to a bucket."
+	}
+	if s.trial {
+		out.Problem = noBackupsInTrial
 	}
 	out.Healthy = out.Problem == ""
 	return &engine.Response{Data: out}, nil

@@ -51,6 +51,7 @@ type Config struct {
 
 	Consumers *consumer.Registry
 	Schedules *schedule.Scheduler
+	Trial     bool // Schedules is not running
 	Stale     *stale.Monitor
 }
 
@@ -118,7 +119,7 @@ func (c *Config) systemRoutes() []engine.Route {
 		rootOnly(slices.Concat(
 			raftRoutes{c.Node}.routes(),
 			snapshotRoutes(),
-			scheduleRoutes{c.Schedules}.routes(),
+			scheduleRoutes{c.Schedules, c.Trial}.routes(),
 			exportRoutes(),
 			snapshotLoadRoutes{c.Loaded}.routes(),
 			ceremonyRoutes(),

@@ -39,7 +39,7 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 	st := s.node.State()
 	out := sys.SealStatus{Type: st.SealType, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: sys.APIVersion, Strongroom: st.Version, BuildDate: st.BuildDate, Migration: st.Migration, RecoverySeal: st.Recovery,
-		StorageType: st.StorageType, Removed: s.node.Membership.Departure.Removed()}
+		StorageType: st.StorageType, Trial: st.Trial, Removed: s.node.Membership.Departure.Removed()}
 	if st.Notice != nil {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
 	} else if !st.Initialized && s.node.Joiner.PeerHasData() && s.node.Restorer.Status() == nil {
@@ -118,7 +118,7 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := sys.Health{Initialized: st.Initialized, Sealed: st.Sealed, Standby: !st.Active, Time: time.Now().Unix(), Version: sys.APIVersion, Strongroom: st.Version,
-		PerformanceMode: "disabled", DRMode: "disabled"}
+		PerformanceMode: "disabled", DRMode: "disabled", Trial: st.Trial}
 	if !st.Sealed {
 		out.ClusterName, out.ClusterID = st.ClusterName, st.ClusterID
 	}
