@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -49,6 +50,12 @@ func newTransport(c Config) (*transport, error) {
 }
 
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.Method != http.MethodGet && req.Method != http.MethodHead {
+		if err := egress.Check(req.Context()); err != nil { // a trial only reads
+			return nil, err
+		}
+	}
+
 	timeout := t.timeout
 	if req.Method == http.MethodPost {
 		timeout *= 4 // the server may assemble a large object before it responds
