@@ -252,7 +252,7 @@ func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due
 
 // revoke asks the engine to revoke rec's secret, if the mount still exists.
 func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, rec *lease.Lease, memo *engine.Memo) error {
-	if egress.Check(ctx) != nil {
+	if err := egress.Check(ctx); err != nil {
 		return errTrial
 	}
 

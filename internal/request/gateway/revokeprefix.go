@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -28,6 +29,10 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	if err != nil {
 		return err
 	}
+	if err := egress.Check(ctx); err != nil { // a trial does not process the queue
+		return errTrial
+	}
+
 	if rec != nil || tok != "" {
 		return selection{ns: ns}.revokeOrQueue(ctx, r, tx, id)
 	}
