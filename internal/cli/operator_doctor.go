@@ -38,11 +38,11 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 // reportExit returns the exit code for a report's status.
 func reportExit(report doctor.Report) error {
 	switch report.Status {
-	case doctor.OK, doctor.Development, doctor.Trial:
+	case doctor.OK, doctor.Development:
 		return nil
 	case doctor.Critical:
 		return silent(1)
-	case doctor.Warning:
+	case doctor.Warning, doctor.Trial: // a script must notice a production server that runs as a trial
 		return silent(2)
 	}
 	return silent(3)
