@@ -625,7 +625,7 @@ export interface components {
             /** Format: date-time */
             checked_at: string;
             checks: components["schemas"]["DoctorCheck"][];
-            /** @description The worst status of all checks, or development on a development server. */
+            /** @description The worst status of all checks. It is development on a development server, and trial in trial mode. */
             status: string;
             summary: string;
         };
@@ -2967,6 +2967,8 @@ export interface components {
             standby: boolean;
             /** @description Strongroom version of this server. */
             strongroom_version: string;
+            /** @description Whether the server is in trial mode, in which it takes no backups and contacts no external system. */
+            trial?: boolean;
             /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
             /** @description Set if this node's storage or audit devices fail. The status code does not change. */
@@ -3490,6 +3492,8 @@ export interface components {
             strongroom_version: string;
             /** @description Number of key shares required to unseal. */
             t: number;
+            /** @description Whether the server is in trial mode, in which it takes no backups and contacts no external system. */
+            trial?: boolean;
             /** @description Type of the seal, such as shamir. */
             type: string;
             /** @description Present only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data. */

@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react'
 import { Mark } from '../kit'
+import { TrialBanner } from './TrialBanner'
 
 /** The page of one card that is there before anyone has signed in. */
 export function Front({ children, version, cluster }: { children: ReactNode; version?: string; cluster?: string }) {
@@ -9,6 +10,7 @@ export function Front({ children, version, cluster }: { children: ReactNode; ver
         <Mark size={34} />
         <span>Strongroom</span>
       </div>
+      <TrialBanner />
       {children}
       {version && (
         <p className="front-foot">

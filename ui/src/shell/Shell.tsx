@@ -11,6 +11,7 @@ import { nav, useNavEntries } from './nav'
 import { RootOnlyPages } from './RootOnlyPages'
 import { Shortcuts } from './Shortcuts'
 import { Search } from './search/Search'
+import { TrialBanner } from './TrialBanner'
 import { setTheme, useTheme } from './theme'
 import './shell.css'
 
@@ -61,6 +62,7 @@ export function Shell() {
         <ClusterName />
       </nav>
       <main id="main" ref={main} tabIndex={-1}>
+        <TrialBanner />
         <ReachableNamespace>
           <RootOnlyPages>
             <Outlet />

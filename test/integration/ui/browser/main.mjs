@@ -241,6 +241,7 @@ const parts = {
     ['verdict: a failed refresh', verdict.refresh],
     ['verdict: permissions', verdict.permissions],
     ['verdict: a development server', verdict.development],
+    ['verdict: a trial', verdict.trial],
     ['verdict: a dead node', verdict.deadNode], // must be last
   ],
   // Every page, by following links.

@@ -110,3 +110,20 @@ export async function development() {
     dev.kill()
   }
 }
+
+export async function trial() {
+  const page = await enter(await viewer(), '/secrets')
+  const banner = page.getByRole('note').filter({ hasText: 'Trial mode' })
+  equal(await banner.count(), 0, 'trial banners in production')
+
+  const status = await api('GET', 'sys/seal-status')
+  const report = { status: 'trial', summary: 'This cluster is a trial.', checked_at: new Date().toISOString(), checks: [] }
+  await page.route('**/v1/sys/seal-status', (route) => route.fulfill({ json: { ...status, trial: true } }))
+  await page.route('**/v1/sys/doctor', (route) => route.fulfill({ json: { data: report } }))
+  await page.reload()
+  await page.getByRole('link', { name: 'Start', exact: true }).click()
+  await card(page).getByText(report.summary).waitFor()
+  await banner.waitFor()
+  equal(await card(page).locator('.badge').count(), 0, 'severities in a trial')
+  await page.close()
+}

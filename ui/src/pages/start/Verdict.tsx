@@ -43,7 +43,7 @@ export function Verdict() {
   const { data, dataUpdatedAt, isFetching } = useQuery(doctor)
   // Polling stops while the page is hidden, so the cached report can be hours old.
   const report = isFetching && Date.now() - dataUpdatedAt > 2 * interval ? undefined : data
-  const rated = !!report && report.status !== 'development'
+  const rated = !!report && report.status !== 'development' && report.status !== 'trial'
   const checks = rated ? [...report.checks].sort((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical')) : []
   const passed = checks.filter((check) => check.status === 'ok')
   return (
