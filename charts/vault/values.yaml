@@ -312,6 +312,10 @@ server:
   # or mounted files. See docs/operations/declarative.md.
   initialize: ""
 
+  # true runs a test copy from a backup or a cloned volume. It takes no backups, and contacts no system that its data names.
+  # Volumes that ran a trial start as production only with false. See docs/operations/backup.md#restore-a-test-copy.
+  trial: null
+
   # The bucket from which an empty cluster restores itself. Servers that have data ignore these settings. See docs/operations/backup.md.
   restore:
     # s3://BUCKET/PREFIX. Empty disables the restore.

@@ -403,6 +403,7 @@ server:
     group: 0
     privileged: false
     resource: ""
+  trial: null
   updateStrategyType: ""
   volumeMounts: null
   volumes: null

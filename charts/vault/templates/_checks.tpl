@@ -13,6 +13,7 @@
 {{- include "vault.config.checks" . -}}
 {{- include "vault.restore.checks" . -}}
 {{- include "vault.seals.checks" . -}}
+{{- include "vault.trial.checks" . -}}
 {{- if and $server.tls.enabled (eq (include "vault.mode" .) "dev") -}}
   {{- fail "server.tls.enabled: development mode supports only plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
 {{- end -}}

@@ -175,7 +175,7 @@ for name in HOST_IP POD_IP HOSTNAME API_ADDR TRANSIT_ADDR RAFT_ADDR; do
   eval "value=\${$name:-}"
   [ -z "$value" ] || sed -i "s|$name|$value|g" /tmp/storageconfig.hcl
 done
-exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig.hcl{{ with $server.extraArgs }} {{ . }}{{ end }}
+exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig.hcl{{ include "vault.trial.flag" . }}{{ with $server.extraArgs }} {{ . }}{{ end }}
 {{- end -}}
 {{- end -}}
 

@@ -82,7 +82,7 @@ enable_unauthenticated_access = ["generate-root"]
 {{- end }}
 {{- end -}}
 
-{{/* The user's values, as flags for the kit. It omits those that select a version or an older snapshot. */}}
+{{/* The user's values, as flags for the kit. It omits those that select a version, a trial or an older snapshot. */}}
 {{- define "vault.recommended.flags" -}}
 {{- $defaults := mergeOverwrite (.Files.Get "files/defaults.yaml" | fromYaml) (dict "server" (include "vault.recommended.values" . | fromYaml)) -}}
 {{- /* A parent chart adds "enabled" and its own global values, and may rename this chart. */ -}}
@@ -93,7 +93,7 @@ enable_unauthenticated_access = ["generate-root"]
 {{- $path := (splitn " " 2 .)._1 -}}
 {{- $value := $values -}}
 {{- range splitList "." $path }}{{ if kindIs "map" $value }}{{ $value = index $value . }}{{ end }}{{ end -}}
-{{- if not (or (kindIs "invalid" $value) (regexMatch "mage\\.tag$|^server\\.(takeover|restore\\.(at|url))$" $path)) }} \
+{{- if not (or (kindIs "invalid" $value) (regexMatch "mage\\.tag$|^server\\.(takeover|trial|restore\\.(at|url))$" $path)) }} \
 #     --set-json '{{ print $path "=" (toRawJson $value) | replace "'" "'\\''" }}'
 {{- end -}}
 {{- end -}}
@@ -115,6 +115,7 @@ enable_unauthenticated_access = ["generate-root"]
 # Anyone who has this file can read all your secrets. Print it, or put it in a
 # password manager. Keep it out of the cluster, the bucket and Git.
 #
+# For a test, read "To try this kit" below first.
 # To recover, save this file as recovery-kit.yaml, and make sure that the old
 # servers are off. On a new Kubernetes cluster that has Strongroom's images
 # ({{ .Chart.AppVersion }} or later), run:
@@ -142,6 +143,12 @@ enable_unauthenticated_access = ["generate-root"]
 # If nobody can log in, enter three shares to get a root token:
 #
 #   {{ $exec }} operator generate-root -all-keys
+#
+# To try this kit while production runs, use another Kubernetes cluster, and a
+# chart no older than the images above. Add --set server.trial=true to the first
+# helm command. Skip the second: the operator cannot log in to a trial.
+# "vault status" must say "trial". A trial only reads the bucket, and contacts
+# none of your databases. Log in, read a secret, and delete that cluster.
 apiVersion: v1
 kind: Namespace
 metadata: {name: {{ quote $namespace }}}

@@ -75,7 +75,8 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 // testedElsewhere are the values that only switch checks on or off, and the sections whose keys are in testdata/documented.
 var testedElsewhere = []string{
 	"global.skipImageCheck", "server.takeover",
-	"recommended", // it refuses some of the switches; see TestVaultRecommended
+	"recommended",  // it refuses some of the switches; see TestVaultRecommended
+	"server.trial", // see TestVaultTrial
 	"controller.kubeRbacProxy", "controller.manager.clientCache", "controller.manager.backoffOnSecretSourceError",
 }
 

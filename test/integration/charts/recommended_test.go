@@ -43,6 +43,21 @@ func TestVaultRecommended(t *testing.T) {
 	})
 }
 
+func TestVaultTrial(t *testing.T) {
+	on := []string{"server.trial=true"}
+	flag := map[string]string{container + ".args": "*storageconfig.hcl -trial=true*"}
+	testBehaviours(t, vault, []behaviour{
+		statefulSet("recommended", with(on, "recommended=true"), flag),
+		statefulSet("the user's configuration", with(on, `server.standalone.config=storage "file" { path = "/vault/data" }`), flag),
+		statefulSet("back to production", []string{"server.trial=false"}, map[string]string{container + ".args": "* -trial=false*"}),
+		{name: "the kit omits the value", set: []string{"recommended=true", "server.trial=false"}, file: configFile,
+			want: map[string]string{`.data.recovery-kit\.yaml`: "*--set recommended=true\n#   helm install*"}},
+		{name: "development mode", set: with(on, "server.dev.enabled=true"), file: configFile, fails: "server.trial"},
+		{name: "another flag", set: with(on, "server.extraArgs=-trial=false"), file: configFile, fails: "server.extraArgs"},
+		{name: "not a boolean", set: []string{"server.trial=yes"}, file: configFile, fails: "trial"},
+	})
+}
+
 func TestOperatorRecommended(t *testing.T) {
 	testBehaviours(t, operatorChart, []behaviour{
 		{name: "the CA", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--server-tls-secret=vault/vault-tls*"}},

@@ -136,6 +136,7 @@ data:
     # Anyone who has this file can read all your secrets. Print it, or put it in a
     # password manager. Keep it out of the cluster, the bucket and Git.
     #
+    # For a test, read "To try this kit" below first.
     # To recover, save this file as recovery-kit.yaml, and make sure that the old
     # servers are off. On a new Kubernetes cluster that has Strongroom's images
     # (0.1.1-dev or later), run:
@@ -159,6 +160,12 @@ data:
     # If nobody can log in, enter three shares to get a root token:
     #
     #   kubectl exec -it -n vault vault-0 -- vault operator generate-root -all-keys
+    #
+    # To try this kit while production runs, use another Kubernetes cluster, and a
+    # chart no older than the images above. Add --set server.trial=true to the first
+    # helm command. Skip the second: the operator cannot log in to a trial.
+    # "vault status" must say "trial". A trial only reads the bucket, and contacts
+    # none of your databases. Log in, read a secret, and delete that cluster.
     apiVersion: v1
     kind: Namespace
     metadata: {name: "vault"}
