@@ -17,7 +17,9 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
-	if !c.Trial {
+	if c.Trial {
+		context.AfterFunc(ctx, s.schedules.WatchChanges()) // a snapshot that is saved by hand includes the revision
+	} else {
 		s.startExternalJobs(ctx, c)
 	}
 

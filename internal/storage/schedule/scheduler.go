@@ -64,14 +64,19 @@ func New(c Config) *Scheduler {
 // Start takes snapshots in the background until ctx is done. It watches for changes before it returns, because the node
 // accepts writes from then on, and Flush must know of them.
 func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
-	stopWatching := func() {}
-	if s.config.Watch != nil {
-		stopWatching = s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange, Invalidates: RevisionKey})
-	}
+	stopWatching := s.WatchChanges()
 	running.Go(func() {
 		defer stopWatching()
 		s.run(ctx)
 	})
+}
+
+// WatchChanges keeps the data's revision true, and takes no snapshots. Start includes it.
+func (s *Scheduler) WatchChanges() (stop func()) {
+	if s.config.Watch == nil {
+		return func() {}
+	}
+	return s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange, Invalidates: RevisionKey})
 }
 
 // run gives each plan its own goroutine, so a bucket that hangs delays no other plan.
