@@ -35,8 +35,8 @@ func hasAnyPrefix(s string, prefixes ...string) bool {
 type backlog struct {
 	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
 	inFlight atomic.Pointer[time.Time] // the first change covered by the attempts since the last good snapshot
-	// assumed is the worker's start time, until its first good snapshot. The previous active node may have committed a change
-	// and crashed before recording it.
+	// assumed is the worker's start time, until its first good snapshot. The previous active node may have run an earlier release,
+	// which does not delete RevisionKey.
 	assumed atomic.Pointer[time.Time]
 }
 
