@@ -131,12 +131,14 @@ func (s Schedule) check(c *Check, severity Status, now time.Time) {
 	}
 }
 
-// rivalFix offers both histories. The less likely one is a comment, because owners paste a whole fix.
+// rivalFix offers both histories. Owners paste a whole fix, so a command that may choose the wrong one is a comment.
 func (s Schedule) rivalFix() string {
 	resume := "vault write -f " + s.path("resume")
 	restore := "vault operator raft snapshot restore " + quote(s.RivalURL)
 	if s.RivalAhead {
-		return restore + "  # replaces this cluster's data\n# Or give up that snapshot's changes: " + resume
+		return "vault operator raft snapshot load " + quote(s.RivalURL) + "  # to read its secrets with -snapshot-id\n" +
+			"# Then replace this cluster's data: " + restore + "\n" +
+			"# Or give up that snapshot's changes: " + resume
 	}
 
 	resume += "  # after you have stopped the other cluster, if there is one"

@@ -30,7 +30,7 @@ const restoreLimit = 10 * time.Minute
 // isMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
 func isMembership(key string) bool {
 	switch key {
-	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey, schedule.RevisionKey:
+	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
 		return true
 	}
 	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix)
@@ -121,7 +121,10 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta, snap.installation); err != nil {
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool { return isMembership(key) || !foreign && isKeyMaterial(key) })
+		return m.Store.Restore(ctx, open, func(key string) bool {
+			isKeptKey := !foreign && isKeyMaterial(key)
+			return isMembership(key) || isKeptKey || key == schedule.RevisionKey
+		})
 	})
 	if err != nil {
 		return "", fmt.Errorf("node: restore: %w", err)

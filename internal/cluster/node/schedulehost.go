@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"io"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
@@ -15,7 +14,6 @@ import (
 // scheduleHost adapts the node for scheduled snapshots. They run in a Session, so current never returns nil.
 func scheduleHost(current func() *member.Member, files member.Files, block *restore.Source) schedule.Host {
 	host := schedule.Host{
-		Started: time.Now(),
 		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },
 		Raw:     func() storage.Store { return current().Store },
 		DataDir: func() string { return files.Path() },

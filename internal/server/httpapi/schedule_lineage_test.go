@@ -143,3 +143,23 @@ func TestNewClusterKeepsOldSnapshotsInDirectory(t *testing.T) {
 		t.Fatalf("%+v", list)
 	}
 }
+
+func TestUnchangedCopiesNeverBlockARestore(t *testing.T) {
+	t.Parallel()
+	production, bucket := aloneWithKV(t), s3test.New(t)
+	production.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
+	archive := objectAt(bucket, production.awaitBackup().LastURL)
+	production.write("later")
+	newest := production.awaitBackup().LastURL
+
+	for range 2 { // the second is a copy of the first
+		drill := production.restoredElsewhere(t, archive)
+		ignored := drill.awaitBackup().LastURL
+		archive = objectAt(bucket, ignored)
+		drill.stop()
+
+		if s := wantSelected(t, bucket, newest); s.Ignored != ignored {
+			t.Errorf("the restore names %q as ignored, want %q", s.Ignored, ignored)
+		}
+	}
+}

@@ -88,6 +88,7 @@ type Snapshot struct {
 	Previous string   // set by Select: the URL of the snapshot before, to offer if this one is damaged
 	Skipped  string   // set by Select: the URL of a deleted snapshot that the user may have wanted instead
 	Newer    string   // set by Select: the URL of a snapshot without a receipt that may be newer
+	Ignored  string   // set by Select: the URL of a later snapshot from another copy of the cluster
 
 	schedule string
 	stored   time.Time // by the bucket's clock; zero if unknown

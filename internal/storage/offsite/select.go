@@ -79,6 +79,7 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 		return s, err
 	}
 
+	s.Ignored = ignoredURL(s, candidates)
 	s.Newer, err = checkUnverified(s, slices.Concat(l.Unverified, foreign), q)
 	if err != nil {
 		return Snapshot{}, err
@@ -111,6 +112,16 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 func skippedURL(chosen Snapshot, matching []Snapshot) string {
 	for _, s := range matching {
 		if s.Deleted() && (s.ClusterID != chosen.ClusterID || s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)) {
+			return s.URL
+		}
+	}
+	return ""
+}
+
+// ignoredURL returns the URL of a later snapshot of another installation, unless chosen supersedes it.
+func ignoredURL(chosen Snapshot, candidates []Snapshot) string {
+	for _, s := range filter(candidates, isLive) {
+		if s.Installation() != chosen.Installation() && s.Created.After(chosen.Created) && !chosen.supersedes(s) {
 			return s.URL
 		}
 	}

@@ -21,14 +21,13 @@ type Self struct {
 	// Seen is the original's last index when this copy first listed the snapshots.
 	Seen uint64
 
-	// Unrecorded has the snapshots with this installation's ID that the cluster did not upload. Receipts are optional.
+	// Unrecorded has the snapshots with this installation's ID that the cluster did not upload, newest first. Receipts are optional.
 	Unrecorded []Snapshot
-	// LastTerm is the Raft term of the schedule's last upload.
-	LastTerm uint64
-	// Started is when the process started.
-	Started time.Time
-	// FirstUpload is the end of the schedule's first upload since this node became active, or zero.
-	FirstUpload time.Time
+	// LastTerm and LastRevision are those of the schedule's last upload.
+	LastTerm     uint64
+	LastRevision string
+	// Uploaded means that the schedule has stored a snapshot since this node became active.
+	Uploaded bool
 }
 
 // Fork says which side of a cloned or reverted volume a cluster is on. Every side starts a new installation.
@@ -36,9 +35,9 @@ type Fork int
 
 const (
 	NoFork Fork = iota
-	// ForkOriginal was already uploading when the other side began to.
+	// ForkOriginal has run without a break since its last upload.
 	ForkOriginal
-	// ForkCopy started from an old volume.
+	// ForkCopy has restarted since its last upload, and the other side has not.
 	ForkCopy
 	// ForkUnknown means that both sides have restarted, so either may be production.
 	ForkUnknown
@@ -51,12 +50,14 @@ type Verdict struct {
 
 	// Rival is another installation's contender, or nil. While there is one, a restore does not choose this cluster by itself.
 	Rival *Snapshot
-	// Behind means that this cluster is a copy, and that Rival continues past the point at which it was copied.
+	// Behind means that this cluster may be a copy, and that Rival continues past the point at which it was copied.
 	Behind bool
 	// RunningOriginal proves that this cluster is a copy beside its original, so it must pause. It is otherwise nil.
 	RunningOriginal *Snapshot
 	// Fork is set if there are unrecorded snapshots.
 	Fork Fork
+	// RedundantUpTo is the index up to which the new installation of a Fork may supersede unrecorded snapshots.
+	RedundantUpTo uint64
 	// UnchangedClone means that the original has already declared this cluster's revision obsolete.
 	UnchangedClone bool
 	// ObsoleteUpTo is the highest index of this installation that another one supersedes.
@@ -67,7 +68,7 @@ type Verdict struct {
 
 // Judge decides which snapshots a restore may choose, and what the cluster self must do.
 func (l Lineage) Judge(self Self) Verdict {
-	v := Verdict{Contenders: l.contenders(), Fork: self.fork(), LastIndexes: map[string]uint64{}}
+	v := Verdict{Contenders: l.contenders(), Fork: self.fork(), RedundantUpTo: self.redundantUpTo(), LastIndexes: map[string]uint64{}}
 
 	own := self.nextSnapshot()
 	for _, s := range v.Contenders {
@@ -173,7 +174,8 @@ func (s Snapshot) displaces(other Snapshot) bool {
 func (s Snapshot) hasUnchangedClone(other Snapshot) bool {
 	revision := other.receipt().Revision
 	isDescendant := other.reach(s.Installation()) > 0
-	claimsToo := slices.Contains(other.receipt().Cloned, revision)
+	isSibling := s.reach(other.Installation()) == 0
+	claimsToo := isSibling && slices.Contains(other.receipt().Cloned, revision)
 	return revision != "" && slices.Contains(s.receipt().Cloned, revision) && !isDescendant && !claimsToo
 }
 
@@ -220,25 +222,30 @@ func (s Self) runsBeside(other Snapshot) bool {
 	return isOriginal && other.Index > s.Seen && other.receipt().Term == s.RestoredTerm
 }
 
-// fork relies on the one difference between a volume and its copy: the copy has restarted.
+// fork relies on the one difference between a volume and its copy: the copy has restarted, so it is in a later Raft term.
 func (s Self) fork() Fork {
 	if len(s.Unrecorded) == 0 {
 		return NoFork
 	}
 
-	first := slices.MinFunc(s.Unrecorded, func(a, b Snapshot) int { return a.Created.Compare(b.Created) })
-	if !s.FirstUpload.IsZero() {
-		if s.FirstUpload.Before(first.Created) {
-			return ForkOriginal
-		}
-		return ForkUnknown
-	}
-
 	otherKeptItsTerm := slices.ContainsFunc(s.Unrecorded, func(other Snapshot) bool {
-		return s.LastTerm != 0 && other.receipt().Term == s.LastTerm
+		term := other.receipt().Term
+		return term != 0 && term <= s.LastTerm
 	})
-	if otherKeptItsTerm || first.Created.Before(s.Started) {
+	switch {
+	case s.Uploaded && !otherKeptItsTerm:
+		return ForkOriginal
+	case !s.Uploaded && otherKeptItsTerm:
 		return ForkCopy
 	}
 	return ForkUnknown
+}
+
+// redundantUpTo returns the index of the newest unrecorded snapshot if it only repeats this cluster's last upload, or 0.
+// A proven copy never supersedes its original.
+func (s Self) redundantUpTo() uint64 {
+	if s.fork() != ForkUnknown || s.LastRevision == "" || s.Unrecorded[0].receipt().Revision != s.LastRevision {
+		return 0
+	}
+	return s.Unrecorded[0].Index
 }

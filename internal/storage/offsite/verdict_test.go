@@ -67,6 +67,14 @@ func TestWhatARestoreChooses(t *testing.T) {
 		"a changed clone":           {Lineage{busy, next}, "prod next"},
 		"a restore after a cloning": {Lineage{idle, next, last("new", 5, 6, unchanged(indexes{"prod": 10, "next": 15}))}, "new"},
 		"the same, but it changed":  {Lineage{busy, next, last("new", 5, 6, unchanged(indexes{"prod": 10, "next": 15}))}, "prod next"},
+		"a second unchanged clone": {
+			Lineage{
+				idle,
+				last("next", 30, 5, Receipt{Supersedes: from10, Revision: "prod-a", Cloned: []string{"prod-a"}}),
+				last("third", 25, 6, Receipt{Supersedes: indexes{"prod": 10, "next": 15}, Revision: "third-a", Cloned: []string{"prod-a"}}),
+			},
+			"third",
+		},
 
 		"resumed":                   {Lineage{drill, last("prod", 30, 6, Receipt{Supersedes: indexes{"drill": 5}})}, "prod"},
 		"a rival after the resume":  {Lineage{drill, last("prod", 30, 4, Receipt{Supersedes: indexes{"drill": 4}})}, "drill prod"},
@@ -103,6 +111,7 @@ func duties(v Verdict) string {
 		{v.Fork == ForkOriginal, "fork as the original"},
 		{v.Fork == ForkCopy, "fork as a copy"},
 		{v.Fork == ForkUnknown, "fork"},
+		{v.RedundantUpTo > 0, fmt.Sprint("supersede ", v.RedundantUpTo)},
 		{v.UnchangedClone, "unchanged clone"},
 		{v.ObsoleteUpTo > 0, fmt.Sprint("obsolete up to ", v.ObsoleteUpTo)},
 	} {
@@ -124,10 +133,9 @@ func TestWhatAClusterMustDo(t *testing.T) {
 	idle := last("prod", 20, 3, Receipt{Term: 2, Revision: "prod-a"})
 
 	// forked did not upload idle.
-	forked := func(lastTerm uint64, started, firstUpload time.Time) Self {
-		return Self{Writer: production.Writer, Unrecorded: []Snapshot{idle.Snapshot}, LastTerm: lastTerm, Started: started, FirstUpload: firstUpload}
+	forked := func(lastTerm uint64, lastRevision string, uploaded bool) Self {
+		return Self{Writer: production.Writer, Unrecorded: []Snapshot{idle.Snapshot}, LastTerm: lastTerm, LastRevision: lastRevision, Uploaded: uploaded}
 	}
-	var never time.Time
 
 	for name, test := range map[string]struct {
 		self    Self
@@ -146,11 +154,11 @@ func TestWhatAClusterMustDo(t *testing.T) {
 		"the original is itself a copy": {restored, Lineage{own, last("prod", 21, 3, Receipt{Term: 2, Copy: true})}, "rival, behind"},
 		"a resumed copy never pauses":   {resumed, Lineage{own, last("prod", 21, 3, Receipt{Term: 2})}, "rival"},
 
-		"a clone has uploaded":      {forked(1, atHour(0), atHour(1)), Lineage{idle}, "fork as the original"},
-		"an old volume":             {forked(1, atHour(4), never), Lineage{idle}, "fork as a copy"},
-		"the other never stopped":   {forked(2, atHour(2), never), Lineage{idle}, "fork as a copy"},
-		"both have restarted":       {forked(1, atHour(2), never), Lineage{idle}, "fork"},
-		"both uploaded at one time": {forked(2, atHour(2), atHour(3)), Lineage{idle}, "fork"},
+		"a clone has uploaded":       {forked(1, "prod-a", true), Lineage{idle}, "fork as the original"},
+		"the other never stopped":    {forked(2, "prod-a", false), Lineage{idle}, "fork as a copy"},
+		"both have restarted":        {forked(1, "prod-0", false), Lineage{idle}, "fork"},
+		"and the other is unchanged": {forked(1, "prod-a", false), Lineage{idle}, "fork, supersede 20"},
+		"both uploaded at one time":  {forked(2, "prod-0", true), Lineage{idle}, "fork"},
 		"the original has noticed": {
 			production,
 			Lineage{idle, last("next", 15, 4, Receipt{Supersedes: from10, Cloned: []string{"prod-a"}})},

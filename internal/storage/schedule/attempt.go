@@ -28,6 +28,7 @@ type attempt struct {
 	stored  bool            // the upload has succeeded
 
 	installation installation
+	uploads      ledger
 	self         offsite.Self
 	lineage      offsite.Lineage
 }
@@ -118,6 +119,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := recordUpload(ctx, a.Store, upload, sum); err != nil {
 		return 0, err
 	}
+	a.uploads = a.uploads.add(upload, sum)
 	a.markExtra(upload.Created)
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
@@ -152,7 +154,7 @@ func spoolFile(dir string) (*os.File, error) {
 
 // spool writes a snapshot to file. It returns the snapshot's upload, and its SHA-256.
 func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, sum string, _ error) {
-	revision, err := ensureRevision(ctx, a.Raw(), a.installation.ID)
+	revision, err := ensureRevision(ctx, a.Raw(), offsite.NewRevision(a.installation.ID))
 	if err != nil {
 		return offsite.Upload{}, "", err
 	}
@@ -236,20 +238,21 @@ func (a *attempt) describe() []Snapshot {
 // cloneGrace gives an original the time to notice a clone's upload, and to store a snapshot that the clone does not own.
 const cloneGrace = 2 * forkCheckEvery
 
-// expired returns the snapshots to delete. A process that has just started may be a clone, whose records are the original's.
-// So it spares the last snapshot from before its start, unless an upload needs the space.
+// expired returns the snapshots to delete. After an election this cluster may be a clone, whose records are the original's.
+// So it spares the last snapshot from before each recent election, unless an upload needs the space.
 func (a *attempt) expired(how pruning) []Snapshot {
-	all := a.describe()
-	expired := a.plan.expired(all, how)
-	if !a.stored || time.Since(a.Started) >= cloneGrace {
+	expired := a.plan.expired(a.describe(), how)
+	if !a.stored {
 		return expired
 	}
 
-	inherited := slices.IndexFunc(all, func(s Snapshot) bool { return s.Own && s.Created.Before(a.Started) })
-	if inherited < 0 {
-		return expired
+	own := a.listing.Own(a.self.Writer)
+	for _, index := range a.uploads.termEndsSince(time.Now().Add(-cloneGrace)) {
+		if i := slices.IndexFunc(own, func(s offsite.Snapshot) bool { return s.Index <= index }); i >= 0 {
+			expired = slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == own[i].URL })
+		}
 	}
-	return slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == all[inherited].URL })
+	return expired
 }
 
 func (a *attempt) keepsAll() bool { return a.KeepAll != nil && a.KeepAll() }

@@ -33,7 +33,7 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 }
 
 // fork starts a new installation, so that retention spares all snapshots of the old one.
-// It supersedes only those from before the unrecorded snapshots.
+// It supersedes only those whose data it has.
 func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 	w, _, err := ensureWriter(ctx, a.Store, a.Raw())
 	if err != nil {
@@ -53,16 +53,17 @@ func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 		shared = min(shared, s.Index-1)
 	}
 
-	uploads := w.ledger(a.name)
-	next := installation{ID: offsite.NewID(), Index: shared, Copy: true}
+	next := installation{ID: offsite.NewID(), Index: max(shared, a.judge().RedundantUpTo), Copy: true}
 	switch side {
 	case offsite.ForkOriginal:
 		next.Copy = a.installation.Copy
-		next.Cloned = uploads.lastRevisions()
+		next.Cloned = a.uploads.lastRevisions()
 	case offsite.ForkCopy:
 		// Only a stored snapshot proves that the other side has this revision too.
 		next.Provisional = revision != "" && revision == a.history.Revision
-		next.Taken = uploads.last().created()
+		next.Taken = a.uploads.last().created()
+	case offsite.ForkUnknown:
+		next.Taken = a.uploads.last().created()
 	}
 
 	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted", "name", a.name)

@@ -13,7 +13,7 @@ import (
 // runClone lets a copy of the store change something and take one snapshot, and returns its URL.
 func runClone(t *testing.T, store storage.Store) string {
 	t.Helper()
-	clone := &fakeCluster{taken: 100}
+	clone := &fakeCluster{taken: 100, elections: 1}
 	volume := cloneStore(t, store)
 	changeData(t, volume)
 	clone.start(t, volume)

@@ -1,13 +1,16 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
@@ -39,7 +42,7 @@ func (h history) warning(name string) string {
 		missing = fmt.Sprintf("This cluster lacks any changes that were made there between %s and %s",
 			h.Missing[0].Format(time.RFC3339), h.Missing[1].Format(time.RFC3339))
 	}
-	return fmt.Sprintf("the snapshot was stored, but a restore would have to name it, because another copy of this cluster stored %s. "+
+	return fmt.Sprintf("the snapshot was stored, but a restore would not choose it, because another copy of this cluster stored %s. "+
 		"%s. To get them, restore that snapshot, which replaces this cluster's data. "+
 		"To give them up, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), missing, name)
 }
@@ -107,17 +110,36 @@ func (a *attempt) loadSelf(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(foreign) > 0 {
-		foreign[0].Receipt, _ = a.catalog.Receipt(ctx, foreign[0]) // without it, the verdict is only more cautious
+	if err := a.readOuterReceipts(ctx, foreign); err != nil {
+		return err
 	}
 
 	a.installation = i
+	a.uploads = w.ledger(a.name)
 	a.self.Writer = w.forPlan(clusterID, a.name)
 	a.self.Writer.Copy = i.Copy
 	a.self.Writer.Cloned = i.Cloned
 	a.self.RestoredTerm = i.Term
 	a.self.Unrecorded = foreign
-	a.self.LastTerm = w.ledger(a.name).last().Term
+	a.self.LastTerm = a.uploads.last().Term
+	a.self.LastRevision = a.uploads.last().Revision
+	return nil
+}
+
+// readOuterReceipts sorts one installation's snapshots, newest first. It adds the receipts of the first and last, if they are readable.
+func (a *attempt) readOuterReceipts(ctx context.Context, snapshots []offsite.Snapshot) error {
+	if len(snapshots) == 0 {
+		return nil
+	}
+
+	slices.SortFunc(snapshots, func(a, b offsite.Snapshot) int { return cmp.Compare(b.Index, a.Index) })
+	for _, i := range []int{0, len(snapshots) - 1} {
+		receipt, err := a.catalog.Receipt(ctx, snapshots[i])
+		if errors.Is(err, bucket.ErrUnavailable) {
+			return err
+		}
+		snapshots[i].Receipt = receipt
+	}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"time"
 
@@ -59,12 +60,12 @@ func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta, r
 		return err
 	}
 
-	// A snapshot that was saved by hand, or by an earlier release, may have no revision.
+	// A snapshot that was saved by hand, or by an earlier release, may have no revision. All its copies get the same one.
 	var source installation
 	if err := json.Unmarshal(record, &source); err != nil || source.ID == "" {
 		return nil
 	}
-	_, err := ensureRevision(ctx, raw, source.ID)
+	_, err := ensureRevision(ctx, raw, fmt.Sprintf("%s-%08x%08x", source.ID, uint32(meta.Created.UnixMilli()), uint32(meta.Index)))
 	return err
 }
 

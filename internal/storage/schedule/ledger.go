@@ -65,6 +65,17 @@ func (l ledger) lastRevisions() []string {
 	return slices.Compact(revisions)
 }
 
+// termEndsSince returns the last index of each Raft term whose successor first uploaded after since.
+func (l ledger) termEndsSince(since time.Time) []uint64 {
+	var indexes []uint64
+	for i := 1; i < len(l); i++ {
+		if l[i].Term != l[i-1].Term && l[i].Times[0] > since.UnixMilli() {
+			indexes = append(indexes, l[i-1].Indexes[1])
+		}
+	}
+	return indexes
+}
+
 // has reports whether s was recorded. If its receipt was read, the content must match too.
 func (l ledger) has(s offsite.Snapshot) bool {
 	created := s.Created.UnixMilli()

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // RevisionKey names the current data; see offsite.Receipt.Revision. A schedule sets it before a snapshot, and every change
@@ -17,15 +16,15 @@ func loadRevision(ctx context.Context, raw storage.Store) (revision string, err 
 	return revision, err
 }
 
-// ensureRevision returns the data's revision. If it has none, it gets one that names the installation.
-func ensureRevision(ctx context.Context, raw storage.Store, installationID string) (revision string, err error) {
+// ensureRevision returns the data's revision. If it has none, it gets the proposed one.
+func ensureRevision(ctx context.Context, raw storage.Store, proposed string) (revision string, err error) {
 	err = transact(ctx, raw, func(tx *storage.Tx) error {
 		exists, err := storage.GetJSON(ctx, tx, RevisionKey, &revision)
 		if exists || err != nil {
 			return err
 		}
 
-		revision = offsite.NewRevision(installationID)
+		revision = proposed
 		return storage.PutJSON(tx, RevisionKey, revision)
 	})
 	return revision, err

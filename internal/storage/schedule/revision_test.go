@@ -25,9 +25,15 @@ func changeData(t *testing.T, store storage.Store) {
 // boot starts a new process on a volume.
 func boot(t *testing.T, volume storage.Store) *fakeCluster {
 	time.Sleep(time.Minute)
-	c := &fakeCluster{taken: 100, started: time.Now()}
+	c := &fakeCluster{taken: 100, elections: 1}
 	c.start(t, volume)
 	return c
+}
+
+func (f *fakeCluster) restart(t *testing.T, volume storage.Store) {
+	f.stop()
+	f.elections++
+	f.start(t, volume)
 }
 
 func (f *fakeCluster) backUp(t *testing.T) Status {
@@ -60,16 +66,19 @@ func TestFreshCloneCountsOnlyAfterAChange(t *testing.T) {
 		newest := production.report(t).LastURL
 		volume := cloneStore(t, store)
 		clone := boot(t, volume)
-		defer clone.stop()
+		defer func() { clone.stop() }()
 
 		// Without the interval snapshot's protection, retention keeps only the clone's upload.
 		save(t, volume, "local", Plan{Interval: time.Minute, Retain: 1, PathPrefix: dir, FilePrefix: "nightly[1]"})
+		time.Sleep(3 * time.Minute)
+		clone.restart(t, volume)
 		time.Sleep(3 * time.Minute)
 		if _, err := os.Stat(strings.TrimPrefix(newest, offsite.FileScheme)); err != nil {
 			t.Errorf("the clone deleted production's newest snapshot: %v", err)
 		}
 
 		changeData(t, store)
+		save(t, store, "local", production.report(t).Plan) // replaces the worker
 		st := production.backUp(t)
 		clone.backUp(t)
 		wantRestore(t, dir, st.LastURL)
@@ -78,6 +87,31 @@ func TestFreshCloneCountsOnlyAfterAChange(t *testing.T) {
 		clone.backUp(t)
 		wantRestore(t, dir, "")
 	})
+}
+
+// Production cannot tell whether it is the copy, so only the revisions decide.
+func TestRestartAfterADrill(t *testing.T) {
+	for _, drillChanges := range []bool{false, true} {
+		planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+			production.backUp(t)
+			volume := cloneStore(t, store)
+			if drillChanges {
+				changeData(t, volume)
+			} else {
+				changeData(t, store)
+			}
+			clone := boot(t, volume)
+			clone.backUp(t)
+			clone.stop()
+
+			production.restart(t, store)
+			want := production.backUp(t).LastURL
+			if drillChanges {
+				want = ""
+			}
+			wantRestore(t, dir, want)
+		})
+	}
 }
 
 func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {

@@ -20,8 +20,6 @@ import (
 
 // Host gives a Scheduler access to its node.
 type Host struct {
-	// Started is when the process started.
-	Started time.Time
 	// Watch reports writes from below the barrier, where rekeys and rotations are visible too. nil: changes are not detected.
 	Watch func(*storage.Watcher) (stop func())
 	// Raw returns the store below the barrier.
@@ -126,9 +124,20 @@ func (s *Scheduler) reconcile(ctx context.Context) error {
 func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	tx := storage.Begin(s.config.Store)
 	version, err := planVersion(ctx, tx, name)
-	if old := (*s.workers.Load())[name]; err != nil || old != nil && (old.version == version || !old.stop()) {
+	if err != nil {
 		return err
 	}
+
+	old := (*s.workers.Load())[name]
+	if old != nil {
+		if old.version == version {
+			return nil
+		}
+		if stopped := old.stop(); !stopped {
+			return nil // the next pass tries again
+		}
+	}
+
 	plan, ok, err := LoadPlan(ctx, tx, name)
 	if err != nil || !ok {
 		return err
@@ -148,6 +157,8 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 
 	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
+	w.uploaded = old != nil && old.uploaded && old.plan.location() == plan.location()
+
 	now := time.Now()
 	w.backlog.assumed.Store(&now)
 	if !st.Changed.IsZero() {

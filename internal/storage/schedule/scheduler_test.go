@@ -31,7 +31,7 @@ type fakeCluster struct {
 	taken   int
 	takes   time.Duration // each snapshot, after it has read the state
 
-	started   time.Time // of its process
+	elections uint64
 	scheduler *Scheduler
 	stop      func()
 }
@@ -48,7 +48,7 @@ func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.archive = archiveOf(snapshot.Meta{Created: time.Now(), Index: uint64(f.taken)})
+	f.archive = archiveOf(snapshot.Meta{Created: time.Now(), Index: uint64(f.taken), Term: 1 + f.elections})
 	data := f.archive
 	if f.torn || f.failure != nil {
 		data = data[:len(data)-4]
@@ -103,9 +103,7 @@ func testHost(store storage.Store) Host {
 func (f *fakeCluster) start(t *testing.T, store storage.Store) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
-	host := testHost(store)
-	host.Started = f.started
-	f.scheduler = New(Config{Host: host, Store: store, Source: f, Logger: hclog.NewNullLogger()})
+	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
 	f.scheduler.Start(ctx, &done)
 	f.stop = func() { cancel(); done.Wait() }
 }

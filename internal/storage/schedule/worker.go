@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -26,7 +25,7 @@ type worker struct {
 	cancel    context.CancelFunc
 	done      chan struct{}
 
-	firstUpload time.Time // see offsite.Self
+	uploaded bool // see offsite.Self
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
 	forkSuspected atomic.Bool // set by a rehearsal
@@ -100,7 +99,7 @@ func (w *worker) tick(ctx context.Context) error {
 }
 
 func (w *worker) newAttempt() *attempt {
-	return &attempt{Config: w.Config, name: w.name, plan: w.plan, self: offsite.Self{Started: w.Started, FirstUpload: w.firstUpload}}
+	return &attempt{Config: w.Config, name: w.name, plan: w.plan, self: offsite.Self{Uploaded: w.uploaded}}
 }
 
 // snapshot runs one attempt and records its outcome.
@@ -152,7 +151,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	}
 	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
-	w.firstUpload = cmp.Or(w.firstUpload, end)
+	w.uploaded = true
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
 	return w.prune(ctx, a)
