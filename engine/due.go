@@ -32,3 +32,9 @@ type Expirer interface {
 	// Namespace alone. It runs again after a conflict.
 	Expire(ctx context.Context, req *Request, at int64, id string) error
 }
+
+// RoutineExpirer is an Expirer whose work a restored cluster can repeat without loss. That work triggers no backup.
+type RoutineExpirer interface {
+	Expirer
+	ExpiryIsRoutine()
+}

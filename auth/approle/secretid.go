@@ -380,6 +380,9 @@ func (m *Method) Expire(ctx context.Context, req *engine.Request, at int64, id s
 	return nil
 }
 
+// ExpiryIsRoutine implements engine.RoutineExpirer.
+func (m *Method) ExpiryIsRoutine() {}
+
 // sweep deletes a batch of the secret ids of a role that is gone, and asks to be
 // called again as long as there are more.
 func sweep(ctx context.Context, req *engine.Request, at int64, uid string) error {

@@ -337,6 +337,9 @@ func (b *backend) Expire(ctx context.Context, req *engine.Request, at int64, id 
 	return nil
 }
 
+// ExpiryIsRoutine implements engine.RoutineExpirer.
+func (b *backend) ExpiryIsRoutine() {}
+
 // expireAuto begins the clean-up that happens by itself.
 func (h *tidying) expireAuto(ctx context.Context, req *engine.Request, at int64) error {
 	t, err := loadTidy(ctx, req.Storage)

@@ -52,6 +52,10 @@ func (g *Gateway) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) err
 	if !ok {
 		return nil
 	}
+	if _, ok := e.(engine.RoutineExpirer); ok {
+		tx.MarkRoutine()
+	}
+
 	req := EngineRequest(tx, parts[0], m)
 	if err := e.Expire(ctx, req, it.At, parts[2]); err != nil {
 		return err
