@@ -105,7 +105,9 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.CombineLogs, "combine-logs", false, "write the log to standard output, together with the startup information")
 	flags.BoolFunc("trial", "run as a test copy that takes no backups and contacts no external system, like trial = true", func(value string) error {
 		trial, err := strconv.ParseBool(value)
-		o.Trial = &trial
+		if o.Trial == nil || trial { // true takes precedence, as in the files
+			o.Trial = &trial
+		}
 		return err
 	})
 	flags.BoolVar(&o.Dev, "dev", false, "run in memory, unsealed, for development only")

@@ -35,9 +35,19 @@ func (c *Config) setTrial(f settings.Field) error {
 		return f.Errorf("must be true or false")
 	}
 
-	c.Trial = new(bool)
-	return settings.Boolean(c.Trial)(f)
+	var trial bool
+	if err := settings.Boolean(&trial)(f); err != nil {
+		return err
+	}
+
+	if !c.isTrial() { // a clone may inherit trial = false in a file that is read later
+		c.Trial = &trial
+	}
+	return nil
 }
+
+// TrialPath returns the directory of a trial's data, which may not exist.
+func (s Storage) TrialPath() string { return filepath.Join(s.Path, trialDirectory) }
 
 // applyTrialMode starts or stops a trial as configured, and returns the storage that the node must use.
 func applyTrialMode(c *Config, logger hclog.Logger) (Storage, error) {
@@ -60,7 +70,7 @@ func applyTrialMode(c *Config, logger hclog.Logger) (Storage, error) {
 
 // leaveTrial moves a trial's data aside. Only an explicit setting does that, or a forgotten flag would start a second production cluster.
 func leaveTrial(c *Config, logger hclog.Logger) error {
-	dir := filepath.Join(c.Storage.Path, trialDirectory)
+	dir := c.Storage.TrialPath()
 	if c.Storage.Type == "inmem" || !isDirectory(dir) {
 		return nil
 	}
@@ -85,7 +95,7 @@ func isDirectory(path string) bool {
 
 func openTrialStorage(c *Config, logger hclog.Logger) (Storage, error) {
 	storage := c.Storage
-	storage.Path = filepath.Join(storage.Path, trialDirectory)
+	storage.Path = storage.TrialPath()
 	if !isDirectory(storage.Path) {
 		if err := createTrialDirectory(c, storage.Path, logger); err != nil {
 			return storage, err
