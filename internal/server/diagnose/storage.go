@@ -38,7 +38,31 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	} else {
 		out = append(out, checkDisk(usage)...)
 	}
-	return append(out, checkMember(s, member.Files{Dir: dir})...)
+	return append(out, checkData(c, dir)...)
+}
+
+// checkData checks the data that the server would open: that in dir, or a trial's.
+func checkData(c *server.Config, dir string) []result {
+	const name = "Trial"
+	s := c.Storage
+	hasTrialData := isDirectory(s.TrialPath())
+
+	var mode result
+	switch {
+	case c.Trial != nil && *c.Trial:
+		mode = warning(name, "this server runs in trial mode, so it takes no backups").advise("Do not use it for production.")
+	case c.Trial == nil && hasTrialData: // not a failure, because the server may have the flag
+		mode = warning(name, "this node last ran in trial mode, so it starts only with the flag -trial or the setting trial").
+			advise("See docs/operations/backup.md#restore-a-test-copy.")
+	default:
+		return checkMember(s, member.Files{Dir: dir})
+	}
+
+	if hasTrialData {
+		dir = s.TrialPath()
+	}
+	s.NodeID = "" // a trial accepts any member's volume
+	return append([]result{mode}, checkMember(s, member.Files{Dir: dir})...)
 }
 
 // checkOwners finds data that the server's user cannot open, typically after one start as root.
