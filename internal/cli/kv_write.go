@@ -79,7 +79,7 @@ func versioned(data map[string]any, cas int) map[string]any {
 
 // printKVWritten prints the answer to a write: of version 2 what is known of the new version, of version 1 nothing.
 func printKVWritten(c *call, secret *api.Secret, path string) error {
-	if secret == nil || secret.WrapInfo != nil || c.options.field != "" {
+	if secret == nil || len(secret.Data) == 0 || secret.WrapInfo != nil || c.options.field != "" {
 		return printWritten(c, secret, path)
 	}
 	c.warnings(secret.Warnings)

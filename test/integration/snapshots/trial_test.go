@@ -221,7 +221,7 @@ func TestTrialOfAVolume(t *testing.T) {
 	for _, trial := range []nodeCLI{clone, member} {
 		trial.restart()
 		trial.ok("^old$", "read -field=a kv/app")
-		trial.ok("trial mode", "write kv/app a=drill")
+		trial.ok("(?s)Success.*trial mode", "kv put kv/app a=drill")
 		if peers := trial.ok("leader", "operator raft list-peers"); strings.Contains(peers, "follower") {
 			t.Errorf("the trial has production's members:\n%s", peers)
 		}
