@@ -13,7 +13,7 @@ import (
 )
 
 // ErrBlocked is the error of every connection in trial mode.
-var ErrBlocked = errors.New("this server is in trial mode, so it does not contact external systems or run plugins: send this request to the production cluster")
+var ErrBlocked = errors.New("this server is in trial mode, so it does not contact external systems, run plugins or revoke leases: if you expected production, check the server's address")
 
 var blocked atomic.Bool
 

@@ -43,7 +43,7 @@ func (s scheduleRoutes) unlessTrial(handler engine.Handler) engine.Handler {
 		return handler
 	}
 	return func(context.Context, *engine.Request) (*engine.Response, error) {
-		return nil, engine.Invalidf("this server is in trial mode, so it runs no snapshot schedule: send this request to the production cluster")
+		return nil, engine.Invalidf("this server is in trial mode, so it runs no snapshot schedule: if you expected production, check the server's address")
 	}
 }
 
