@@ -144,9 +144,14 @@ enable_unauthenticated_access = ["generate-root"]
 #
 #   {{ $exec }} operator generate-root -all-keys
 #
-# To try this kit while production runs, use another Kubernetes cluster, and a
-# chart no older than the images above. Add --set server.trial=true to the first
-# helm command. Skip the second: the operator cannot log in to a trial.
+# To try this kit while production runs, use another Kubernetes cluster. An old
+# chart would start a second production, so stop if this prints nothing:
+#
+#   helm show values ./dist/helm/vault | grep ' trial:'
+#
+# Do not use GitOps. Apply this file, and add --set server.trial=true to the first
+# helm install. Omit values that claim production's host names or IP addresses.
+# Skip the second helm install: the operator cannot log in to a trial.
 # "vault status" must say "trial". A trial only reads the bucket, and contacts
 # none of your databases. Log in, read a secret, and delete that cluster.
 apiVersion: v1
