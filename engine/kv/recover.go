@@ -85,6 +85,13 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	case has:
 		result.Outcome = engine.Updated
 	}
+
+	canUndelete := has && !current.destroyed && !current.readable(time.Now().UnixNano())
+	if canUndelete && !pinned && !from.Copy && current.created > oldVersion.created {
+		result.Warnings = append(result.Warnings, fmt.Sprintf(`The deleted version %d is newer than the snapshot's value. `+
+			`To use it instead, run "vault kv undelete" and "vault kv rollback".`, s.current))
+	}
+
 	// The next ordinary write removes the versions beyond max_versions.
 	v := s.addKeeping(c, data, min(uint64(s.history.len())+1, mostVersions))
 	tell(req, "data-write", req.Path, &s)

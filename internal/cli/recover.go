@@ -31,7 +31,8 @@ secret, the snapshot's value replaces the live value.
 
 -recursive works on a folder: it recovers each missing path from the newest snapshot that has it. That includes
 paths that were deleted on purpose, so try -dry-run first. Paths that have a live value do not change, unless you
-add -overwrite. Their values then come only from the newest snapshot that has anything to recover.`
+add -overwrite. Their values then come only from the newest snapshot that has anything to recover. If older
+snapshots have more policies, roles, or secrets of an earlier mount, the command lists them and exits with status 2.`
 
 type recoverOptions struct {
 	snapshotID, schedule, mount, from string

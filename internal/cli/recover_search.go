@@ -44,13 +44,13 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 		return err
 	}
 	for i, snapshot := range snapshots {
-		paths, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
+		plan, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
 		switch {
 		case err != nil:
 			return s.finishReport(err)
-		case len(paths) > 0 && o.recursive:
-			return s.finishReport(s.recoverOlder(ctx, snapshots[i+1:]))
-		case len(paths) > 0:
+		case len(plan.paths) > 0 && o.recursive:
+			return s.finishReport(s.recoverOlder(ctx, snapshots[i+1:], plan))
+		case len(plan.paths) > 0:
 			return nil
 		}
 	}
@@ -136,33 +136,33 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	return slices.Concat(merged, a, b)
 }
 
-// loadAndPlan loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use (if not nil) before unloading. A
+// loadAndPlan loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use before unloading. A
 // snapshot that cannot be checked stops the search: skipping it could recover an older value than the user expects.
-func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot) error) ([]string, error) {
+func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot, recoveryPlan) error) (recoveryPlan, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
-		return nil, answerf("Error loading %s, so the search stopped: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
+		return recoveryPlan{}, answerf("Error loading %s, so the search stopped: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
 	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
 	if err := s.options.checkServer(ctx, s.call, s.client); err != nil {
-		return nil, err
+		return recoveryPlan{}, err
 	}
-	paths, recovered, err := s.plan(ctx)
+	plan, err := s.plan(ctx)
 	switch {
 	case err != nil:
-		return nil, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
-	case recovered != "" && s.options.version == 0:
-		return nil, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
-			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id", printable(recovered))
-	case len(paths) > 0 && use != nil:
-		err = use(s, ctx, snapshot)
+		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
+	case plan.recovered != "" && s.options.version == 0:
+		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
+			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id", printable(plan.recovered))
+	case len(plan.paths) > 0:
+		err = use(s, ctx, snapshot, plan)
 	}
-	return paths, err
+	return plan, err
 }
 
 // recoverFrom requires snapshot to be loaded.
-func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot) error {
+func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot, _ recoveryPlan) error {
 	s.printChoice(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
 		return answerf("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
@@ -177,48 +177,55 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 }
 
 // recoverOlder recovers each path that the folder still lacks from the first of the snapshots that has it.
-func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot) error {
+// It only reports the paths that are not safe to recover unasked. first is the plan that was already carried out.
+func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot, first recoveryPlan) error {
 	s.options.overwrite = false // or every secret that ever changed would lose its last change
+	hasSecrets := slices.Contains([]string{"kv", "generic", "cubbyhole"}, mountType(ctx, s.client, s.target.path("data")))
+
+	recoverOrReport := func(s snapshotSearch, ctx context.Context, snapshot scheduledSnapshot, plan recoveryPlan) error {
+		var reason string
+		switch {
+		case !snapshot.Own:
+			reason = "the schedule " + snapshot.schedule + " cannot confirm that it wrote the snapshot"
+		case !hasSecrets:
+			reason = "it may grant access that was revoked on purpose"
+		case plan.earlierMount != "" && plan.earlierMount != first.earlierMount:
+			reason = "it belonged to an earlier mount at this path"
+		default:
+			return s.recoverFrom(ctx, snapshot, plan)
+		}
+
+		reason += ". To recover it, load " + printable(snapshot.URL) + " and pass -snapshot-id"
+		for _, path := range plan.paths {
+			s.report.add(s.call, recoveredPath{Path: path, Outcome: "failed", Error: reason, Snapshot: snapshot.URL})
+		}
+		return nil
+	}
 
 	for _, snapshot := range older {
-		var err error
-		if snapshot.Own {
-			_, err = s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
-		} else {
-			err = s.reportUnconfirmed(ctx, snapshot)
-		}
-		if err != nil {
+		if _, err := s.loadAndPlan(ctx, snapshot, recoverOrReport); err != nil {
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
 	}
 	return nil
 }
 
-// reportUnconfirmed lists the missing paths that a snapshot has. It does not recover them, because a copy of this cluster may have written it.
-func (s snapshotSearch) reportUnconfirmed(ctx context.Context, snapshot scheduledSnapshot) error {
-	paths, err := s.loadAndPlan(ctx, snapshot, nil)
-	if err != nil {
-		return err
-	}
-
-	reason := fmt.Sprintf("the schedule %s cannot confirm that it wrote %s: if that snapshot is the right one, load it and pass -snapshot-id",
-		snapshot.schedule, printable(snapshot.URL))
-	for _, path := range paths {
-		s.report.add(s.call, recoveredPath{Path: path, Outcome: "failed", Error: reason, Snapshot: snapshot.URL})
-	}
-	return nil
+// recoveryPlan is what a recovery from one snapshot would do.
+type recoveryPlan struct {
+	paths        []string // that it would write
+	recovered    string   // one of them whose live value an earlier recovery wrote, or ""
+	earlierMount string   // identifies the snapshot's mount, if the live mount has replaced it
 }
 
-// plan returns the paths that a recovery from the loaded snapshot would write. If an earlier recovery wrote the live value of one of them,
-// recovered is that path.
-func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered string, err error) {
+// plan does a dry run of the recovery from the loaded snapshot.
+func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error) {
 	dry := s.options
 	dry.dryRun = true
 	pairs := [][2]kvTarget{{s.source, s.target}}
 	if dry.recursive {
 		names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
 		if err != nil && !snapshotLacksPath(err) {
-			return nil, "", err
+			return plan, err
 		}
 		pairs = nil
 		for _, name := range names {
@@ -235,20 +242,21 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 		switch {
 		case snapshotLacksPath(err):
 		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report will show the rejection
-			paths = append(paths, path)
+			plan.paths = append(plan.paths, path)
 		case err != nil:
-			return nil, "", err
+			return plan, err
 		case secret.Data["outcome"] == "updated" && secret.Data["not_compared"] == true: // the newest snapshot may have the mistake too
-			return nil, "", fmt.Errorf("your token cannot read %s, so the server does not reveal which snapshot has a different value. "+
+			return plan, fmt.Errorf("your token cannot read %s, so the server does not reveal which snapshot has a different value. "+
 				"Grant read on that path, or load a snapshot and pass -snapshot-id", printable(path))
 		case secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated":
-			paths = append(paths, path)
+			plan.paths = append(plan.paths, path)
+			plan.earlierMount, _ = secret.Data["earlier_mount"].(string)
 			if secret.Data["already_recovered"] == true {
-				recovered = path
+				plan.recovered = path
 			}
 		}
 	}
-	return paths, recovered, nil
+	return plan, nil
 }
 
 // snapshotLacksPath reports whether err means that the snapshot has no such value, mount or namespace.

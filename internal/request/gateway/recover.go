@@ -151,8 +151,32 @@ func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, fro
 	recovered := false
 	from.Compared = func(live, _ []byte) { recovered = live != nil && marker != 0 && reads.newest == marker }
 	result, err := recovery.Recover(ctx, req, from)
+	if err != nil {
+		return nil, err
+	}
 	result.AlreadyRecovered = recovered
-	return &engine.Response{Data: result, Warnings: result.Warnings}, err
+
+	earlier, err := v.earlierMount(ctx)
+	return &engine.Response{Data: dryRunResult{result, earlier}, Warnings: result.Warnings}, err
+}
+
+type dryRunResult struct {
+	engine.Recovered
+	EarlierMount string `json:"earlier_mount,omitempty"`
+}
+
+// earlierMount returns an opaque ID of the mount that had the path of v's mount in the snapshot, or "" if they are the same.
+func (v snapshotVisit) earlierMount(ctx context.Context) (string, error) {
+	snapshot, err := v.slot.Open(v.req.Snapshot.ID)
+	if err != nil {
+		return "", err
+	}
+
+	prefix, err := v.snapshotPrefix(ctx, snapshot)
+	if err != nil || prefix == v.Mount.Prefix {
+		return "", err
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(prefix))), nil
 }
 
 type versionTracker struct {

@@ -155,6 +155,35 @@ func TestRecoverTakesEachPathFromItsNewestSnapshot(t *testing.T) {
 	}
 }
 
+func TestRecoverIsCautiousWithOlderSnapshots(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("secrets enable -path=team kv")
+	s.ok("kv put team/foreign v=1")
+	s.ok("kv put secret/a v=stale")
+	s.ok("write -f auth/token/roles/revoked")
+	s.ok(snapshot + "backup")
+
+	s.ok("secrets disable team")
+	s.ok("secrets enable -path=team kv")
+	s.ok("kv put team/own v=1")
+	s.ok("kv put secret/a v=new")
+	s.ok("kv delete secret/a")
+	s.ok("delete auth/token/roles/revoked")
+	s.ok("write -f auth/token/roles/own")
+	s.ok(snapshot + "backup")
+
+	s.ok("kv delete team/own")
+	s.exits(2, "recover -recursive team", `^created +team/own`, `^failed +team/foreign .*earlier mount`)
+	s.exits(2, "kv get team/foreign")
+
+	s.ok("delete auth/token/roles/own")
+	s.exits(2, "recover -recursive auth/token/roles", `^created +auth/token/roles/own`, `^failed +auth/token/roles/revoked .*on purpose`)
+	s.exits(2, "read auth/token/roles/revoked")
+
+	s.ok("recover -recursive secret", "deleted version 2 is newer")
+}
+
 func TestRepeatedRecoverKeepsTheRecoveredValue(t *testing.T) {
 	t.Parallel()
 	s := newScheduledServer(t)
