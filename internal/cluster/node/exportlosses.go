@@ -22,6 +22,7 @@ import (
 const (
 	schedulesAPIPath = "sys/storage/raft/snapshot-auto/config/"
 	auditAPIPath     = "sys/audit/"
+	autopilotAPIPath = "sys/storage/raft/autopilot/configuration"
 
 	noteKeepsOwn = "this cluster keeps its own setting, instead of the old cluster's"
 )
@@ -62,7 +63,7 @@ func omittedSettings(ctx context.Context, m *member.Member) ([]exportfile.Settin
 
 	for _, setting := range []struct{ key, apiPath string }{
 		{barrier.PolicyPath, "sys/rotate/config"},
-		{membership.AutopilotPath, "sys/storage/raft/autopilot/configuration"},
+		{membership.AutopilotPath, autopilotAPIPath},
 	} {
 		version, err := m.Store.Version(ctx, setting.key)
 		if err != nil {
@@ -76,16 +77,16 @@ func omittedSettings(ctx context.Context, m *member.Member) ([]exportfile.Settin
 }
 
 // reportOmitted reports the settings that an export left out. One that this cluster has its own version of is not a loss.
+// Audit devices and autopilot settings belong to the old machines, so they are notes, as in an import from Vault.
 func reportOmitted(ctx context.Context, m *member.Member, omitted []exportfile.Setting, report *takeover.Report) error {
-	if omitted == nil {
-		report.AddLoss("sys/", "an earlier release wrote this export, and did not list what it left out. "+
-			"Recreate any snapshot schedules with a bucket, on_change or retain_*, and any audit, autopilot or key rotation settings")
-		return nil
-	}
-
 	own, err := omittedSettings(ctx, m)
 	if err != nil {
 		return err
+	}
+
+	if omitted == nil {
+		reportUnlisted(own, report)
+		return nil
 	}
 
 	for _, setting := range omitted {
@@ -94,14 +95,29 @@ func reportOmitted(ctx context.Context, m *member.Member, omitted []exportfile.S
 			report.Note(setting.Path, noteKeepsOwn)
 		case strings.HasPrefix(setting.Path, schedulesAPIPath):
 			report.AddLoss(setting.Path, "not imported: an export omits schedules with a bucket, on_change or retain_*. "+
-				"To continue these backups, create the schedule on this cluster, with a new path_prefix")
+				"To continue these backups, create a schedule of that name on this cluster, with a new path_prefix")
 		case strings.HasPrefix(setting.Path, auditAPIPath):
-			report.Alert(setting.Path, "not imported: an export omits audit devices. Enable the device on this cluster with: vault audit enable")
+			report.Note(setting.Path, "not imported: an export omits audit devices. Enable the device on this cluster with: vault audit enable")
+		case setting.Path == autopilotAPIPath:
+			report.Note(setting.Path, "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config")
 		default:
 			report.AddLoss(setting.Path, "not imported: an export omits this setting. Write it again on this cluster")
 		}
 	}
 	return nil
+}
+
+// reportUnlisted reports an export that does not list what it omits. That is a loss unless this cluster has such a schedule already.
+func reportUnlisted(own []exportfile.Setting, report *takeover.Report) {
+	const text = "an earlier release wrote this export, and did not list what it left out. " +
+		"Recreate any snapshot schedules with a bucket, on_change or retain_*, and any audit, autopilot or key rotation settings"
+
+	isSchedule := func(s exportfile.Setting) bool { return strings.HasPrefix(s.Path, schedulesAPIPath) }
+	if slices.ContainsFunc(own, isSchedule) {
+		report.Note("sys/", text)
+		return
+	}
+	report.AddLoss("sys/", text+". If the old cluster had no such schedule, omit -fail-on-loss, or upgrade it and export again")
 }
 
 // admitSchedule reports whether an exported schedule may start in this cluster. If not, it adds the reason to report.

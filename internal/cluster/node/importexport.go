@@ -44,7 +44,7 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	}
 
 	if o.Namespace != "" {
-		o.Omitted = report.Lost
+		o.Omitted = report
 		report, err = session.ImportRecords(ctx, decryptedRecords(m, file), o)
 		return report, preventForwarding(err)
 	}

@@ -23,15 +23,6 @@ type oldDevice struct {
 // importAuditDevices imports the audit devices if [Options.InPlace] is set. Otherwise the devices' files and sockets are on other
 // machines, so it only reports the command that enables each device.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
-	own, err := r.Audit.Devices(ctx, r.Store)
-	if err != nil {
-		return err
-	}
-	report := r.report.Note
-	if own == nil { // requests would no longer be audited
-		report = r.report.AddLoss
-	}
-
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
 		if err != nil {
@@ -40,7 +31,7 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 		for _, d := range devices {
 			apiPath := ns.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
 			if !r.options.InPlace {
-				report(apiPath, "enable the audit device on this cluster: "+d.enableCommand())
+				r.report.Note(apiPath, "enable the audit device on this cluster: "+d.enableCommand())
 			} else if err := r.importAuditDevice(ctx, ns, w, d, apiPath); err != nil {
 				return err
 			}

@@ -21,7 +21,10 @@ type Records func(visit func(key string, value []byte) error) error
 // FromExport imports an export file into a running cluster. The destination namespace receives the export's root namespace.
 func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
 	return runAtomically(ctx, c, o, func(r *importRun) error {
-		r.report.Lost = append(r.report.Lost, o.Omitted...)
+		if o.Omitted != nil {
+			r.report.Lost = append(r.report.Lost, o.Omitted.Lost...)
+			r.report.Notes = append(r.report.Notes, o.Omitted.Notes...)
+		}
 
 		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{},
 			policyOptions: map[string]acl.StoredOptions{}}

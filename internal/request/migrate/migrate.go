@@ -44,8 +44,8 @@ type Options struct {
 	Namespace string
 	// InPlace means that this cluster replaces the old one on the same machines, so audit devices are imported too.
 	InPlace bool
-	// Omitted has the losses that the header of an export lists, in the order of a report.
-	Omitted []takeover.Loss
+	// Omitted has the losses and notes about the settings that an export left out. It may be nil.
+	Omitted *takeover.Report
 }
 
 type importRun struct {

@@ -322,9 +322,9 @@ func TestSettingsReadAsInVault(t *testing.T) {
 }
 
 // withAuditLog reopens s with an audit log, and returns the function that closes s and the log.
-func withAuditLog(t *testing.T, s *activetest.Server, declared ...audit.Spec) func() {
+func withAuditLog(t *testing.T, s *activetest.Server) func() {
 	t.Helper()
-	log, err := audit.Open(declared, audit.Options{Stdout: io.Discard})
+	log, err := audit.Open(nil, audit.Options{Stdout: io.Discard})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,8 +341,8 @@ func TestAuditDevices(t *testing.T) {
 	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := c.Import(t, s)
-		want := takeover.Loss{Path: "sys/audit/plain", Reason: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
-		if !slices.Contains(report.Lost, want) {
+		want := takeover.Note{Path: "sys/audit/plain", Text: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
+		if !slices.Contains(report.Notes, want) || strings.Contains(report.FormatLosses(100), "audit") {
 			t.Errorf("notes: %q, lost:\n%s", report.Notes, report.FormatLosses(100))
 		}
 		s.Fails(engine.Invalid, "no device", s.Root, engine.Update, "sys/audit-hash/plain", `{"input":"hello"}`)
@@ -368,12 +368,7 @@ func TestOrdinaryClustersLoseNothing(t *testing.T) {
 		c := vaultdata.Load(t, "ordinary-"+version)
 		for _, inPlace := range []bool{false, true} {
 			c.Run(t, func(t *testing.T, s *activetest.Server) {
-				var declared []audit.Spec
-				if !inPlace {
-					declared = []audit.Spec{{Path: "own", Type: "file", Options: map[string]string{"file_path": "discard"}}}
-				}
-				defer withAuditLog(t, s, declared...)()
-
+				defer withAuditLog(t, s)()
 				if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{FailOnLoss: true, InPlace: inPlace}); err != nil {
 					t.Errorf("Vault %s: %v", version, err)
 				}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"mime/multipart"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -108,6 +109,7 @@ func TestImportReportsWhatAnExportOmits(t *testing.T) {
 	old.write("imported")
 	old.configure(bucketSchedule(bucket.Access))
 	lost := []string{autoPath + "config/r2"}
+	notes := []string{"sys/audit/file", "sys/storage/raft/autopilot/configuration"}
 	for path, body := range map[string]string{
 		autoPath + "config/disk":                     `{"storage_type":"local","interval":"24h","path_prefix":"` + dir + `"}`,
 		"sys/audit/file":                             `{"type":"file","options":{"file_path":"discard"}}`,
@@ -116,7 +118,9 @@ func TestImportReportsWhatAnExportOmits(t *testing.T) {
 		"sys/storage/raft/autopilot/configuration":   `{"min_quorum":3}`,
 	} {
 		old.want(204, "", "POST", path, old.root, body)
-		lost = append(lost, path)
+		if !slices.Contains(notes, path) {
+			lost = append(lost, path)
+		}
 	}
 	old.want(200, "", "POST", autoPath+"run/disk", old.root, "")
 	old.want(204, "", "POST", "sys/config/cors", old.root, `{"allowed_origins":"https://example.com"}`)
@@ -138,12 +142,30 @@ func TestImportReportsWhatAnExportOmits(t *testing.T) {
 	other.want(200, "", "POST", "sys/namespaces/team", other.root, "")
 	wantRefused(other, export, "team", append(lost, "cors")...)
 
+	for _, namespace := range []string{"", "team"} {
+		into := fresh
+		if namespace != "" {
+			into = other
+		}
+
+		_, report := into.importExport(into.root, "true", export, "namespace="+namespace)
+		refusal := wantRefused(into, export, namespace)
+		for _, path := range notes {
+			if !strings.Contains(report, path) || strings.Contains(refusal, path) {
+				t.Errorf("want a note about %s: %s", path, report)
+			}
+		}
+	}
+
 	earlier := regexp.MustCompile(`,"omitted":\[.*?\]|,"sha256":"\w+"`).ReplaceAll(export, nil)
 	wantRefused(fresh, earlier, "", "an earlier release")
 
 	fresh.configure(bucketSchedule(bucket.Access, "path_prefix", "new"))
 	if text := wantRefused(fresh, export, "", "config/disk"); strings.Contains(text, "config/r2") {
 		t.Errorf("a recreated schedule is reported as lost: %s", text)
+	}
+	if text := wantRefused(fresh, earlier, "", "config/disk"); strings.Contains(text, "an earlier release") {
+		t.Errorf("a recreated schedule does not satisfy fail_on_loss: %s", text)
 	}
 
 	if code, text := fresh.importExport(fresh.root, "false", earlier); code != 200 {
