@@ -4,12 +4,10 @@ package lifecycle
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +57,7 @@ func actions() []action {
 		{"generate a root token", 1, generateRoot, func(o *owner) bool { return o.keys.shares != nil }},
 		{"migrate the seal", 3, migrateSeal, func(o *owner) bool { return !o.keys.multiseal }},
 		{"edit a schedule", 2, editSchedule, hasBackup},
+		{drillAction, 12, runRandomDrill, canDrill},
 	}
 }
 
@@ -294,8 +293,7 @@ func loseMostDisks(o *owner, survivor *machine) {
 
 // recoverQuorum follows docs/operations/nodes.md on a survivor that is off.
 func recoverQuorum(o *owner, survivor *machine) {
-	peers, _ := json.Marshal([]object{{"id": survivor.name, "address": survivor.clusterAddr(), "non_voter": false}})
-	o.site.must(os.WriteFile(filepath.Join(survivor.data(), "raft", "peers.json"), peers, 0o600))
+	survivor.writePeersFile()
 	o.startAll()
 }
 
@@ -397,6 +395,7 @@ func restoreCluster(o *owner, s *schedule) (refused bool) {
 	restored := readContents(o, o.nodes[0])
 	checkPromise(o, s, restored)
 	o.restores++
+	o.copiedAt = len(o.history)
 	o.history = append(o.history, restored)
 	o.startAll()
 	o.settle()

@@ -178,7 +178,13 @@ func readStatus(o *owner, s *schedule) error {
 	if st.Behind > 0 || st.URL == "" {
 		return fmt.Errorf("changes are waiting: %+v", st)
 	}
-	s.promised, s.lastName = len(o.history)-1, path.Base(st.URL)
+	s.lastName = path.Base(st.URL)
+
+	// A restore prefers the original's newer snapshot to an unchanged copy. If the status warns of that, the earlier promise applies.
+	last := len(o.history) - 1
+	if isUnchangedCopy := o.copiedAt == last; !isUnchangedCopy || !st.advisesResume() {
+		s.promised = last
+	}
 	return nil
 }
 
@@ -282,8 +288,8 @@ func editSchedule(o *owner, c *choice) {
 	s.retain = lowest // a restore may bring it back
 }
 
-func restoreBlock(server *s3test.Server, url string) string {
-	return fmt.Sprintf("restore \"aws-s3\" {\n  url = %q\n  endpoint = %q\n}\n", url, server.Endpoint)
+func restoreBlock(access s3test.Access, url string) string {
+	return fmt.Sprintf("restore \"aws-s3\" {\n  url = %q\n  endpoint = %q\n}\n", url, access.Endpoint)
 }
 
 // ambiguous matches the refusal to choose between clusters, or between copies of one.
@@ -343,7 +349,7 @@ func restoreByBlock(o *owner, nodes []*machine, server *s3test.Server, url strin
 		m.powerOff()
 	}
 	for _, m := range nodes {
-		m.configure(nodes, o.blocks()+restoreBlock(server, url))
+		m.configure(nodes, o.blocks()+restoreBlock(m.access(server), url))
 		m.start()
 	}
 	o.site.await("invariant 1: the restore block must restore "+url, func() error {

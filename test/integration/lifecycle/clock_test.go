@@ -21,7 +21,12 @@ const (
 )
 
 // skewedFiles match the code that dates, schedules, selects and deletes snapshots.
-var skewedFiles = []string{"internal/storage/schedule/*.go", "internal/storage/offsite/*.go", "internal/cluster/node/snapshot*.go"}
+var skewedFiles = []string{
+	"internal/storage/schedule/*.go",
+	"internal/storage/offsite/*.go",
+	"internal/cluster/node/snapshot*.go",
+	"internal/cluster/node/schedulehost.go",
+}
 
 const skewSource = `package %s
 

@@ -4,6 +4,7 @@ package lifecycle
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -115,6 +116,8 @@ type machine struct {
 	port, clusterPort int
 	skew              time.Duration
 	isolated          bool // reaches neither the bucket nor the backup directory
+	trial             bool
+	endpoint          string // of the bucket, if the machine has its own
 	process           *cluster.Process
 }
 
@@ -135,6 +138,10 @@ func (m *machine) log() string         { return m.dir + ".log" }
 
 // configure writes the configuration. All nodes list the same peers in the same order, as the Helm chart does.
 func (m *machine) configure(peers []*machine, blocks string) {
+	if m.trial {
+		blocks += "trial = true\n"
+	}
+
 	var raft string
 	if len(peers) > 1 {
 		raft = "  performance_multiplier = 3\n" // with less, a busy machine causes elections
@@ -157,6 +164,19 @@ storage "raft" {
 %s`, m.addr(), m.clusterAddr(), m.port, m.data(), m.name, raft, blocks), 0o600))
 }
 
+// writePeersFile makes the machine the only member at its next start.
+func (m *machine) writePeersFile() {
+	peers, _ := json.Marshal([]object{{"id": m.name, "address": m.clusterAddr(), "non_voter": false}})
+	m.site.must(os.WriteFile(filepath.Join(m.data(), "raft", "peers.json"), peers, 0o600))
+}
+
+// access returns how the machine reaches a bucket.
+func (m *machine) access(server *s3test.Server) s3test.Access {
+	access := server.Access
+	access.Endpoint = cmp.Or(m.endpoint, access.Endpoint)
+	return access
+}
+
 // start returns when the server responds.
 func (m *machine) start() {
 	m.launch()
@@ -168,7 +188,7 @@ func (m *machine) launch() {
 	if cmd.Dir = m.site.dir; m.isolated {
 		cmd.Dir, bucket = m.dir, m.site.spare
 	}
-	cmd.Env = append(append(cluster.CleanEnv(), bucket.Environ()...), "HOME="+m.dir, skewVariable+"="+m.skew.String())
+	cmd.Env = append(append(cluster.CleanEnv(), m.access(bucket).Environ()...), "HOME="+m.dir, skewVariable+"="+m.skew.String())
 	var err error
 	m.process, err = m.site.processes.Start(cmd, m.log())
 	m.site.must(err)
@@ -198,7 +218,7 @@ func (m *machine) replaceDisk() string {
 type sealStatus struct {
 	Initialized, Sealed bool
 	ClusterID           string `json:"cluster_id"`
-	Migration           bool
+	Migration, Trial    bool
 	Warnings            []string
 }
 

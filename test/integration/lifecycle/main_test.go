@@ -20,6 +20,13 @@
 //  6. All serving nodes return the same data. A node with a reverted volume is checked from its first response.
 //  7. No acknowledged write is lost, unless the owner goes back to before it. A client writes during half of the actions.
 //
+// With a drill, which is a cloned volume or a restored snapshot that runs beside production:
+//
+//  8. A trial writes no backup, and changes neither production's members nor its data.
+//  9. No drill deletes production's newest snapshot.
+//  10. A copy in which nobody changed anything does not block a restore. runDrill has the two exceptions.
+//  11. The advice of sys/doctor makes its backup check ok. A restore then has production's data.
+//
 // The data has secrets, tokens, a transit key, a CA, a lease and a namespace.
 // An action may be refused, if the refusal changes nothing and its advice works.
 //

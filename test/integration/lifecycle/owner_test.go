@@ -57,6 +57,7 @@ type owner struct {
 	lost      *lostNode // may get power again
 
 	installation int             // number of times that all disks were replaced or reverted
+	copiedAt     int             // index in history of the contents that the last restored or reverted disks began with
 	retired      map[string]bool // writers whose cluster was stopped or restored
 
 	client        client
@@ -171,7 +172,7 @@ func (o *owner) blocks() string {
 func (o *owner) configure() {
 	blocks := o.blocks()
 	if o.setup.RestoreBlock {
-		blocks += restoreBlock(o.site.bucket, o.site.bucket.URL(bucketPrefix))
+		blocks += restoreBlock(o.site.bucket.Access, o.site.bucket.URL(bucketPrefix))
 	}
 	for _, m := range o.nodes {
 		m.configure(o.nodes, blocks)

@@ -115,6 +115,16 @@ func fixedPlans() map[string]plan {
 			},
 			Finish: checkSameData,
 		},
+		"drills": {
+			Setup: setup{Nodes: 2, Seals: "static", Schedules: []string{bucket}},
+			Steps: []step{
+				{drillAction, 16, quiet}, // a trial of a clone, with changes
+				{drillAction, 24, quiet}, // an unchanged fresh clone, which uploads before and after production
+				{drillAction, 27, quiet}, // an unchanged restore, likewise
+				{drillAction, 12, quiet}, // a fresh clone with changes
+			},
+			Finish: checkSameData,
+		},
 		"bad disks": {
 			Setup: setup{Nodes: 3, Seals: "static"},
 			Steps: []step{

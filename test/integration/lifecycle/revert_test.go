@@ -149,6 +149,7 @@ func startReverted(o *owner, moments []moment) (winner moment) {
 			o.t.Fatalf("invariant 7: %s has %+v, which is not the newest moment of any majority", o.active, got)
 		}
 		winner = moments[i]
+		o.copiedAt = len(o.history)
 		o.history = append(o.history, got)
 	})
 	return winner

@@ -1,0 +1,301 @@
+//go:build integration
+
+package lifecycle
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/doctor"
+)
+
+const drillAction = "run a drill"
+
+// drillSource is where a drill gets its data.
+type drillSource string
+
+const (
+	freshClone   drillSource = "fresh clone"
+	staleClone   drillSource = "stale clone" // production has backed up a change since
+	pendingClone drillSource = "clone with a change that awaits its backup"
+	restoredCopy drillSource = "restore from the bucket"
+)
+
+// drill is a copy of the cluster that runs beside production for one action. It can reach the backups and production's nodes.
+type drill struct {
+	Source   drillSource
+	Trial    bool
+	Changes  bool // the owner changes the copy's secret
+	Overlaps bool // production backs up a change while the copy runs
+	Restarts bool // production restarts after the drill
+	Adopts   bool // the owner takes the copy's data, if the report offers that
+}
+
+func runRandomDrill(o *owner, c *choice) {
+	runDrill(o, drill{
+		Source:   []drillSource{freshClone, staleClone, pendingClone, restoredCopy}[c.of(4)],
+		Trial:    c.of(3) == 1,
+		Changes:  c.flip(),
+		Overlaps: c.flip(),
+		Restarts: c.of(3) == 1,
+		Adopts:   c.of(3) == 1,
+	}, o.pickNode(c))
+}
+
+// canDrill is false if a restore must refuse anyway, which would hide what a drill does.
+func canDrill(o *owner) bool {
+	return !slices.ContainsFunc(o.schedules, (*schedule).hasSeveralClusters)
+}
+
+// runDrill checks invariants 8 to 11. A clone is a copy of the volume of original.
+func runDrill(o *owner, d drill, original *machine) {
+	o.logf("    %+v", d)
+	prepareDrill(o)
+
+	m, has := startDrill(o, d, original)
+	mayBlock := d.Changes || d.Source == pendingClone
+	if mayBlock && !d.Trial {
+		recordFork(o)
+	}
+	versions := exerciseDrill(o, d, m, has)
+
+	if d.Overlaps {
+		startClient(o)
+		writeSecret(o, o.current())
+		backUpAll(o)
+		versions = append(versions, exerciseDrill(o, d, m, versions[len(versions)-1])...)
+	}
+	m.stop() // a clean shutdown may take a snapshot
+	checkNewestKept(o)
+
+	if d.Trial || !mayBlock {
+		for _, s := range o.schedules {
+			checkRestore(o, s) // production need not have noticed the copy yet
+		}
+	}
+	if d.Restarts {
+		if d.Source == freshClone && !d.Trial {
+			recordFork(o) // production can no longer tell the clone's uploads from those of its own future, before a revert
+		}
+		o.restart(o.standbysFirst()...)
+	}
+
+	if !d.Adopts {
+		versions = nil
+	}
+	followBackupAdvice(o, versions)
+	findSchedule(o, bucket).forked = false // the report is ok, so checkInvariants must be able to restore production's data
+
+	// The report rehearses only buckets. It learns of a copy in the directory from the next snapshot there.
+	if s := findSchedule(o, directory); s != nil && s.forked {
+		checkRestore(o, findSchedule(o, bucket))
+		backUp(o, s)
+		followBackupAdvice(o, nil)
+		s.forked = false
+	}
+}
+
+// prepareDrill leaves production with a backup in the bucket, no waiting changes and no fork.
+func prepareDrill(o *owner) {
+	stopTestCopy(o)
+	backUpTo(bucket)(o, nil)
+
+	for _, s := range o.schedules {
+		if s.forked {
+			resume(o, s)
+		}
+	}
+	backUpAll(o)
+}
+
+// startDrill returns an unsealed copy, and the contents that it must have.
+func startDrill(o *owner, d drill, original *machine) (*machine, contents) {
+	m := o.site.newMachine("drill")
+	if d.Trial {
+		m.trial = true
+		m.endpoint = forbidBucketWrites(o.site)
+	}
+
+	if d.Source == restoredCopy {
+		restoreNewest(o, findSchedule(o, bucket), []*machine{m}, o.setup.RestoreBlock)
+		return m, o.current()
+	}
+
+	if d.Source == pendingClone {
+		writeSecret(o, o.current())
+	}
+	o.logf("    clone %s to %s (active: %t)", original, m, original == o.active)
+	checkSameData(o) // the original has now caught up
+	m.name = original.name
+	m.revertVolume(original.copyVolume())
+	has := o.current()
+
+	if d.Source == staleClone {
+		writeSecret(o, o.current())
+		backUpAll(o)
+	}
+
+	// A trial keeps production's members and retry_join blocks. The owner must separate any other clone from them.
+	peers := o.nodes
+	if !d.Trial && len(o.nodes) > 1 {
+		peers = nil
+		m.writePeersFile()
+	}
+	m.configure(peers, o.keys.blocks())
+	m.start()
+	o.site.await("unseal the clone", func() error { return m.unseal(o.keys.manualShares()) })
+	return m, has
+}
+
+// forbidBucketWrites returns another endpoint of the bucket. Any request but a read fails the test.
+func forbidBucketWrites(s *site) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet && r.Method != http.MethodHead {
+			s.t.Errorf("invariant 8: a trial sent %s %s to the bucket", r.Method, r.URL)
+		}
+		s.bucket.ServeHTTP(w, r)
+	}))
+	s.releases = append(s.releases, server.Close)
+	return server.URL
+}
+
+// exerciseDrill reads the copy, and may change it. It returns the contents that the copy has had, the current ones last.
+func exerciseDrill(o *owner, d drill, m *machine, has contents) []contents {
+	if got := readContents(o, m); got != has {
+		o.t.Fatalf("the drill has %+v, want %+v", got, has)
+	}
+	if st, err := m.status(); err != nil || st.Trial != d.Trial {
+		o.t.Fatalf("the drill's status must have trial=%t: %+v, %v", d.Trial, st, err)
+	}
+
+	versions := []contents{has}
+	if d.Changes {
+		versions = append(versions, changeDrill(o, m, has))
+	}
+	for _, s := range o.schedules {
+		backUpDrill(o, m, s)
+	}
+	checkNewestKept(o)
+
+	o.settle() // fails if the copy has taken a member's place
+	checkSameData(o)
+	return versions
+}
+
+func changeDrill(o *owner, m *machine, c contents) contents {
+	written := o.writtenBefore[c.Secret]
+	c.Secret = o.next()
+	o.writtenBefore[c.Secret] = written
+
+	o.site.await("write to the drill", func() error {
+		return m.call(o.token, "PUT", "secret/canary", object{"value": c.Secret}, nil)
+	})
+	return c
+}
+
+// backUpDrill asks for enough snapshots to displace all older ones. A trial must refuse, and another copy may be paused.
+func backUpDrill(o *owner, m *machine, s *schedule) {
+	for range s.params["retain"].(int) + 1 {
+		o.site.await("back up the drill to the "+s.name, func() error {
+			err := m.call(o.token, "PUT", schedulesPath+"run/"+s.name, nil, nil)
+			if m.trial && !mentions(err, "trial") {
+				o.t.Fatalf("invariant 8: a trial must refuse to back up to the %s, and say why: %v", s.name, err)
+			}
+			if m.trial || mentions(err, "paused") {
+				return nil
+			}
+			return err
+		})
+	}
+}
+
+// checkNewestKept checks invariant 9. Production itself may have replaced the snapshot that its status last reported.
+func checkNewestKept(o *owner) {
+	for _, s := range o.schedules {
+		if _, exists := s.snapshots()[s.lastName]; exists {
+			continue
+		}
+		if newest := path.Base(productionStatus(o, s).URL); newest == s.lastName {
+			o.t.Fatalf("invariant 9: the drill deleted %s, production's newest snapshot in the %s", newest, s.name)
+		}
+	}
+}
+
+// followBackupAdvice runs each command that the report advises once, until the backup check is ok.
+// If adoptable lists the copy's contents, the owner accepts the first offer to restore its snapshot.
+func followBackupAdvice(o *owner, adoptable []contents) {
+	followed := map[string]bool{}
+	o.site.await("invariant 11: the report's advice must repair the backups", func() error {
+		check := readCheck(o, doctor.Backup)
+		if check.Status == doctor.OK {
+			return nil
+		}
+		for _, s := range o.schedules {
+			if !s.forked && len(advisedCommands(check, "resume/"+s.name)) > 0 {
+				o.t.Fatalf("invariant 10: the report advises to resume after a harmless drill: %+v", check.Findings)
+			}
+		}
+
+		if restores := advisedCommands(check, "snapshot restore "); len(restores) > 0 && adoptable != nil {
+			adoptDrill(o, restores[0], adoptable)
+			adoptable = nil
+			clear(followed)
+			return errors.New("the report predates the restore")
+		}
+
+		for _, command := range slices.Concat(advisedCommands(check, "resume/"), advisedCommands(check, "snapshot backup ")) {
+			if !followed[command] {
+				runAdvice(o, command)
+				followed[command] = true
+			}
+		}
+		return fmt.Errorf("%+v", check.Findings)
+	})
+}
+
+// commandPattern also matches an alternative that a fix offers in a comment.
+var commandPattern = regexp.MustCompile(`vault (write|operator) [^#\n]*`)
+
+// advisedCommands returns the commands in the check's fixes that contain text, without their comments.
+func advisedCommands(check doctor.Check, text string) (commands []string) {
+	for _, f := range check.Findings {
+		for _, command := range commandPattern.FindAllString(f.Fix, -1) {
+			if strings.Contains(command, text) {
+				commands = append(commands, strings.TrimSpace(command))
+			}
+		}
+	}
+	return commands
+}
+
+func runAdvice(o *owner, command string) {
+	o.logf("    follow the advice: %s", command)
+	args := strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]
+
+	o.site.await("invariant 11: the advised command must work", func() error {
+		o.settle()
+		_, err := o.site.cli(o.token, slices.Insert(slices.Clone(args), len(args)-1, "-address="+o.active.addr())...)
+		return err
+	})
+}
+
+// adoptDrill rolls production back to a snapshot of the copy.
+func adoptDrill(o *owner, command string, versions []contents) {
+	runAdvice(o, strings.Replace(command, "/proc/self/cwd", o.site.dir, 1)) // see newSchedule
+	retireWriters(o, production)
+	o.restores++
+	o.client.forgetWrites()
+	o.settle()
+
+	got := readContents(o, o.active)
+	if !slices.Contains(versions, got) {
+		o.t.Fatalf("invariant 11: the advised restore has %+v, but the drill had %+v", got, versions)
+	}
+	o.history = append(o.history, got)
+}
