@@ -28,6 +28,29 @@ func fixedPlans() map[string]plan {
 			},
 			Finish: trustReport,
 		},
+		// The generator of b1d21557 produced this from seed 1798709295. That release took the cluster's own past for a rival.
+		"rollback after two restores": {
+			Setup: setup{Nodes: 1, Seals: "static+shamir", RestoreBlock: true, OnChange: true},
+			Steps: []step{
+				{"revoke", 144289, quiet},
+				{"back up to a bucket", 24398, quiet},
+				{"rotate", 207036, quiet},
+				{"lose all disks", 234303, quiet},
+				{"remove a seal", 48845, quiet},
+				{"lose all disks", 59208, quiet},
+				{"back up to a directory", 242869, quiet},
+				{"back up to a bucket", 178879, quiet},
+				{"write", 11416, quiet},
+				{"revoke", 275632, quiet},
+				{"back up to a bucket", 77471, quiet},
+				{"roll back", 204822, quiet},
+				{"revoke", 73394, quiet},
+				{"remove a seal", 227337, quiet},
+				{"roll back", 43859, quiet},
+				{"cut the power", 18232, quiet},
+			},
+			Finish: trustReport,
+		},
 		"lost node returns": {
 			Setup: setup{Nodes: 1, Seals: "static", RestoreBlock: true, OnChange: true},
 			Steps: []step{
