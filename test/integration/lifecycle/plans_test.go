@@ -135,13 +135,13 @@ func fixedPlans() map[string]plan {
 				{"revert one volume", 0, busy},    // a crash-consistent copy of the active node
 				{"revert all volumes", 7, busy},   // the older majority first, after elections, with a longer log
 				{"revert all volumes", 64, quiet}, // all start together
+				{drillAction, 16, quiet},          // a trial of a clone, with changes
 			},
 			Finish: checkSameData,
 		},
 		"drills": {
-			Setup: setup{Nodes: 2, Seals: "static", Schedules: []string{bucket}},
+			Setup: setup{Nodes: 1, Seals: "static", Schedules: []string{bucket}},
 			Steps: []step{
-				{drillAction, 16, quiet}, // a trial of a clone, with changes
 				{drillAction, 24, quiet}, // an unchanged fresh clone, which uploads before and after production
 				{drillAction, 27, quiet}, // an unchanged restore, likewise
 				{drillAction, 12, quiet}, // a fresh clone with changes
