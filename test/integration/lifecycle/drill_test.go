@@ -290,6 +290,7 @@ func adoptDrill(o *owner, command string, versions []contents) {
 	runAdvice(o, strings.Replace(command, "/proc/self/cwd", o.site.dir, 1)) // see newSchedule
 	retireWriters(o, production)
 	o.restores++
+	o.installation++ // a rollback to before this makes the copy a rival again
 	o.client.forgetWrites()
 	o.settle()
 
