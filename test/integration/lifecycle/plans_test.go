@@ -142,9 +142,9 @@ func fixedPlans() map[string]plan {
 		"drills": {
 			Setup: setup{Nodes: 1, Seals: "static", Schedules: []string{bucket}},
 			Steps: []step{
+				{drillAction, 12, quiet}, // a fresh clone with changes
 				{drillAction, 24, quiet}, // an unchanged fresh clone, which uploads before and after production
 				{drillAction, 27, quiet}, // an unchanged restore, likewise
-				{drillAction, 12, quiet}, // a fresh clone with changes
 			},
 			Finish: checkSameData,
 		},
