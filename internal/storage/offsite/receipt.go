@@ -38,6 +38,8 @@ type Receipt struct {
 	// Unchanged means that the writer is a copy, and still has the revision with which it began.
 	Unchanged bool     `json:"unchanged,omitempty"`
 	Cloned    []string `json:"cloned,omitempty"` // see [Writer.Cloned]
+	// Terms has the index of the schedule's last earlier upload in each recent Raft term. Retention may have deleted those.
+	Terms map[uint64]uint64 `json:"terms,omitempty"`
 }
 
 // Receipt reads the receipt of s. The error matches [bucket.ErrNotFound] if there is none, and [ErrDamaged] if it is invalid.

@@ -146,7 +146,7 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 		choice := matching[s.Installation()][0].URL
 		// A cluster without an origin need not be the original: it may have restored a snapshot from before the first schedule.
 		if r := s.Receipt; r != nil && r.Origin != nil {
-			choice += " (from the cluster restored at " + r.Origin.Restored.UTC().Format(time.RFC3339) + ")"
+			choice += " (from the cluster that was restored, or noticed a copy, at " + r.Origin.Restored.UTC().Format(time.RFC3339) + ")"
 		}
 		choices = append(choices, choice)
 	}

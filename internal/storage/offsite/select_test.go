@@ -179,7 +179,7 @@ func TestSelectRefusesConcurrentInstallations(t *testing.T) {
 	first := f.add(original(), 1, 10)
 	drill := f.add(restored("drill", first, 2), 3, 11)
 	second := f.add(original(), 4, 20)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" or "+drill.URL+" (from the cluster restored at 2026-03-01T02:00:00Z)")
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" or "+drill.URL+" (from the cluster that was restored, or noticed a copy, at 2026-03-01T02:00:00Z)")
 	f.wantRefused(offsite.Query{At: hour(3)}, offsite.ErrAmbiguous)
 	f.wantSelected(offsite.Query{At: hour(2)}, first)
 	later := f.add(original(), 3+7*24, 40)

@@ -28,6 +28,7 @@ type Upload struct {
 	ClusterName, ServerVersion string // for the receipt; optional
 	Revision                   string // see [Receipt]
 	Unchanged                  bool
+	Terms                      map[uint64]uint64
 
 	// Check receives the snapshot as it is read back. An error fails the upload. It may be nil.
 	Check func(io.Reader) error
@@ -58,7 +59,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		ClusterID: s.ClusterID, ClusterName: u.ClusterName, ServerVersion: u.ServerVersion,
 		Writer: s.WriterID, Schedule: u.Writer.Schedule, Origin: u.Writer.Origin,
 		Term: u.Term, Supersedes: u.Writer.Supersedes, Copy: u.Writer.Copy,
-		Revision: u.Revision, Unchanged: u.Unchanged, Cloned: u.Writer.Cloned,
+		Revision: u.Revision, Unchanged: u.Unchanged, Cloned: u.Writer.Cloned, Terms: u.Terms,
 	}
 	if d, ok := c.store.(directory); ok {
 		d.removeTemporary(u.Writer)

@@ -21,11 +21,10 @@ type Self struct {
 	// Seen is the original's last index when this copy first listed the snapshots.
 	Seen uint64
 
-	// Unrecorded has the snapshots with this installation's ID that the cluster did not upload, newest first. Receipts are optional.
+	// Unrecorded has the snapshots with this installation's ID that the cluster did not upload. Receipts are optional.
 	Unrecorded []Snapshot
-	// LastTerm and LastRevision are those of the schedule's last upload.
-	LastTerm     uint64
-	LastRevision string
+	// LastTerm and LastIndex are those of the schedule's last upload.
+	LastTerm, LastIndex uint64
 	// Uploaded means that the schedule has stored a snapshot since this node became active.
 	Uploaded bool
 }
@@ -56,8 +55,6 @@ type Verdict struct {
 	RunningOriginal *Snapshot
 	// Fork is set if there are unrecorded snapshots.
 	Fork Fork
-	// RedundantUpTo is the index up to which the new installation of a Fork may supersede unrecorded snapshots.
-	RedundantUpTo uint64
 	// UnchangedClone means that the original has already declared this cluster's revision obsolete.
 	UnchangedClone bool
 	// ObsoleteUpTo is the highest index of this installation that another one supersedes.
@@ -68,7 +65,7 @@ type Verdict struct {
 
 // Judge decides which snapshots a restore may choose, and what the cluster self must do.
 func (l Lineage) Judge(self Self) Verdict {
-	v := Verdict{Contenders: l.contenders(), Fork: self.fork(), RedundantUpTo: self.redundantUpTo(), LastIndexes: map[string]uint64{}}
+	v := Verdict{Contenders: l.contenders(), Fork: self.fork(), LastIndexes: map[string]uint64{}}
 
 	own := self.nextSnapshot()
 	for _, s := range v.Contenders {
@@ -229,8 +226,10 @@ func (s Self) fork() Fork {
 	}
 
 	otherKeptItsTerm := slices.ContainsFunc(s.Unrecorded, func(other Snapshot) bool {
-		term := other.receipt().Term
-		return term != 0 && term <= s.LastTerm
+		r := other.receipt()
+		isOfThatTerm := r.Term != 0 && r.Term <= s.LastTerm
+		continuedThatTerm := s.Writer.Owns(other) && r.Terms[s.LastTerm] > s.LastIndex
+		return isOfThatTerm || continuedThatTerm
 	})
 	switch {
 	case s.Uploaded && !otherKeptItsTerm:
@@ -239,13 +238,4 @@ func (s Self) fork() Fork {
 		return ForkCopy
 	}
 	return ForkUnknown
-}
-
-// redundantUpTo returns the index of the newest unrecorded snapshot if it only repeats this cluster's last upload, or 0.
-// A proven copy never supersedes its original.
-func (s Self) redundantUpTo() uint64 {
-	if s.fork() != ForkUnknown || s.LastRevision == "" || s.Unrecorded[0].receipt().Revision != s.LastRevision {
-		return 0
-	}
-	return s.Unrecorded[0].Index
 }

@@ -111,7 +111,6 @@ func duties(v Verdict) string {
 		{v.Fork == ForkOriginal, "fork as the original"},
 		{v.Fork == ForkCopy, "fork as a copy"},
 		{v.Fork == ForkUnknown, "fork"},
-		{v.RedundantUpTo > 0, fmt.Sprint("supersede ", v.RedundantUpTo)},
 		{v.UnchangedClone, "unchanged clone"},
 		{v.ObsoleteUpTo > 0, fmt.Sprint("obsolete up to ", v.ObsoleteUpTo)},
 	} {
@@ -133,8 +132,8 @@ func TestWhatAClusterMustDo(t *testing.T) {
 	idle := last("prod", 20, 3, Receipt{Term: 2, Revision: "prod-a"})
 
 	// forked did not upload idle.
-	forked := func(lastTerm uint64, lastRevision string, uploaded bool) Self {
-		return Self{Writer: production.Writer, Unrecorded: []Snapshot{idle.Snapshot}, LastTerm: lastTerm, LastRevision: lastRevision, Uploaded: uploaded}
+	forked := func(lastTerm uint64, uploaded bool) Self {
+		return Self{Writer: production.Writer, Unrecorded: []Snapshot{idle.Snapshot}, LastTerm: lastTerm, Uploaded: uploaded}
 	}
 
 	for name, test := range map[string]struct {
@@ -154,11 +153,10 @@ func TestWhatAClusterMustDo(t *testing.T) {
 		"the original is itself a copy": {restored, Lineage{own, last("prod", 21, 3, Receipt{Term: 2, Copy: true})}, "rival, behind"},
 		"a resumed copy never pauses":   {resumed, Lineage{own, last("prod", 21, 3, Receipt{Term: 2})}, "rival"},
 
-		"a clone has uploaded":       {forked(1, "prod-a", true), Lineage{idle}, "fork as the original"},
-		"the other never stopped":    {forked(2, "prod-a", false), Lineage{idle}, "fork as a copy"},
-		"both have restarted":        {forked(1, "prod-0", false), Lineage{idle}, "fork"},
-		"and the other is unchanged": {forked(1, "prod-a", false), Lineage{idle}, "fork, supersede 20"},
-		"both uploaded at one time":  {forked(2, "prod-0", true), Lineage{idle}, "fork"},
+		"a clone has uploaded":      {forked(1, true), Lineage{idle}, "fork as the original"},
+		"the other never stopped":   {forked(2, false), Lineage{idle}, "fork as a copy"},
+		"both have restarted":       {forked(1, false), Lineage{idle}, "fork"},
+		"both uploaded at one time": {forked(2, true), Lineage{idle}, "fork"},
 		"the original has noticed": {
 			production,
 			Lineage{idle, last("next", 15, 4, Receipt{Supersedes: from10, Cloned: []string{"prod-a"}})},

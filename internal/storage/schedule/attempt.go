@@ -192,6 +192,7 @@ func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, s
 		ServerVersion: meta.ServerVersion,
 		Revision:      a.self.Revision,
 		Unchanged:     a.isUnchanged(),
+		Terms:         a.uploads.lastIndexes(),
 	}
 	return upload, hex.EncodeToString(hash.Sum(nil)), nil
 }

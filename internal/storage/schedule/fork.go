@@ -33,7 +33,7 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 }
 
 // fork starts a new installation, so that retention spares all snapshots of the old one.
-// It supersedes only those whose data it has.
+// It supersedes only those from before the unrecorded snapshots.
 func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 	w, _, err := ensureWriter(ctx, a.Store, a.Raw())
 	if err != nil {
@@ -53,14 +53,14 @@ func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 		shared = min(shared, s.Index-1)
 	}
 
-	next := installation{ID: offsite.NewID(), Index: max(shared, a.judge().RedundantUpTo), Copy: true}
+	next := installation{ID: offsite.NewID(), Index: shared, Copy: true}
 	switch side {
 	case offsite.ForkOriginal:
 		next.Copy = a.installation.Copy
-		next.Cloned = a.uploads.lastRevisions()
+		next.Cloned = w.lastRevisions()
 	case offsite.ForkCopy:
-		// Only a stored snapshot proves that the other side has this revision too.
-		next.Provisional = revision != "" && revision == a.history.Revision
+		// Only an upload from before the restart proves that the other side has this revision too.
+		next.Provisional = revision != "" && w.uploadedRevision(revision, a.self.LastTerm)
 		next.Taken = a.uploads.last().created()
 	case offsite.ForkUnknown:
 		next.Taken = a.uploads.last().created()
@@ -76,4 +76,34 @@ func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 		return err
 	}
 	return a.loadSelf(ctx)
+}
+
+// maxCloned keeps a receipt below its size limit.
+const maxCloned = 100
+
+// lastRevisions returns the revisions of each plan's last two uploads. A clone that uploads as w has seen all uploads,
+// except one that ran at the same time as its own.
+func (w writer) lastRevisions() []string {
+	var revisions []string
+	for _, uploads := range w.Ledgers {
+		for _, p := range uploads[max(0, len(uploads)-2):] {
+			if p.Revision != "" {
+				revisions = append(revisions, p.Revision)
+			}
+		}
+	}
+
+	slices.Sort(revisions)
+	revisions = slices.Compact(revisions)
+	return revisions[:min(len(revisions), maxCloned)]
+}
+
+// uploadedRevision reports whether any plan uploaded the revision in the Raft term, or earlier.
+func (w writer) uploadedRevision(revision string, term uint64) bool {
+	for _, uploads := range w.Ledgers {
+		if slices.ContainsFunc(uploads, func(p span) bool { return p.Revision == revision && p.Term <= term }) {
+			return true
+		}
+	}
+	return false
 }

@@ -122,7 +122,7 @@ func (a *attempt) loadSelf(ctx context.Context) error {
 	a.self.RestoredTerm = i.Term
 	a.self.Unrecorded = foreign
 	a.self.LastTerm = a.uploads.last().Term
-	a.self.LastRevision = a.uploads.last().Revision
+	a.self.LastIndex = a.uploads.last().Indexes[1]
 	return nil
 }
 

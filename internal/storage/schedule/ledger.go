@@ -53,16 +53,15 @@ func (l ledger) last() span {
 	return l[len(l)-1]
 }
 
-// lastRevisions returns the revisions of the last two uploads. A clone that uploads under this writer has seen all uploads,
-// except one that ran at the same time as its own.
-func (l ledger) lastRevisions() []string {
-	var revisions []string
-	for _, p := range l[max(0, len(l)-2):] {
-		if p.Revision != "" {
-			revisions = append(revisions, p.Revision)
+// lastIndexes returns the index of the last upload in each Raft term.
+func (l ledger) lastIndexes() map[uint64]uint64 {
+	indexes := map[uint64]uint64{}
+	for _, p := range l {
+		if p.Term != 0 { // see ledgerUpTo
+			indexes[p.Term] = p.Indexes[1]
 		}
 	}
-	return slices.Compact(revisions)
+	return indexes
 }
 
 // termEndsSince returns the last index of each Raft term whose successor first uploaded after since.

@@ -89,7 +89,7 @@ func TestFreshCloneCountsOnlyAfterAChange(t *testing.T) {
 	})
 }
 
-// Production cannot tell whether it is the copy, so only the revisions decide.
+// Once both have restarted, production cannot tell whether it is the copy. So neither side's change may win.
 func TestRestartAfterADrill(t *testing.T) {
 	for _, drillChanges := range []bool{false, true} {
 		planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
@@ -105,13 +105,26 @@ func TestRestartAfterADrill(t *testing.T) {
 			clone.stop()
 
 			production.restart(t, store)
-			want := production.backUp(t).LastURL
-			if drillChanges {
-				want = ""
-			}
-			wantRestore(t, dir, want)
+			production.backUp(t)
+			wantRestore(t, dir, "")
 		})
 	}
+}
+
+func TestPlanWithOlderDataNoticesTheClone(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		production.backUp(t)
+		changeData(t, store)
+		save(t, store, "other", Plan{Interval: day, Retain: 1, PathPrefix: dir + "-other", FilePrefix: "p"})
+		time.Sleep(time.Minute)
+
+		clone := boot(t, cloneStore(t, store))
+		clone.backUp(t)
+		clone.stop()
+
+		changeData(t, store)
+		wantRestore(t, dir, production.backUp(t).LastURL)
+	})
 }
 
 func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
@@ -119,6 +132,15 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 		shared := production.backUp(t)
 		volume := cloneStore(t, store)
 		changeData(t, store)
+		production.backUp(t)
+
+		// Retention deletes every snapshot of the volume's Raft term.
+		production.restart(t, store)
+		save(t, store, "local", Plan{Interval: time.Hour, Retain: 1, PathPrefix: dir, FilePrefix: "nightly[1]"})
+		production.backUp(t)
+		production.stop()
+		time.Sleep(cloneGrace + time.Minute)
+		production.start(t, store)
 		newest := production.backUp(t)
 
 		clone := boot(t, volume)
