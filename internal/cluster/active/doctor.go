@@ -44,6 +44,8 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 	var maxAge time.Duration
 	if cached {
 		maxAge = schedule.MonitorMaxAge
+	} else {
+		s.schedules.RecheckRivals(ctx)
 	}
 
 	reports, err := s.schedules.Reports(ctx)

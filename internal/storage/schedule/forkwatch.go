@@ -22,38 +22,77 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	if _, err := storage.GetJSON(ctx, storage.Begin(w.Raw()), InstallationKey, &i); err != nil {
 		return err
 	}
-	forked := i.ID != "" && i.ID != offsite.InstallationOf(st.Bucket.Writer) // another plan has noticed it
-	if !forked {
-		forked = w.pollForFork(ctx, st)
-	}
-	if !forked {
-		return nil
+	if i.ID != "" && i.ID != offsite.InstallationOf(st.Bucket.Writer) { // another plan has noticed a fork
+		return w.markDue(ctx)
 	}
 
+	verdict, polled := w.pollVerdict(ctx)
+	if !polled {
+		return nil
+	}
+	hasNewRival := verdict.Rival != nil && st.Bucket.Rival == ""
+	if verdict.Fork != offsite.NoFork || hasNewRival {
+		return w.markDue(ctx)
+	}
+
+	// A known rival may have replaced its snapshot, or be gone.
+	current := st.Bucket
+	current.setRival(verdict, i)
+	if current.Rival == st.Bucket.Rival {
+		return nil
+	}
+	return w.update(ctx, func(st *Status) {
+		st.Bucket.setRival(verdict, i)
+		st.LastError = st.Bucket.warning(w.name)
+	})
+}
+
+func (w *worker) markDue(ctx context.Context) error {
 	w.backlog.add()
 	return w.update(ctx, func(st *Status) { st.Due = true })
 }
 
-// pollForFork reports whether a listing is due and shows a copy that the last attempt did not see.
-func (w *worker) pollForFork(ctx context.Context, st Status) bool {
+// RecheckRivals updates each status that names a rival, so that a report offers a snapshot that still exists.
+// It does not wait long for a plan that is busy.
+func (s *Scheduler) RecheckRivals(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
+	defer cancel()
+
+	for name, w := range *s.workers.Load() {
+		st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), name)
+		if err != nil || st.Bucket.Rival == "" {
+			continue
+		}
+
+		w.forkSuspected.Store(true)
+		for range 2 { // the second send waits for the tick that the first one starts
+			select {
+			case w.wake <- struct{}{}:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+// pollVerdict returns false if no listing is due, or if it fails.
+func (w *worker) pollVerdict(ctx context.Context) (offsite.Verdict, bool) {
 	suspected := w.forkSuspected.Swap(false)
 	if !suspected && time.Now().Before(w.nextForkCheck) {
-		return false
+		return offsite.Verdict{}, false
 	}
 
 	verdict, err := w.currentVerdict(ctx)
 	if ctx.Err() != nil {
-		return false
+		return offsite.Verdict{}, false
 	}
 	if err != nil {
 		w.Logger.Warn("cannot list the stored snapshots; trying again later", "name", w.name, "error", err)
 		w.nextForkCheck = time.Now().Add(longestRetry)
-		return false
+		return offsite.Verdict{}, false
 	}
 
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
-	hasNewRival := verdict.Rival != nil && st.Bucket.Rival == ""
-	return verdict.Fork != offsite.NoFork || hasNewRival
+	return verdict, true
 }
 
 func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {

@@ -28,6 +28,16 @@ type history struct {
 	Extra []int64 `json:"extra,omitempty"`
 }
 
+func (h *history) setRival(verdict offsite.Verdict, i installation) {
+	h.Rival, h.Missing = "", [2]time.Time{}
+	if verdict.Rival != nil {
+		h.Rival = verdict.Rival.URL
+	}
+	if verdict.Behind {
+		h.Missing = [2]time.Time{i.Taken, verdict.Rival.Created}
+	}
+}
+
 // LacksRivalData reports whether this cluster began with older data than the rival has.
 func (h history) LacksRivalData() bool { return !h.Missing[1].IsZero() }
 
@@ -200,14 +210,9 @@ func (a *attempt) checkRival(ctx context.Context) error {
 	}
 
 	verdict := a.judge()
-	a.history.Rival, a.history.Missing = "", [2]time.Time{}
+	a.history.setRival(verdict, a.installation)
 	if verdict.Rival == nil {
 		return nil
-	}
-
-	a.history.Rival = verdict.Rival.URL
-	if verdict.Behind {
-		a.history.Missing = [2]time.Time{a.installation.Taken, verdict.Rival.Created}
 	}
 	a.Logger.Warn(a.history.warning(a.name))
 

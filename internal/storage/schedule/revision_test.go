@@ -155,6 +155,13 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 		changeData(t, volume)
 		clone.backUp(t)
 		wantRestore(t, dir, "")
+
+		production.backUp(t)
+		want := clone.backUp(t).LastURL
+		production.scheduler.RecheckRivals(t.Context())
+		if got := production.report(t).Bucket.Rival; got != want {
+			t.Errorf("the status names %s, but the rival's newest snapshot is %s", got, want)
+		}
 	})
 }
 

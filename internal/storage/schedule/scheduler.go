@@ -157,6 +157,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 
 	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
+	w.wake = make(chan struct{})
 	w.uploaded = old != nil && old.uploaded && old.plan.location() == plan.location()
 
 	now := time.Now()

@@ -22,13 +22,14 @@ type worker struct {
 	throttle  throttle
 	rehearser rehearser
 	requests  chan snapshotRequest
+	wake      chan struct{} // unbuffered; starts a tick
 	cancel    context.CancelFunc
 	done      chan struct{}
 
 	uploaded bool // see offsite.Self
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
-	forkSuspected atomic.Bool // set by a rehearsal
+	forkSuspected atomic.Bool // makes a listing due
 }
 
 // sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
@@ -63,6 +64,7 @@ func (w *worker) run(ctx context.Context) {
 			return
 		case r := <-w.requests:
 			w.serve(ctx, r)
+		case <-w.wake:
 		case <-clocktick.Next(time.Second):
 		}
 	}
