@@ -97,6 +97,10 @@ func downgradeAndUpgrade(o *owner, c *choice) {
 		nodes = nodes[:1+c.of(len(nodes))]
 	}
 
+	if o.drilled {
+		recordFork(o) // that release takes an unchanged copy for a rival
+	}
+
 	o.logf("    downgrade %v", nodes)
 	installBinary(o, former.Release(o.t, lastRelease), nodes)
 	if election {
