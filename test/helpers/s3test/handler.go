@@ -98,7 +98,7 @@ func refusal(f Fault) *failure {
 	if f.Status >= 500 {
 		code = "InternalError"
 	}
-	return fail(cmp.Or(f.Status, 403), cmp.Or(f.Code, code), cmp.Or(f.Message, "Refused on purpose."))
+	return fail(cmp.Or(f.Status, 403), cmp.Or(f.Code, code), "%s", cmp.Or(f.Message, "Refused on purpose."))
 }
 
 func writeXML(w http.ResponseWriter, status int, root string, document any) {
