@@ -2,6 +2,8 @@ package schedule
 
 import (
 	"context"
+	"path"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -30,7 +32,7 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	if !polled {
 		return nil
 	}
-	hasNewRival := verdict.Rival != nil && st.Bucket.Rival == ""
+	hasNewRival := verdict.Rival != nil && !verdict.Rival.Covers(st.Bucket.Rival)
 	if verdict.Fork != offsite.NoFork || hasNewRival {
 		return w.markDue(ctx)
 	}
@@ -42,8 +44,11 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 		return nil
 	}
 	return w.update(ctx, func(st *Status) {
+		showsRival := strings.Contains(st.LastError, path.Base(st.Bucket.Rival)) // it may show a failed deletion instead
 		st.Bucket.setRival(verdict, i)
-		st.LastError = st.Bucket.warning(w.name)
+		if showsRival {
+			st.LastError = st.Bucket.warning(w.name)
+		}
 	})
 }
 
