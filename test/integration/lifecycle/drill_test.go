@@ -80,11 +80,19 @@ func runDrill(o *owner, d drill, original *machine) {
 			checkRestore(o, s) // production need not have noticed the copy yet
 		}
 	}
+
+	// After a restart, production cannot tell a clone's uploads from those of its own future, before a revert.
+	isUndecidable := d.Restarts && d.Source == freshClone && !d.Trial
 	if d.Restarts {
-		if d.Source == freshClone && !d.Trial {
-			recordFork(o) // production can no longer tell the clone's uploads from those of its own future, before a revert
+		if isUndecidable {
+			recordFork(o)
 		}
 		o.restart(o.standbysFirst()...)
+	}
+
+	if isUndecidable && !d.Changes { // while both have the same data, there is nothing to report
+		writeSecret(o, o.current())
+		backUpAll(o)
 	}
 
 	if !d.Adopts {
