@@ -117,9 +117,10 @@ export async function trial() {
   equal(await banner.count(), 0, 'trial banners in production')
 
   const status = await api('GET', 'sys/seal-status')
+  const response = await api('GET', 'sys/doctor')
   const report = { status: 'trial', summary: 'This cluster is a trial.', checked_at: new Date().toISOString(), checks: [] }
   await page.route('**/v1/sys/seal-status', (route) => route.fulfill({ json: { ...status, trial: true } }))
-  await page.route('**/v1/sys/doctor', (route) => route.fulfill({ json: { data: report } }))
+  await page.route('**/v1/sys/doctor', (route) => route.fulfill({ json: { ...response, data: report } }))
   await page.reload()
   await page.getByRole('link', { name: 'Start', exact: true }).click()
   await card(page).getByText(report.summary).waitFor()
