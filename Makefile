@@ -79,7 +79,7 @@ SEQUENTIAL := \
 	^TestRandomReverts$$ ^TestInterruptionsAndDowngradesAreNotForks$$ ^TestTheCacheHoldsWhatIsRead$$ ^TestTruncationsMatchAModel$$ \
 	^TestReadsWhatBboltWrites$$ ^TestScanOf100000Secrets$$ ^TestMemoryDoesNotGrowWithRecords$$ ^TestLessonNoSecretIn(TheAuditLog|AnyRecord)$$ \
 	^TestRecreatedItemsInheritNothing$$ ^TestSnapshotsOnEveryRoute$$ \
-	^TestRequests(OfAnIdleDay|WhileFailing)$$ ^TestDelayIsReportedWithoutFlapping$$ ^TestDoctorsFixesClearTheDelay$$ \
+	^TestRequests(OfAnIdleDay|WhileFailing)$$ ^TestDelayIsReportedWithoutFlapping$$ ^TestDoctorsFixesClearTheDelay$$ ^TestSchedule$$ \
 	^TestLeaseLife$$ ^TestWrappedMarkupFitsInABatch$$ \
 	^TestCostWithoutATokenIsLinear$$ ^TestParameterRulesCoverEveryRoute$$ ^TestRecoverOfALargeHistoryIsOneCommit$$ \
 	^TestSimilarNamesStayApartInEveryAuthMethod$$ ^TestOpenAPIDocumentIsValid$$ ^TestPatchNullClearsEveryField$$ ^Test(Vault|OpenBao)Parameters$$
