@@ -15,9 +15,9 @@ const (
 )
 
 // commands builds the fixes that differ between pods and machines with systemd.
-type commands struct{ namespace string }
+type commands struct{ namespace, recommended string }
 
-func (f Facts) commands() commands { return commands{f.Namespace} }
+func (f Facts) commands() commands { return commands{f.Namespace, f.Recommended} }
 
 // choose returns one of two templates, with {ns} and {node} filled in.
 func (c commands) choose(m Member, pod, machine string) string {

@@ -10,6 +10,9 @@ type Facts struct {
 	Keys      Keys
 	Schedules []Schedule
 
+	// Recommended is the name of the StatefulSet if the chart has recommended=true, and otherwise "".
+	Recommended string
+
 	AuditFile                                      string // a file that the API may enable as an audit device, or ""
 	UnreadablePolicies                             []string
 	FailingLeases, OverdueLeases, FailingRotations int

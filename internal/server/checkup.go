@@ -4,15 +4,35 @@ import (
 	"cmp"
 	"crypto/x509"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/checkup"
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
+// chartKit is mounted only if the chart has recommended=true.
+const chartKit = "/vault/config/recovery-kit.yaml"
+
 func (s *running) checkupOptions() checkup.Options {
-	return checkup.Options{Dev: s.opts.Dev, Trial: s.config.isTrial(), Namespace: os.Getenv("VAULT_K8S_NAMESPACE"), AuditFile: s.config.Audit.suggestedFile(),
-		LogFile: s.config.Log.File, Certificates: s.checkCertificates, ConfigChanges: s.watchConfig()}
+	return checkup.Options{
+		Dev:           s.opts.Dev,
+		Trial:         s.config.isTrial(),
+		Namespace:     os.Getenv("VAULT_K8S_NAMESPACE"),
+		Recommended:   recommendedStatefulSet(s.config.Storage.PodName),
+		AuditFile:     s.config.Audit.suggestedFile(),
+		LogFile:       s.config.Log.File,
+		Certificates:  s.checkCertificates,
+		ConfigChanges: s.watchConfig(),
+	}
+}
+
+// recommendedStatefulSet returns the name of the pod's StatefulSet, or "" outside the recommended set-up.
+func recommendedStatefulSet(pod string) string {
+	if _, err := os.Stat(chartKit); err != nil {
+		return ""
+	}
+	return strings.TrimSuffix(strings.TrimRight(pod, "0123456789"), "-")
 }
 
 // checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.

@@ -39,6 +39,9 @@ type Options struct {
 	Namespace string // in Kubernetes; "" on other machines
 	AuditFile string // see doctor.Facts
 	LogFile   string // a file, a directory or ""
+
+	Recommended string // see doctor.Facts
+
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
 	// ConfigChanges names the settings on disk that the process has not applied. It may be nil.

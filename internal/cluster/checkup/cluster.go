@@ -23,7 +23,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	m := c.Node.Member()
-	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile}
+	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile, Recommended: c.Recommended}
 	var keysErr, policiesErr, schedulesErr error
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
