@@ -203,7 +203,7 @@ fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by
 # KUBECONFIG=FILE uses that cluster, which needs three nodes with the images of make image. The test creates and removes
 # its own namespaces there, and lists the steps that it skips because they cut a node's power.
 e2e: ## install on real pods as the guides say, then break nodes and volumes; needs root
-	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration -count=1 -timeout 40m -v -run 'TestInstall|TestPods|TestGitOps' ./test/integration/e2e
+	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration -count=1 -timeout 40m -v -run 'TestInstall|TestSingleNode|TestPods|TestGitOps' ./test/integration/e2e
 
 vet:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }

@@ -316,6 +316,10 @@ server:
   # Volumes that ran a trial start as production only with false. See docs/operations/backup.md#restore-a-test-copy.
   trial: null
 
+  # Codes of warnings that "vault operator doctor" shows as accepted, such as manual_unseal. A change needs no restart.
+  # With one server, the chart adds too_few_nodes.
+  acceptedWarnings: []
+
   # The bucket from which an empty cluster restores itself. Servers that have data ignore these settings. See docs/operations/backup.md.
   restore:
     # s3://BUCKET/PREFIX. Empty disables the restore.

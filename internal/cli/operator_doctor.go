@@ -111,26 +111,53 @@ func findFullDisk(sentences []string) string {
 // formatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
 func formatReport(r doctor.Report) string {
 	const indent = "          "
-	lines, printed := []string{printable(r.Summary), ""}, map[string]bool{"vault operator doctor": true}
+	lines := []string{r.Summary, ""}
+	printed := map[string]bool{"vault operator doctor": true}
+
 	for _, c := range r.Checks {
-		lines = append(lines, printable(fmt.Sprintf("%-10s%s", c.Status, c.Question)))
-		if c.Summary != "" {
-			lines = append(lines, indent+printable(c.Summary))
+		heading := fmt.Sprintf("%-10s%s", c.Status, c.Question)
+		if len(c.Causes) > 0 {
+			heading += " (see " + strings.Join(c.Causes, ", ") + ")"
 		}
+		lines = append(lines, heading)
+		if c.Summary != "" {
+			lines = append(lines, indent+c.Summary)
+		}
+
 		for _, f := range c.Findings {
 			if f.Message == doctor.NeedsReport {
 				continue
 			}
-			if f.Severity != c.Status {
-				f.Message = fmt.Sprintf("(%s) %s", f.Severity, f.Message)
-			}
-			if lines = append(lines, indent+printable(f.Message)); !printed[f.Fix] {
+
+			lines = append(lines, indent+formatFinding(f, c.Status))
+			if !printed[f.Fix] {
 				for command := range strings.SplitSeq(f.Fix, "\n") {
-					lines = append(lines, indent+"    "+printable(command))
+					lines = append(lines, indent+"    "+command)
 				}
 			}
 			printed[f.Fix] = true
 		}
+
+		for _, f := range c.Accepted {
+			f.Severity = doctor.Accepted
+			lines = append(lines, indent+formatFinding(f, c.Status))
+		}
+	}
+
+	if r.Status == doctor.Warning {
+		lines = append(lines, "", "To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
+	}
+
+	for i, line := range lines {
+		lines[i] = printable(line)
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))
+}
+
+func formatFinding(f doctor.Finding, checkStatus doctor.Status) string {
+	text := fmt.Sprintf("%s [%s]", f.Message, f.Code)
+	if f.Severity == checkStatus {
+		return text
+	}
+	return fmt.Sprintf("(%s) %s", f.Severity, text)
 }

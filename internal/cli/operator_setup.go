@@ -202,7 +202,7 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 		return apiError("Error checking the cluster", err)
 	}
 	for _, check := range report.Data.Checks {
-		for _, f := range check.Findings {
+		for _, f := range append(check.Findings, check.Accepted...) {
 			if strings.HasPrefix(f.Code, "seal_") {
 				return answerf("No kit was written, because its key might not unseal a backup. %s\n\n    %s", printable(f.Message), printable(f.Fix))
 			}

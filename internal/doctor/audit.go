@@ -15,9 +15,11 @@ func (f Facts) checkAudit(c *Check) {
 		works := slices.ContainsFunc(m.Local.Audit, func(d AuditDevice) bool { return d.Error == "" && !d.Unconfirmed })
 		switch {
 		case m.Sealed:
-			c.add(Unknown, "node_not_checked", f.commands().unseal(m, ""), "Node %s cannot test its audit devices while it is sealed", m.ID)
+			c.addEffect("node_sealed", Unknown, "node_not_checked", f.commands().unseal(m, ""),
+				"Node %s cannot test its audit devices while it is sealed", m.ID)
 		case m.Data.Diverged:
-			c.add(Unknown, "node_not_checked", rerun+"  # after you have replaced the node", "Node %s cannot test its audit devices while its data differs", m.ID)
+			c.addEffect("data_mismatch", Unknown, "node_not_checked", rerun+"  # after you have replaced the node",
+				"Node %s cannot test its audit devices while its data differs", m.ID)
 		case !m.Local.AuditChecked:
 			c.add(Unknown, "not_checked", rerun, "Node %s could not test its audit devices", m.ID)
 		case len(m.Local.Audit) == 0:

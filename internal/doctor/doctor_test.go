@@ -49,7 +49,7 @@ func TestFindings(t *testing.T) {
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Autopilot = Unknown }},
 		{"warning version_mismatch", 3, func(_ *Facts, m *Member) { m.Version = "2" }},
 		{"critical node_partitioned", 3, func(_ *Facts, m *Member) { m.Local.Unreachable = []string{"n2"} }},
-		{"critical data_mismatch, unknown node_not_checked", 3, func(_ *Facts, m *Member) { m.Data.Diverged = true }},
+		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Diverged = true }},
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Differs = true }},
 		{"warning data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},

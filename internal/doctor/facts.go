@@ -12,6 +12,8 @@ type Facts struct {
 
 	// Recommended is the name of the StatefulSet if the chart has recommended=true, and otherwise "".
 	Recommended string
+	// AcceptedWarnings has the codes that the active node's configuration accepts.
+	AcceptedWarnings []string
 
 	AuditFile                                      string // a file that the API may enable as an audit device, or ""
 	UnreadablePolicies                             []string
@@ -56,6 +58,7 @@ type SavedData struct {
 
 // Local is what only a node itself can check. Nodes of different releases exchange it.
 type Local struct {
+	HostIP         string        `json:"host_ip"`     // of its Kubernetes node
 	Unreachable    []string      `json:"unreachable"` // the IDs of the members that it cannot reach
 	AddressWarning string        `json:"address_warning"`
 	Volatile       bool          `json:"volatile"` // its data is in memory
@@ -142,6 +145,8 @@ func Evaluate(f Facts) Report {
 			evaluate(r.Check(id))
 		}
 	}
+
+	r.accept(f.AcceptedWarnings)
 	return r.summarize()
 }
 
@@ -152,9 +157,14 @@ func (f Facts) inspected(c *Check) (members []Member) {
 		case m.Local != nil:
 			members = append(members, m)
 		case m.Outdated:
-			c.add(Unknown, "node_not_checked", f.commands().upgrade(m), "Node %s cannot be checked, because it runs an earlier release", m.ID)
+			c.addEffect("version_mismatch", Unknown, "node_not_checked", f.commands().upgrade(m),
+				"Node %s cannot be checked, because it runs an earlier release", m.ID)
 		default:
-			c.add(Unknown, "node_not_checked", f.commands().start(m), "Node %s did not respond to this check", m.ID)
+			cause := "node_unreachable"
+			if m.Responds {
+				cause = "node_not_checked"
+			}
+			c.addEffect(cause, Unknown, "node_not_checked", f.commands().start(m), "Node %s did not respond to this check", m.ID)
 		}
 	}
 	return members

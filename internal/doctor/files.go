@@ -26,7 +26,8 @@ func (f Facts) checkFiles(c *Check, m Member) {
 	switch cmd, files := f.commands(), m.Local.Files; {
 	case m.Local.DataMissing: // has its own finding
 	case files == nil:
-		c.add(Unknown, "node_not_checked", cmd.upgrade(m), "Node %s does not verify its files, because it runs an earlier release", m.ID)
+		c.addEffect("version_mismatch", Unknown, "node_not_checked", cmd.upgrade(m),
+			"Node %s does not verify its files, because it runs an earlier release", m.ID)
 	case files.Damage != "":
 		c.add(Critical, "data_damaged", f.adviseDamaged(m), "Node %s may not come back: %s", m.ID, files.Damage)
 	case files.Unverified != "":

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 func (f Facts) checkNodes(c *Check) {
@@ -33,14 +34,26 @@ func (f Facts) checkNodes(c *Check) {
 		}
 		f.checkMember(c, m, severity, quorum)
 	}
+
+	c.Summary = fmt.Sprintf("All %d nodes are unsealed and caught up, so %d can fail without losing the quorum. %s",
+		len(f.Members), tolerance, f.describeComparison())
 	if wanted < 3 {
-		fix := f.commands().configure(Member{}, "--set server.ha.replicas=3", "vault operator raft join -address=<NEW_NODE_ADDRESS> "+quote(f.active().APIAddr))
-		if f.active().Address == "" {
-			fix = "vault operator raft snapshot save backup.snap  # then restore it to a cluster with raft storage: docs/operations/backup.md"
-		}
-		c.add(Warning, "too_few_nodes", fix, "The cluster has only %s, so losing a node stops it", plural(voters, "voter"))
+		c.add(Warning, "too_few_nodes", f.adviseMoreNodes(), "The cluster has only %s, so losing a node stops it", plural(voters, "voter"))
 	}
-	c.Summary = fmt.Sprintf("All %d nodes are unsealed and caught up, so %d can fail. %s", len(f.Members), tolerance, f.describeComparison())
+	if voters >= 3 {
+		f.checkMachines(c, voters)
+	}
+}
+
+func (f Facts) adviseMoreNodes() string {
+	if f.active().Address == "" {
+		return "vault operator raft snapshot save backup.snap  # then restore it to a cluster with raft storage: docs/operations/backup.md"
+	}
+
+	return f.commands().choose(Member{},
+		helmUpgrade+"--set server.ha.replicas=3  # on a single machine, set 1\n"+
+			"kubectl get pods -n {ns}  # a pending pod needs another machine, and a sealed one needs unsealing",
+		"vault operator raft join -address=<NEW_NODE_ADDRESS> "+quote(f.active().APIAddr))
 }
 
 func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
@@ -52,9 +65,10 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 	case m.Sealed:
 		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorum)
 	case m.hasStorageFault():
-		c.add(severity, "node_not_ready", cmd.logs(m), "Node %s has a storage fault, so %s. It reports: %s", m.ID, quorum, m.Local.StorageFault)
+		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m),
+			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorum, m.Local.StorageFault)
 	case m.defect() != "":
-		c.add(severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorum)
+		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorum)
 	case m.Autopilot == Warning:
 		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorum)
 	case !m.Voter && m.WantsVote:
@@ -65,10 +79,10 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 	switch active := f.active(); {
 	case m.Outdated:
 		c.add(Warning, "version_mismatch", cmd.upgrade(m), "Node %s runs an earlier release than the active node", m.ID)
+	case m.Local == nil:
+		c.add(Unknown, "node_not_checked", cmd.logs(m), "Node %s runs, but did not send the results of its own checks", m.ID)
 	case m.Version != active.Version:
 		c.add(Warning, "version_mismatch", cmd.upgrade(Member{}), "Node %s runs version %s, but node %s runs %s", m.ID, m.Version, active.ID, active.Version)
-	case m.Local == nil:
-		c.add(Unknown, "node_not_checked", cmd.logs(m), "Node %s did not say whether it reaches the other nodes", m.ID)
 	}
 	if m.Local == nil {
 		return
@@ -77,10 +91,15 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 		c.add(Warning, "node_address", "vault operator raft list-peers", "Node %s reports: %s", m.ID, m.Local.AddressWarning)
 	}
 	for _, other := range f.Members {
-		if other.Responds && slices.Contains(m.Local.Unreachable, other.ID) {
+		isReported := other.ID < m.ID && other.cannotReach(m)
+		if m.cannotReach(other) && !isReported {
 			c.add(Critical, "node_partitioned", cmd.logs(m), "Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
 		}
 	}
+}
+
+func (m Member) cannotReach(other Member) bool {
+	return other.Responds && m.Local != nil && slices.Contains(m.Local.Unreachable, other.ID)
 }
 
 func (m Member) hasStorageFault() bool { return m.Local != nil && m.Local.StorageFault != "" }
@@ -95,6 +114,25 @@ func (m Member) defect() string {
 		return "has a storage fault"
 	case len(l.Audit) > 0 && !slices.ContainsFunc(l.Audit, func(d AuditDevice) bool { return d.Error == "" }):
 		return "cannot serve without a working audit device"
+	}
+	return ""
+}
+
+// defectCause returns the code under which another check reports the member's defect, or "".
+// A low disk may not be the reason for a storage fault, so it explains only an error that says so.
+func (m Member) defectCause() string {
+	l := m.Local
+	hasFullDisk := slices.ContainsFunc(l.Disks, func(d Reading) bool { return d.Status == Critical })
+
+	switch {
+	case l.DataMissing:
+		return "storage_missing"
+	case l.StorageFault == "":
+		return "audit_failing"
+	case l.Files != nil && l.Files.Damage != "":
+		return "data_damaged"
+	case hasFullDisk && strings.Contains(l.StorageFault, "disk is full"):
+		return "disk_space"
 	}
 	return ""
 }

@@ -5,7 +5,6 @@
 package doctor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +19,8 @@ const (
 	Warning  Status = "warning"
 	Unknown  Status = "unknown" // ranks above Warning, because it may hide anything
 	Critical Status = "critical"
+	// Accepted is the status of a check that has only accepted warnings.
+	Accepted Status = "accepted"
 	// Development is the status of a development server's report, which has no checks.
 	Development Status = "development"
 	// Trial is the status of a report in trial mode, which has no checks either.
@@ -27,11 +28,23 @@ const (
 )
 
 // Rank orders the severities from 0 to 3. It is the value of the metric doctor.status.
-func (s Status) Rank() int { return slices.Index([]Status{OK, Warning, Unknown, Critical}, s) }
+func (s Status) Rank() int {
+	if s == Accepted {
+		return OK.Rank()
+	}
+	return slices.Index([]Status{OK, Warning, Unknown, Critical}, s)
+}
+
+func worse(a, b Status) Status {
+	if b.Rank() > a.Rank() {
+		return b
+	}
+	return a
+}
 
 // Report is the response of sys/doctor.
 type Report struct {
-	Status    Status    `json:"status" help:"The worst status of all checks. It is development on a development server, and trial in trial mode."`
+	Status    Status    `json:"status" help:"The worst status of all checks, where accepted counts as ok. It is development on a development server, and trial in trial mode."`
 	Summary   string    `json:"summary"`
 	CheckedAt time.Time `json:"checked_at"`
 	Checks    []Check   `json:"checks"`
@@ -41,9 +54,11 @@ type Report struct {
 type Check struct {
 	ID       string    `json:"id" help:"nodes, power, backup, access, audit or resources."`
 	Question string    `json:"question"`
-	Status   Status    `json:"status" help:"From best to worst: ok, warning, unknown or critical."`
+	Status   Status    `json:"status" help:"From best to worst: ok, accepted, warning, unknown or critical."`
 	Summary  string    `json:"summary,omitempty" help:"What was confirmed. Set only if the status is ok."`
 	Findings []Finding `json:"findings"`
+	Accepted []Finding `json:"accepted,omitempty" help:"Warnings that the configuration accepts."`
+	Causes   []string  `json:"causes,omitempty" help:"Codes of other checks' findings that affect this status."`
 }
 
 // Finding is a problem, or something that could not be checked.
@@ -52,6 +67,8 @@ type Finding struct {
 	Severity Status `json:"severity" help:"warning, unknown or critical."`
 	Message  string `json:"message"`
 	Fix      string `json:"fix" help:"Shell commands, one per line. Replace each <PLACEHOLDER>."`
+
+	cause string // the code of the finding that explains this one, or ""
 }
 
 // The IDs of the checks.
@@ -86,35 +103,86 @@ func (r Report) Check(id string) *Check {
 // add records a finding. The message may quote an error, so it is reduced to one line with one final period.
 func (c *Check) add(severity Status, code, fix, format string, args ...any) {
 	message := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
-	c.Findings = append(c.Findings, Finding{code, severity, strings.TrimRight(message, ".") + ".", fix})
+	c.Findings = append(c.Findings, Finding{Code: code, Severity: severity, Message: strings.TrimRight(message, ".") + ".", Fix: fix})
+}
+
+// addEffect records a finding that another check explains with the code cause.
+// While the report has that cause, the finding only affects the status of c.
+func (c *Check) addEffect(cause string, severity Status, code, fix, format string, args ...any) {
+	c.add(severity, code, fix, format, args...)
+	c.Findings[len(c.Findings)-1].cause = cause
 }
 
 // summarize derives every status and the verdict from the findings.
 func (r Report) summarize() Report {
-	counts := map[Status]int{}
-	for i := range r.Checks {
-		c := &r.Checks[i]
-		if len(c.Findings) == 0 {
-			c.Status, c.Findings = OK, []Finding{}
-			continue
-		}
-		slices.SortStableFunc(c.Findings, func(a, b Finding) int { return b.Severity.Rank() - a.Severity.Rank() })
-		c.Status, c.Summary = c.Findings[0].Severity, ""
+	reported := map[string]bool{}
+	for _, c := range r.Checks {
 		for _, f := range c.Findings {
-			counts[f.Severity]++
+			if f.cause == "" {
+				reported[f.Code] = true
+			}
 		}
 	}
+
+	r.Status = OK
+	for i := range r.Checks {
+		r.Checks[i].summarize(reported)
+		r.Status = worse(r.Status, r.Checks[i].Status)
+	}
+
+	r.Summary = r.verdict()
+	return r
+}
+
+// summarize sets the status, and drops the findings whose cause is reported.
+func (c *Check) summarize(reported map[string]bool) {
+	c.Status = OK
+	if len(c.Accepted) > 0 {
+		c.Status = Accepted
+	}
+
+	own := []Finding{}
+	for _, f := range c.Findings {
+		c.Status = worse(c.Status, f.Severity)
+		if !reported[f.cause] {
+			own = append(own, f)
+		} else if !slices.Contains(c.Causes, f.cause) {
+			c.Causes = append(c.Causes, f.cause)
+		}
+	}
+	slices.SortStableFunc(own, func(a, b Finding) int { return b.Severity.Rank() - a.Severity.Rank() })
+	c.Findings = own
+
+	if c.Status != OK {
+		c.Summary = ""
+	}
+}
+
+func (r Report) verdict() string {
+	if r.Status == OK {
+		return "No problems found."
+	}
+
+	findings := map[Status]int{}
+	checks := map[Status]int{}
+	for _, c := range r.Checks {
+		checks[c.Status]++
+		for _, f := range c.Findings {
+			findings[f.Severity]++
+		}
+	}
+	if findings[r.Status] == 0 { // a warning has left other checks unknown
+		findings[r.Status] = checks[r.Status]
+	}
+
 	nouns := map[Status]string{Critical: "critical problem", Unknown: "incomplete check", Warning: "warning"}
 	var parts []string
 	for _, s := range []Status{Critical, Unknown, Warning} {
-		if counts[s] > 0 {
-			r.Status, parts = cmp.Or(r.Status, s), append(parts, plural(counts[s], nouns[s]))
+		if findings[s] > 0 {
+			parts = append(parts, plural(findings[s], nouns[s]))
 		}
 	}
-	if r.Summary = "The cluster needs attention: " + strings.Join(parts, ", ") + "."; parts == nil {
-		r.Status, r.Summary = OK, "No problems found."
-	}
-	return r
+	return "The cluster needs attention: " + strings.Join(parts, ", ") + "."
 }
 
 func plural(n int, noun string) string {

@@ -11,20 +11,32 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
-// chartKit is mounted only if the chart has recommended=true.
-const chartKit = "/vault/config/recovery-kit.yaml"
+const (
+	// chartKit is mounted only if the chart has recommended=true.
+	chartKit = "/vault/config/recovery-kit.yaml"
+	// chartAcceptedWarnings is separate from the configuration, so that a change needs no restart.
+	chartAcceptedWarnings = "/vault/config/accepted-warnings"
+)
 
 func (s *running) checkupOptions() checkup.Options {
 	return checkup.Options{
 		Dev:           s.opts.Dev,
 		Trial:         s.config.isTrial(),
+		HostIP:        os.Getenv("HOST_IP"),
 		Namespace:     os.Getenv("VAULT_K8S_NAMESPACE"),
 		Recommended:   recommendedStatefulSet(s.config.Storage.PodName),
 		AuditFile:     s.config.Audit.suggestedFile(),
 		LogFile:       s.config.Log.File,
 		Certificates:  s.checkCertificates,
 		ConfigChanges: s.watchConfig(),
+
+		AcceptedWarnings: s.acceptedWarnings,
 	}
+}
+
+func (s *running) acceptedWarnings() []string {
+	fromChart, _ := os.ReadFile(chartAcceptedWarnings) // without it, the warnings stay
+	return append(strings.Fields(string(fromChart)), s.applied.Load().AcceptedWarnings...)
 }
 
 // recommendedStatefulSet returns the name of the pod's StatefulSet, or "" outside the recommended set-up.

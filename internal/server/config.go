@@ -49,6 +49,8 @@ type Config struct {
 	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none
 
+	AcceptedWarnings []string // codes of the doctor's findings
+
 	MaxMemory       int64 // bytes that the node may take while clients send it all that they can; 0: httpapi.DefaultMemory
 	DisableMlock    bool
 	DefaultLeaseTTL time.Duration

@@ -29,6 +29,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"ha_storage":                      settings.Refused("not supported: storage \"raft\" has built-in replication; remove this block"),
 		"seal":                            settings.Labelled(seal.Shamir, func(kind string, body *settings.Block) error { return d.seal(c, kind, body) }),
 		"enable_multiseal":                settings.Boolean(&d.multiseal),
+		"accepted_warnings":               settings.Texts(&c.AcceptedWarnings),
 		"api_addr":                        settings.BaseURL(&c.APIAddr),
 		"cluster_addr":                    settings.BaseURL(&c.ClusterAddr),
 		"cluster_name":                    settings.Text(&c.ClusterName),

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 )
 
-// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, the log level and, with enable_multiseal,
-// the seals. It logs the other changes, which need a restart. An invalid configuration changes nothing.
+// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, the log level, the accepted warnings and,
+// with enable_multiseal, the seals. It logs the other changes, which need a restart. An invalid configuration changes nothing.
 func (s *running) reconfigure() {
 	next, warnings, err := s.opts.Config()
 	if err != nil {
@@ -37,6 +37,7 @@ func (s *running) reconfigure() {
 		s.logger.Warn("the configuration has changes that take effect when this server is restarted", "settings", other)
 	}
 	s.config.Audit.Devices, s.config.Log.Level = next.Audit.Devices, next.Log.Level
+	s.config.AcceptedWarnings = next.AcceptedWarnings
 	s.applied.Store(new(*s.config))
 }
 

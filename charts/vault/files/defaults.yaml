@@ -162,6 +162,7 @@ injector:
   webhookAnnotations: {}
 recommended: false
 server:
+  acceptedWarnings: []
   affinity: |
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:

@@ -7,6 +7,11 @@ metadata:
 data:
   extraconfig-from-values.hcl: |-
     {{- include "vault.config" . | nindent 4 }}
+  {{- $accepted := .Values.server.acceptedWarnings | default list }}
+  {{- if eq (include "vault.replicas" .) "1" }}{{ $accepted = append $accepted "too_few_nodes" }}{{ end }}
+  {{- with $accepted }}
+  accepted-warnings: {{ uniq . | join " " | quote }}
+  {{- end }}
   {{- if .Values.recommended }}
   replicas: {{ include "vault.replicas" . | quote }}
   recovery-kit.yaml: |

@@ -41,6 +41,10 @@ type Options struct {
 	LogFile   string // a file, a directory or ""
 
 	Recommended string // see doctor.Facts
+	HostIP      string // see doctor.Local
+
+	// AcceptedWarnings returns the codes that the owner accepts. It may be nil.
+	AcceptedWarnings func() []string
 
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)

@@ -36,6 +36,9 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	checks.Wait()
 	f.Errors = map[string]error{doctor.Power: keysErr, doctor.Backup: cmp.Or(keysErr, schedulesErr), doctor.Access: cmp.Or(keysErr, policiesErr), doctor.Resources: cmp.Or(stuckErr, failingErr)}
 	f.Now = time.Now()
+	if c.AcceptedWarnings != nil {
+		f.AcceptedWarnings = c.AcceptedWarnings()
+	}
 	return f
 }
 

@@ -102,6 +102,17 @@ func (s site) finds(check string, severity doctor.Status, code, text string) (fo
 	return found
 }
 
+// affects waits until another check's finding gives this check its status.
+func (s site) affects(check string, status doctor.Status, cause string) {
+	s.t.Helper()
+	poll.Within(s.t, time.Minute, func() error {
+		if c := s.report().Check(check); c.Status.Rank() < status.Rank() || !slices.Contains(c.Causes, cause) {
+			return fmt.Errorf("want %s because of %s, got %+v", status, cause, c)
+		}
+		return nil
+	})
+}
+
 // exports waits until the metrics have a line.
 func (s site) exports(line string) {
 	s.t.Helper()
@@ -121,6 +132,9 @@ func (s site) passes(checks ...string) {
 	poll.Within(s.t, poll.Timeout, func() error {
 		r := s.report()
 		for _, id := range checks {
+			if causes := r.Check(id).Causes; causes != nil {
+				return fmt.Errorf("%s is affected by %q", id, causes)
+			}
 			for _, f := range r.Check(id).Findings {
 				if f.Code != "storage_volatile" && f.Code != "disk_space" {
 					return fmt.Errorf("%s: %+v", id, f)

@@ -26,7 +26,7 @@ func TestLostNodes(t *testing.T) {
 	s.on(1).finds(doctor.Nodes, doctor.Critical, "node_unreachable", "vault-2")
 	s.Nodes[2].Kill()
 	for _, check := range []string{doctor.Power, doctor.Audit, doctor.Resources} {
-		s.finds(check, doctor.Unknown, "node_not_checked", "vault-2")
+		s.affects(check, doctor.Unknown, "node_unreachable")
 	}
 	s.exports(`vault_doctor_status{check="nodes"} 3`)
 
@@ -56,7 +56,7 @@ func TestNodeOfEarlierRelease(t *testing.T) {
 	}})
 	s.on(2).finds(doctor.Nodes, doctor.Unknown, "not_checked", "upgrade")
 	s.finds(doctor.Nodes, doctor.Warning, "version_mismatch", "vault-2")
-	s.finds(doctor.Audit, doctor.Unknown, "node_not_checked", "earlier release")
+	s.affects(doctor.Audit, doctor.Unknown, "version_mismatch")
 }
 
 func TestReportNeedsGrant(t *testing.T) {

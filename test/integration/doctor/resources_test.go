@@ -35,13 +35,13 @@ func TestAuditDevicesAndFullDisk(t *testing.T) {
 
 	must(t, os.RemoveAll(dirs[1])) // on a standby that serves no request
 	s.finds(doctor.Audit, doctor.Critical, "audit_failing", "main/ fails on node vault-1")
-	s.finds(doctor.Nodes, doctor.Critical, "node_not_ready", "vault-1")
+	s.affects(doctor.Nodes, doctor.Critical, "audit_failing")
 	must(t, os.Mkdir(dirs[1], 0o700))
 	s.passes(doctor.Audit)
 
 	must(t, os.RemoveAll(dirs[1]))
 	must(t, os.RemoveAll(dirs[0]))
-	s.finds(doctor.Nodes, doctor.Critical, "node_not_ready", "vault-0") // reported by its successor, vault-2
+	s.finds(doctor.Audit, doctor.Critical, "audit_failing", "vault-0") // reported by its successor, vault-2
 
 	must(t, os.Truncate(dirs[2]+"/audit.log", 0))
 	if err := os.WriteFile(dirs[2]+"/filler", make([]byte, 81<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {

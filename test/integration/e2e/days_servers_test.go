@@ -129,10 +129,9 @@ func leaderNodeLost(t *testing.T, d *days) {
 // imageRolled upgrades the release to an image of another version. It also lets
 // servers share a node, which five on three nodes need.
 func imageRolled(t *testing.T, d *days) {
-	const next = "0.1.1-e2e"
-	d.imports(t, buildImages(t, next), "strongroom")
+	d.imports(t, buildImages(t, nextVersion), "strongroom")
 	d.progresses(t) // what failed before is not this day's
-	d.helm(t, "upgrade", "vault", "./charts/vault", "-n", "vault", "--reuse-values", "--set", "server.image.tag="+next, "--set", "server.affinity=")
+	d.helm(t, "upgrade", "vault", "./charts/vault", "-n", "vault", "--reuse-values", "--set", "server.image.tag="+nextVersion, "--set", "server.affinity=")
 	last := d.leader(t).Metadata.Name
 	order := slices.DeleteFunc([]string{"vault-0", "vault-1", "vault-2"}, func(name string) bool { return name == last })
 	for _, name := range append(order, last) {
@@ -143,7 +142,7 @@ func imageRolled(t *testing.T, d *days) {
 		d.unseal(t, name)
 	}
 	for name, one := range d.servers(t, "vault") {
-		if got := one.Metadata.Labels["vault-version"]; got != next {
+		if got := one.Metadata.Labels["vault-version"]; got != nextVersion {
 			t.Errorf("%s says that its version is %q", name, got)
 		}
 	}

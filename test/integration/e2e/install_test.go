@@ -87,10 +87,14 @@ func testAdoption(t *testing.T, p *pods, s3 s3test.Access) {
 
 // emptyClusterGuide starts a Kubernetes cluster that has only the images, the bucket and the application's namespace.
 func emptyClusterGuide(t *testing.T, s3 s3test.Access, page string) *guide {
+	return emptyClusterGuideOn(t, 3, s3, page)
+}
+
+func emptyClusterGuideOn(t *testing.T, nodes int, s3 s3test.Access, page string) *guide {
 	if os.Getenv(foreignKubeconfig) != "" {
 		t.Skip("it destroys the cluster")
 	}
-	p := newEmptyPods(t, kubetest.NewCluster)
+	p := newEmptyPods(t, func(t testing.TB, _ int) *kubetest.Cluster { return kubetest.NewCluster(t, nodes) })
 	p.connectBucket(t, s3)
 	p.restricted(t, secretSpace)
 	return backupGuide(t, p, s3, page)
@@ -108,8 +112,8 @@ func (g *guide) logIn(t *testing.T) (password string) {
 	return password
 }
 
-// loseCluster waits for the backup of the last change, and destroys all nodes and volumes. Only the kit moves to the new cluster.
-func (g *guide) loseCluster(t *testing.T, s3 s3test.Access) *guide {
+// awaitLastChange waits until the recommended schedule has backed up every change.
+func (g *guide) awaitLastChange(t *testing.T) {
 	poll.Within(t, poll.Timeout, func() error {
 		behind := g.pods.vault(t, "vault-0", "read", "-field=behind_seconds", "sys/storage/raft/snapshot-auto/status/recommended")
 		if strings.TrimSpace(behind) != "0" {
@@ -117,6 +121,11 @@ func (g *guide) loseCluster(t *testing.T, s3 s3test.Access) *guide {
 		}
 		return nil
 	})
+}
+
+// loseCluster waits for the backup of the last change, and destroys all nodes and volumes. Only the kit moves to the new cluster.
+func (g *guide) loseCluster(t *testing.T, s3 s3test.Access) *guide {
+	g.awaitLastChange(t)
 	if err := g.pods.cluster.Stop(); err != nil {
 		t.Fatal(err)
 	}

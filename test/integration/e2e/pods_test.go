@@ -130,6 +130,9 @@ func chartVersion(t *testing.T) string {
 	return m[1]
 }
 
+// nextVersion is the version that tests upgrade to.
+const nextVersion = "0.1.1-e2e"
+
 // built has a directory of images for each version, which all tests share.
 var built struct {
 	sync.Mutex

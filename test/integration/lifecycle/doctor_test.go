@@ -23,7 +23,8 @@ func readCheck(o *owner, id string) doctor.Check {
 		o.t.Fatalf("the report has no check %q: %+v", id, resp.Data)
 	}
 	// TMPDIR may be in memory, which outlasts this test's power cuts.
-	if check.Findings = slices.DeleteFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == "storage_volatile" }); len(check.Findings) == 0 {
+	check.Findings = slices.DeleteFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == "storage_volatile" })
+	if len(check.Findings) == 0 && len(check.Causes) == 0 {
 		check.Status = doctor.OK
 	}
 	return *check
@@ -58,7 +59,7 @@ func awaitNoFinding(o *owner, id, code string, m *machine) {
 func awaitOK(o *owner, id string) (check doctor.Check) {
 	o.site.await("the report must say that the check "+id+" is ok", func() error {
 		if check = readCheck(o, id); check.Status != doctor.OK {
-			return fmt.Errorf("%+v", check.Findings)
+			return fmt.Errorf("%+v", check)
 		}
 		return nil
 	})
@@ -67,6 +68,10 @@ func awaitOK(o *owner, id string) (check doctor.Check) {
 
 // trustCheck checks invariant 5: if the check is ok, it causes the loss. Only the report decides that, never the model.
 func trustCheck(o *owner, check doctor.Check) {
+	if len(check.Causes) > 0 {
+		o.logf("report: %s See %s.", check.Question, check.Causes)
+		return
+	}
 	if check.Status != doctor.OK {
 		o.logf("report: %s %s", check.Question, check.Findings[0].Message)
 		o.tally.add("report warns: "+check.Findings[0].Code, 1)

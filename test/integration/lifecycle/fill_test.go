@@ -4,6 +4,7 @@ package lifecycle
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -39,8 +40,13 @@ func fillDisk(o *owner, c *choice) {
 	}
 	for _, m := range full {
 		awaitFinding(o, doctor.Resources, "disk_space", m)
-		awaitFinding(o, doctor.Nodes, "node_not_ready", m)
 	}
+	o.site.await("the report must not count a node with a full disk as ready", func() error {
+		if check := readCheck(o, doctor.Nodes); !slices.Contains(check.Causes, "disk_space") {
+			return fmt.Errorf("%+v", check)
+		}
+		return nil
+	})
 
 	if len(healthy) < o.quorum() {
 		o.reached(fullQuorum)

@@ -183,7 +183,12 @@ func startRemaining(o *owner, watched []*machine) {
 func awaitCaughtUp(o *owner) {
 	o.site.await("every node must take the leader's data", func() error {
 		o.settle()
-		for _, f := range readCheck(o, doctor.Nodes).Findings {
+		check := readCheck(o, doctor.Nodes)
+		if len(check.Causes) > 0 {
+			return fmt.Errorf("%+v", check)
+		}
+
+		for _, f := range check.Findings {
 			if f.Code != "too_few_nodes" && f.Code != "data_copy_saved" {
 				return fmt.Errorf("%+v", f)
 			}

@@ -26,6 +26,7 @@ export async function deadNode() {
   const page = await enter(keys.root, '/')
   const findings = card(page).getByRole('region', { name: 'Can I lose a node?' })
   await findings.getByText(new RegExp(`${dead.node_id}.*unreachable`)).waitFor()
+  equal(await card(page).getByText(`Node ${dead.node_id}`).count(), 1, 'findings about the dead node')
   await wideAndNarrow(page, 'verdict-dead-node')
   await findings.getByText('Show the fix').first().click()
   await findings.getByRole('button', { name: /^Copy/ }).first().click()
@@ -42,6 +43,8 @@ export async function deadNode() {
 export async function refresh() {
   const json = await api('GET', 'sys/doctor')
   const checks = json.data.checks.map((c) => ({ summary: 'Confirmed by the test.', ...c, status: 'ok', findings: [] }))
+  const single = { code: 'too_few_nodes', severity: 'warning', message: 'The cluster has only 1 voter.', fix: 'vault status' }
+  Object.assign(checks[0], { status: 'accepted', accepted: [single] })
   Object.assign(json.data, { status: 'ok', summary: 'No problems found.', checks })
   const page = await enter(await viewer(), '/secrets', { ahead: 0 })
   const pending = []
@@ -56,6 +59,7 @@ export async function refresh() {
   }
   await page.getByRole('link', { name: 'Start', exact: true }).click()
   await respond({ json }, 'ok')
+  await card(page).getByRole('region', { name: 'Can I lose a node?' }).getByText('accepted', { exact: true }).waitFor()
   await wideAndNarrow(page, 'verdict-ok')
   for (const status of [403, 404, 503]) {
     await page.clock.fastForward(30_000)

@@ -46,6 +46,7 @@ export function Verdict() {
   const rated = !!report && report.status !== 'development' && report.status !== 'trial'
   const checks = rated ? [...report.checks].sort((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical')) : []
   const passed = checks.filter((check) => check.status === 'ok')
+  const affected = checks.filter((check) => check.status !== 'ok' && !hasFindings(check))
   return (
     <section className="card verdict">
       <header className={rated ? look(report.status) : undefined}>
@@ -67,24 +68,38 @@ export function Verdict() {
           <Loading what="Checking" />
         )}
       </header>
-      {checks.map((check) => check.status !== 'ok' && <Findings key={check.id} check={check} />)}
+      {checks.map((check) => hasFindings(check) && <Findings key={check.id} check={check} />)}
+      {affected.length > 0 && (
+        <details>
+          <summary className="muted">This also affects {counted(affected.length, 'other check')}</summary>
+          <CheckList label="Affected checks" checks={affected} />
+        </details>
+      )}
       {passed.length > 0 && (
-        <details open={passed.length === checks.length}>
+        <details open={report?.status === 'ok'}>
           <summary className="muted">{counted(passed.length, 'check')} passed</summary>
-          <ul className="verdict-passed" aria-label="Passed checks">
-            {passed.map((check) => (
-              <li key={check.id} className="verdict-line">
-                <Status of={check.status} />
-                <div>
-                  {check.question}
-                  <p className="small muted">{check.summary}</p>
-                </div>
-              </li>
-            ))}
-          </ul>
+          <CheckList label="Passed checks" checks={passed} />
         </details>
       )}
     </section>
+  )
+}
+
+const hasFindings = (check: DoctorCheck) => check.findings.length > 0 || !!check.accepted
+
+function CheckList({ label, checks }: { label: string; checks: DoctorCheck[] }) {
+  return (
+    <ul className="verdict-passed" aria-label={label}>
+      {checks.map((check) => (
+        <li key={check.id} className="verdict-line">
+          <Status of={check.status} />
+          <div>
+            {check.question}
+            <p className="small muted">{check.summary}</p>
+          </div>
+        </li>
+      ))}
+    </ul>
   )
 }
 
@@ -98,6 +113,7 @@ const pages: Record<string, { label: string; link: LinkProps; needs: Parameters<
 function Findings({ check }: { check: DoctorCheck }) {
   const page = pages[check.id]
   const mayOpen = useMay(...(page?.needs ?? ['']))
+  const accepted = (check.accepted ?? []).map((finding) => ({ ...finding, severity: 'accepted' }))
   return (
     <section aria-label={check.question}>
       <div className="spread">
@@ -108,7 +124,7 @@ function Findings({ check }: { check: DoctorCheck }) {
           </Link>
         )}
       </div>
-      {check.findings.map(({ severity, message, fix }) => (
+      {[...check.findings, ...accepted].map(({ code, severity, message, fix }) => (
         <details key={message}>
           <summary className="verdict-line">
             <Status of={severity} />
@@ -117,6 +133,12 @@ function Findings({ check }: { check: DoctorCheck }) {
             </span>
           </summary>
           <Snippet plain title="Fix" text={fix} />
+          {severity === 'warning' && (
+            <p className="small muted">
+              To accept this warning, add <code>{code}</code> to the setting <code>accepted_warnings</code>, or the Helm value{' '}
+              <code>server.acceptedWarnings</code>.
+            </p>
+          )}
         </details>
       ))}
     </section>
@@ -125,4 +147,4 @@ function Findings({ check }: { check: DoctorCheck }) {
 
 const look = (status: string) => (status === 'ok' ? 'good' : status === 'critical' ? 'bad' : 'warn')
 
-const Status = ({ of }: { of: string }) => <Badge kind={look(of)}>{of}</Badge>
+const Status = ({ of }: { of: string }) => <Badge kind={of === 'accepted' ? undefined : look(of)}>{of}</Badge>

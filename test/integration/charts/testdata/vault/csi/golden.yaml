@@ -79,6 +79,7 @@ data:
       path = "/vault/data"
     }
     disable_mlock = true
+  accepted-warnings: "too_few_nodes"
 ---
 # Source: vault/templates/warnings-configmap.yaml
 # Argo CD and helm template show no notes, so the warnings are an object too. Nothing reads it.

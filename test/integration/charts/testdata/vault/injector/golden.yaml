@@ -88,6 +88,7 @@ data:
       path = "/vault/data"
     }
     disable_mlock = true
+  accepted-warnings: "too_few_nodes"
 ---
 # Source: vault/templates/injector-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

@@ -39,6 +39,7 @@ data:
       path = "/vault/data"
     }
     disable_mlock = true
+  accepted-warnings: "too_few_nodes"
 ---
 # Source: vault/templates/server-clusterrolebinding.yaml
 # Lets the servers ask Kubernetes whose a token is, which logins by Kubernetes need.

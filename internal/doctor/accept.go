@@ -1,0 +1,62 @@
+package doctor
+
+import "slices"
+
+// warningCodes lists the findings that can be warnings. Some become critical in a worse state.
+var warningCodes = []string{
+	"audit_failing",
+	"audit_missing",
+	"backup_behind",
+	"backup_failing",
+	"backup_stale",
+	"backup_unrestorable",
+	"certificate_expiry",
+	"clock_skew",
+	"config_changed",
+	"data_copy_saved",
+	"data_repaired",
+	"disk_space",
+	"manual_unseal",
+	"node_address",
+	"node_behind",
+	"node_not_ready",
+	"node_not_voter",
+	"node_sealed",
+	"node_unreachable",
+	"nodes_share_machine",
+	"restore_misconfigured",
+	"revocation_failing",
+	"revocation_overdue",
+	"rotation_failing",
+	"seal_change_pending",
+	"seal_unhealthy",
+	"too_few_nodes",
+	"unreadable_policy",
+	"version_mismatch",
+}
+
+// accept moves the warnings with these codes out of the findings.
+// A wrong code is a warning itself, instead of a configuration error that would stop the server after a rollback.
+func (r Report) accept(codes []string) {
+	for i := range r.Checks {
+		c := &r.Checks[i]
+
+		var remaining []Finding
+		for _, f := range c.Findings {
+			if f.Severity == Warning && slices.Contains(codes, f.Code) {
+				c.Accepted = append(c.Accepted, f)
+			} else {
+				remaining = append(remaining, f)
+			}
+		}
+		c.Findings = remaining
+	}
+
+	for _, code := range slices.Compact(slices.Sorted(slices.Values(codes))) {
+		if !slices.Contains(warningCodes, code) {
+			r.Check(Resources).add(Warning, "accepted_warning_invalid",
+				rerun+"  # after you have corrected accepted_warnings, or the Helm value server.acceptedWarnings",
+				"No warning has the accepted code %q. Critical and unknown findings cannot be accepted", code)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestOneCauseGivesOneFinding(t *testing.T) {
+	for _, c := range []struct {
+		code     string
+		affected string
+		status   Status
+		change   func(*Member)
+	}{
+		{"node_unreachable", Power, Unknown, func(m *Member) { m.Responds, m.Local = false, nil }},
+		{"node_not_checked", Resources, Unknown, func(m *Member) { m.Local = nil }},
+		{"version_mismatch", Audit, Unknown, func(m *Member) { m.Outdated, m.Local = true, nil }},
+		{"version_mismatch", Power, Unknown, func(m *Member) { m.Version, m.Local.Files = "1", nil }},
+		{"node_sealed", Audit, Unknown, func(m *Member) { m.Sealed = true }},
+		{"data_mismatch", Audit, Unknown, func(m *Member) { m.Data.Diverged = true }},
+		{"storage_missing", Nodes, Critical, func(m *Member) { m.Local.DataMissing = true }},
+		{"audit_failing", Nodes, Critical, func(m *Member) { m.Local.Audit[0].Error = "gone" }},
+		{"data_damaged", Nodes, Critical, func(m *Member) { m.Local.StorageFault, m.Local.Files.Damage = "rot", "rot" }},
+	} {
+		f := healthy(3)
+		c.change(&f.Members[1])
+
+		r := Evaluate(f)
+		if _, got, _ := strings.Cut(codes(r), " "); got != c.code {
+			t.Errorf("got %q, want only %s", codes(r), c.code)
+		}
+
+		check := r.Check(c.affected)
+		if check.Status != c.status || r.Status.Rank() < c.status.Rank() || !slices.Equal(check.Causes, []string{c.code}) {
+			t.Errorf("%s: the report is %s, with %+v", c.code, r.Status, check)
+		}
+	}
+}
+
+func TestPartitionIsOneFinding(t *testing.T) {
+	f := healthy(3)
+	f.Members[1].Local.Unreachable = []string{"n2"}
+	f.Members[2].Local.Unreachable = []string{"n1"}
+
+	if got := codes(Evaluate(f)); got != "critical node_partitioned" {
+		t.Error(got)
+	}
+}
+
+func TestQuorumOnOneMachine(t *testing.T) {
+	for machines, want := range map[string]Status{"abc": OK, "aab": Warning, "aabc": Warning, "aabbc": OK} {
+		pods := healthy(len(machines))
+		pods.Namespace = "vault"
+		hosts := healthy(len(machines))
+		for i, machine := range strings.Split(machines, "") {
+			pods.Members[i].Local.HostIP = machine
+			hosts.Members[i].Address = machine + ":8201"
+		}
+
+		for _, f := range []Facts{pods, hosts} {
+			if c := Evaluate(f).Check(Nodes); c.Status != want {
+				t.Errorf("%s in namespace %q: %+v", machines, f.Namespace, c)
+			}
+		}
+	}
+}
