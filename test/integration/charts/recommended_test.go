@@ -64,3 +64,14 @@ func TestOperatorRecommended(t *testing.T) {
 		{name: "no access to the CA", set: []string{"recommended=true", "watchNamespaces={shop}"}, file: "deployment.yaml", fails: "Add vault to watchNamespaces"},
 	})
 }
+
+func TestVaultAcceptedWarnings(t *testing.T) {
+	accepts := func(name, codes string, set ...string) behaviour {
+		return behaviour{name: name, set: set, file: configFile, want: map[string]string{".data.accepted-warnings": codes}}
+	}
+	testBehaviours(t, vault, []behaviour{
+		accepts("one replica", "too_few_nodes", "recommended=true", "server.ha.replicas=1"),
+		accepts("two replicas", "", "recommended=true", "server.ha.replicas=2"),
+		accepts("the owner's", "manual_unseal too_few_nodes", "server.acceptedWarnings={manual_unseal}"),
+	})
+}
