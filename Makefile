@@ -68,7 +68,7 @@ RACE := \
 	$(addprefix ./internal/storage/,raftfix barrier bucket seal/kmsplugin storagetest vaultstorage) \
 	$(addprefix ./internal/core/,pluginmount quota token) \
 	$(addprefix ./internal/observe/,audit history inspect metrics) \
-	$(addprefix ./internal/,cli/mirror injector kube/registration kube/tlssecret pluginhost reconnect) \
+	$(addprefix ./internal/,cli/mirror heartbeat injector kube/registration kube/tlssecret pluginhost reconnect) \
 	./operator/eventstream
 
 # Long tests in RACE that send one request at a time, or simulate days. make test runs them, and make test-release adds the race detector.

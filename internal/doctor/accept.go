@@ -16,6 +16,8 @@ var warningCodes = []string{
 	"data_copy_saved",
 	"data_repaired",
 	"disk_space",
+	"heartbeat_failing",
+	"heartbeat_misconfigured",
 	"manual_unseal",
 	"node_address",
 	"node_behind",

@@ -73,6 +73,7 @@ type Local struct {
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
 	Disks          []Reading     `json:"disks"`
+	Heartbeat      *Heartbeat    `json:"heartbeat"` // earlier releases omit it
 	Certificates   []Reading     `json:"certificates"`
 	SavedData      *SavedData    `json:"saved_data"`
 	Files          *Files        `json:"files"` // earlier releases omit it
@@ -145,6 +146,7 @@ func Evaluate(f Facts) Report {
 			evaluate(r.Check(id))
 		}
 	}
+	f.checkHeartbeat(r.Check(Resources))
 
 	r.accept(f.AcceptedWarnings)
 	return r.summarize()

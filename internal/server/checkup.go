@@ -27,6 +27,7 @@ func (s *running) checkupOptions() checkup.Options {
 		Recommended:   recommendedStatefulSet(s.config.Storage.PodName),
 		AuditFile:     s.config.Audit.suggestedFile(),
 		LogFile:       s.config.Log.File,
+		Heartbeat:     s.newHeartbeat(),
 		Certificates:  s.checkCertificates,
 		ConfigChanges: s.watchConfig(),
 

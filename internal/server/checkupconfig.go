@@ -39,6 +39,7 @@ func (s *running) watchConfig() func() ([]string, error) {
 			}
 		}
 		applied := s.applied.Load() // SIGHUP can apply the following settings
+		changed["heartbeat"] = applied.Heartbeat != next.Heartbeat
 		changed["log_level"], changed["enable_multiseal"] = false, multiseal(applied.Seals) != multiseal(next.Seals)
 		changed["audit"], changed["seal"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices), !sameSeals(applied.Seals, next.Seals)
 		changed["accepted_warnings"] = !slices.Equal(applied.AcceptedWarnings, next.AcceptedWarnings)

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/heartbeat"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -39,6 +40,7 @@ type Config struct {
 	UI          bool
 	Log         logs.Options
 	Telemetry   metrics.Options
+	Heartbeat   heartbeat.Config
 	Audit       Audit
 	Lockout     lockout.Defaults
 	Plugins     catalog.Catalog
@@ -249,6 +251,7 @@ func (d *decoder) finish(c *Config) error {
 		d.Warnf("this release does not lock memory, so keys can be swapped to disk: disable or encrypt swap, then set disable_mlock = true to confirm")
 	}
 	d.warnOfRestore(c)
+	d.warnOfHeartbeat(c)
 	return d.advertise(c)
 }
 

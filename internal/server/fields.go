@@ -34,6 +34,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"cluster_addr":                    settings.BaseURL(&c.ClusterAddr),
 		"cluster_name":                    settings.Text(&c.ClusterName),
 		"ui":                              settings.Boolean(&c.UI),
+		"heartbeat":                       c.setHeartbeat,
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
 		"trial":                           c.setTrial,
 		"pid_file":                        settings.Text(&c.PIDFile),

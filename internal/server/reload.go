@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 )
 
-// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, the log level, the accepted warnings and,
+// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, log level, heartbeat, accepted warnings and,
 // with enable_multiseal, the seals. It logs the other changes, which need a restart. An invalid configuration changes nothing.
 func (s *running) reconfigure() {
 	next, warnings, err := s.opts.Config()
@@ -38,6 +38,7 @@ func (s *running) reconfigure() {
 	}
 	s.config.Audit.Devices, s.config.Log.Level = next.Audit.Devices, next.Log.Level
 	s.config.AcceptedWarnings = next.AcceptedWarnings
+	s.config.Heartbeat = next.Heartbeat
 	s.applied.Store(new(*s.config))
 }
 

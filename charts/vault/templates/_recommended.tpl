@@ -65,6 +65,13 @@ audit "file" "recommended" {
 {{- if not (regexMatch "(?m)^[ \\t]*enable_unauthenticated_access\\b" .config) }}
 enable_unauthenticated_access = ["generate-root"]
 {{- end }}
+{{- if not (regexMatch "(?m)^[ \\t]*heartbeat\\b" .config) }}
+heartbeat {
+  url = "file:///vault/recovery/HEARTBEAT_URL"
+  failure_url = "file:///vault/recovery/HEARTBEAT_FAILURE_URL"
+  optional = true
+}
+{{- end }}
 {{- end -}}
 
 {{/* The audit log shares the data volume by default, because an existing StatefulSet cannot get another claim. */}}

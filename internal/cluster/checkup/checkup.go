@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/heartbeat"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -45,6 +46,8 @@ type Options struct {
 
 	// AcceptedWarnings returns the codes that the owner accepts. It may be nil.
 	AcceptedWarnings func() []string
+
+	Heartbeat *heartbeat.Sender // may be nil
 
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)

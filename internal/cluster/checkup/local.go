@@ -68,6 +68,9 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	if err := c.Node.StorageFault(); err != nil {
 		l.StorageFault = err.Error()
 	}
+	if c.Heartbeat != nil {
+		l.Heartbeat = c.Heartbeat.Status()
+	}
 	return l
 }
 

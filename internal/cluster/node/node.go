@@ -208,6 +208,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(n.faults.run)
 	n.Go(n.checkup.Run)
 	n.Go(n.checkup.RunVerifier)
+	n.Go(n.checkup.RunHeartbeat)
 	n.Go(n.compare.Run)
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
 	n.Go(n.Membership.SyncTrust)

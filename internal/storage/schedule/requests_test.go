@@ -110,7 +110,9 @@ func (c *monitoredCluster) newestKey() string {
 }
 
 func TestRequestsOfAnIdleDay(t *testing.T) {
+	monitor := newPingCounter(t)
 	monitored(t, func(t *testing.T, c *monitoredCluster) {
+		time.AfterFunc(time.Second/2, func() { monitor.expectDayOfPings(c) }) // between the polls
 		taken := c.count()
 		r, requests := c.poll(day)
 		t.Logf("%d requests", requests)

@@ -81,6 +81,8 @@ func TestSetup(t *testing.T) {
 	p := newPod(t, s3.Access, "1")
 	const odd = "\"\\ #: é\x7f\n---\n😀"
 	p.write(t, "recovery/NOTE", odd)
+	const monitor = "https://monitor.test/api/push/token?status=up&msg=OK"
+	p.write(t, "recovery/HEARTBEAT_URL", monitor)
 
 	readOnly := s3.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
 	kit := p.setup(t, "The set-up is incomplete", "2m")
@@ -88,6 +90,9 @@ func TestSetup(t *testing.T) {
 	var manifest struct{ StringData map[string]string }
 	if err := yaml.Unmarshal([]byte(kit), &manifest); err != nil || manifest.StringData["NOTE"] != odd || manifest.StringData["UNSEAL_KEY"] != strings.Repeat("1", 64) {
 		t.Errorf("the kit's Secret is %q: %v", manifest.StringData, err)
+	}
+	if got := manifest.StringData["HEARTBEAT_URL"]; got != monitor {
+		t.Errorf("the kit's HEARTBEAT_URL is %q", got)
 	}
 	_, keys, _ := strings.Cut(kit, "# Password")
 	if again := p.setup(t, "FIRST password", "1h"); !strings.Contains(again, keys) {
