@@ -89,18 +89,22 @@ func (s *Sender) send(req *http.Request) error {
 	if err != nil {
 		return redact(err)
 	}
-	return checkBody(string(start))
+	return checkContent(resp.Header, string(start))
 }
 
-// checkBody recognizes refusals that have status 200: those of Healthchecks.io, a login page, and an ntfy topic's page.
-func checkBody(body string) error {
+// checkContent recognizes refusals that have status 200: those of Healthchecks.io, a login page, and an ntfy topic's page.
+func checkContent(header http.Header, body string) error {
 	body = strings.ToLower(strings.TrimSpace(body))
+
+	// The type alone proves nothing, because many frameworks send a plain "OK" as HTML.
+	isStaticPage := strings.HasPrefix(header.Get("Content-Type"), "text/html") && header.Get("Last-Modified") != ""
+
 	switch {
 	case body == "ok (not found)":
 		return errors.New("the monitor has no check with this URL")
 	case body == "ok (rate limited)":
 		return errors.New("the monitor's rate limit was exceeded: raise the interval")
-	case strings.HasPrefix(body, "<!doctype html"), strings.HasPrefix(body, "<html"):
+	case isStaticPage, strings.HasPrefix(body, "<!doctype html"), strings.HasPrefix(body, "<html"):
 		return errors.New("the response is a web page: use the monitor's ping URL, and an ntfy topic only for failures")
 	}
 	return nil

@@ -54,6 +54,9 @@ func TestErrorsNameTheCauseButNoURL(t *testing.T) {
 		"HTTP/1.0 200 OK\n\nOK (rate limited)":                "rate limit",
 		"HTTP/1.0 200 OK\n\n<!DOCTYPE html>":                  "web page",
 		secret + "\n\n":                                       "no valid response",
+
+		// ntfy, when built without its web app
+		"HTTP/1.0 200 OK\nContent-Type: text/html\nLast-Modified: Fri, 01 Jan 2027 22:07:02 GMT\n\n": "web page",
 	} {
 		expect(httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			conn, _, err := http.NewResponseController(w).Hijack()
