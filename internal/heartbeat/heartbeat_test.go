@@ -82,7 +82,11 @@ func (s *simulation) conditions() conditions {
 
 func (s *simulation) IsActive() bool { return !s.conditions().standby }
 
-func (s *simulation) Report(ctx context.Context, _ bool) (doctor.Report, error) {
+func (s *simulation) Report(ctx context.Context, cached bool) (doctor.Report, error) {
+	if !cached {
+		s.t.Error("an uncached report costs bucket requests")
+	}
+
 	c := s.conditions()
 	if c.reportHangs {
 		<-ctx.Done()
