@@ -1,18 +1,14 @@
 package doctor
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
 func (f Facts) checkAudit(c *Check) {
-	enable := f.commands().enableAudit(f.AuditFile)
-	if f.AuditFile == "" {
-		enable = `printf '\naudit "file" "main" { file_path = "stdout" }\n' >> <CONFIG_FILE>  # on every node, then send it SIGHUP`
-	}
 	var without []string
 	for _, m := range f.inspected(c) {
-		works := slices.ContainsFunc(m.Local.Audit, func(d AuditDevice) bool { return d.Error == "" && !d.Unconfirmed })
 		switch {
 		case m.Sealed:
 			c.addEffect("node_sealed", Unknown, "node_not_checked", f.commands().unseal(m, ""),
@@ -25,20 +21,89 @@ func (f Facts) checkAudit(c *Check) {
 		case len(m.Local.Audit) == 0:
 			without = append(without, m.ID)
 		}
+	}
+
+	f.checkAuditDevices(c)
+
+	if without != nil {
+		reason := "there is no audit device"
+		if f.discardsAudit() {
+			reason = "no audit device keeps its records"
+		}
+		c.add(Warning, "audit_missing", f.adviseAudit(), "Requests are not recorded, because %s on %s", reason, strings.Join(without, ", "))
+	}
+	c.Summary = "Every node can write to an audit device."
+}
+
+func (d AuditDevice) fails() bool { return d.Error != "" }
+func (d AuditDevice) works() bool { return !d.fails() && !d.Unconfirmed }
+
+// checkAuditDevices adds at most one finding of each kind for a device, however many nodes have it.
+func (f Facts) checkAuditDevices(c *Check) {
+	var failing, unconfirmed sharedProblems
+	for _, m := range f.Members {
+		if m.Local == nil {
+			continue
+		}
+
+		anyWorks := slices.ContainsFunc(m.Local.Audit, AuditDevice.works)
+		anyFails := slices.ContainsFunc(m.Local.Audit, AuditDevice.fails)
 		for _, d := range m.Local.Audit {
-			severity := Critical
-			if works {
-				severity = Warning
-			}
-			if d.Error != "" {
-				c.add(severity, "audit_failing", f.commands().logs(m), "The audit device %s fails on node %s: %s", d.Path, m.ID, d.Error)
-			} else if !works {
-				c.add(Unknown, "audit_unconfirmed", enable, "Node %s cannot tell whether the UDP records of the audit device %s arrive", m.ID, d.Path)
+			switch {
+			case d.fails() && anyWorks:
+				failing.record(d.Path, m, Warning, d.Error)
+			case d.fails():
+				failing.record(d.Path, m, Critical, d.Error)
+			case !anyWorks && !anyFails:
+				unconfirmed.record(d.Path, m, Unknown, "")
 			}
 		}
 	}
-	if without != nil {
-		c.add(Warning, "audit_missing", enable, "Requests are not recorded, because there is no audit device on %s", strings.Join(without, ", "))
+
+	for _, p := range failing {
+		c.add(p.severity, "audit_failing", p.fixEach(f.commands().logs),
+			"The audit device %s fails on %s: %s", p.key, nameNodes(p.members), strings.Join(p.details, "; "))
 	}
-	c.Summary = "Every node has a working audit device."
+	for _, p := range unconfirmed {
+		c.add(Unknown, "audit_unconfirmed", f.adviseAudit(),
+			"The audit device %s uses UDP, so %s cannot tell whether its records arrive", p.key, nameNodes(p.members))
+	}
+}
+
+func (f Facts) discardsAudit() bool {
+	return slices.ContainsFunc(f.Members, func(m Member) bool { return m.Local != nil && len(m.Local.AuditDiscards) > 0 })
+}
+
+// adviseAudit returns the fix that adds a file device.
+func (f Facts) adviseAudit() string {
+	switch cmd := f.commands(); {
+	case f.AuditFile != "":
+		return cmd.enableAudit(f.unusedAuditPath("file"), f.AuditFile)
+	case f.discardsAudit(): // stdout may be what discards the records
+		return cmd.declareAudit(f.unusedAuditPath("main"), "<AUDIT_FILE>")
+	default:
+		return cmd.declareAudit(f.unusedAuditPath("main"), "stdout")
+	}
+}
+
+// unusedAuditPath returns name, with a number if any node has a device at or below that path.
+func (f Facts) unusedAuditPath(name string) string {
+	var used []string
+	for _, m := range f.Members {
+		if m.Local == nil {
+			continue
+		}
+
+		used = append(used, m.Local.AuditDiscards...)
+		for _, d := range m.Local.Audit {
+			used = append(used, d.Path)
+		}
+	}
+
+	path := name
+	conflicts := func(other string) bool { return strings.HasPrefix(other, path+"/") }
+	for n := 2; slices.ContainsFunc(used, conflicts); n++ {
+		path = fmt.Sprintf("%s-%d", name, n)
+	}
+	return path
 }

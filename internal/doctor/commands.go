@@ -64,11 +64,6 @@ func (c commands) configure(m Member, flags, machine string) string {
 
 const helmUpgrade = "helm upgrade <RELEASE> <CHART> -n {ns} --reuse-values "
 
-func (c commands) replaceCertificate(m Member) string {
-	return c.choose(m, "kubectl create secret tls <TLS_SECRET> -n {ns} --cert=<CERT_FILE> --key=<KEY_FILE> --dry-run=client -o yaml | kubectl apply -f -",
-		"scp <CERT_FILE> <KEY_FILE> {node}:<TLS_DIRECTORY>")
-}
-
 // addAutoSeal keeps the key shares, so that losing the new key loses no data.
 func (c commands) addAutoSeal() string {
 	return "# Anyone with this key and a disk can read all data. Other seals: docs/operations/auto-unseal.md\n" + c.choose(Member{},
@@ -84,12 +79,24 @@ sudo systemctl reload strongroom  # on every node
 }
 
 // enableAudit warns about /vault/logs, which is an emptyDir in the chart.
-func (c commands) enableAudit(file string) string {
-	enable := "vault audit enable file file_path=" + quote(file)
+func (c commands) enableAudit(path, file string) string {
+	enable := "vault audit enable "
+	if path != "file" {
+		enable += "-path=" + path + " "
+	}
+	enable += "file file_path=" + quote(file)
+
 	if c.namespace != "" && strings.HasPrefix(file, "/vault/logs/") {
 		return "# By default, this file is deleted with its pod, and is not rotated. For a volume, see the chart's server.auditStorage\n" + enable
 	}
 	return enable
+}
+
+// declareAudit adds a file device to the configuration.
+func (c commands) declareAudit(path, file string) string {
+	block := `audit "file" "` + path + `" { file_path = "` + file + `" }`
+	return c.configure(Member{}, "-f <VALUES_FILE>  # then restart the pods. In that file, first add to the server's config: "+block,
+		`printf '\n`+block+`\n' >> <CONFIG_FILE>  # on every node, then send it SIGHUP`)
 }
 
 // quote makes s one shell word. It leaves "" empty.

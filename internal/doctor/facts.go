@@ -18,6 +18,8 @@ type Facts struct {
 	AuditFile                                      string // a file that the API may enable as an audit device, or ""
 	UnreadablePolicies                             []string
 	FailingLeases, OverdueLeases, FailingRotations int
+	FullQuotas                                     []LeaseQuota
+	Ceremonies                                     Ceremonies
 
 	Errors map[string]error // by check: why its facts are incomplete
 }
@@ -72,9 +74,12 @@ type Local struct {
 	StorageFault   string        `json:"storage_fault"`  // why it should not lead
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
+	AuditDiscards  []string      `json:"audit_discards"` // the paths of the devices that keep no records
 	Disks          []Reading     `json:"disks"`
 	Heartbeat      *Heartbeat    `json:"heartbeat"` // earlier releases omit it
 	Certificates   []Reading     `json:"certificates"`
+	TLSIssuer      TLSIssuer     `json:"tls_issuer"`
+	Access         *NodeAccess   `json:"access"` // earlier releases omit it
 	SavedData      *SavedData    `json:"saved_data"`
 	Files          *Files        `json:"files"` // earlier releases omit it
 }

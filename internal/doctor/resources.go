@@ -23,25 +23,57 @@ func (f Facts) checkResources(c *Check) {
 	if n := f.FailingRotations; n > 0 {
 		c.add(Warning, "rotation_failing", repair, "The rotation of %s is failing or overdue", plural(n, "password"))
 	}
-	for _, m := range f.inspected(c) {
+	f.checkQuotas(c)
+
+	members := f.inspected(c)
+	for _, m := range members {
 		f.checkRepairs(c, m)
 		for _, d := range m.Local.Disks {
 			if d.Status != OK {
 				c.add(d.Status, "disk_space", cmd.run(m, "df -h "+quote(d.Name)+"  # then free space, or enlarge the volume"), "The disk of %s on node %s needs attention: %s", d.Name, m.ID, d.Text)
 			}
 		}
-		for _, cert := range m.Local.Certificates {
-			if cert.Status != OK {
-				c.add(cert.Status, "certificate_expiry", cmd.replaceCertificate(m), "The certificate in %s on node %s needs attention: %s", cert.Name, m.ID, cert.Text)
-			}
-		}
+	}
+	f.checkCertificates(c, members)
+	f.checkClocks(c, members)
+
+	c.Summary = "No lease revocation or password rotation is stuck, and no lease quota is full. " +
+		"No data disk, log disk or listener certificate is running out. CA files and PKI issuers are not checked."
+	if len(f.Members) > 1 {
+		c.Summary += fmt.Sprintf(" Clocks are within about %s of the active node's.", duration(MaxSkew))
+	}
+}
+
+// checkClocks adds at most one finding, because every standby differs if the active node's clock is wrong.
+func (f Facts) checkClocks(c *Check, members []Member) {
+	var skewed []Member
+	var largest time.Duration
+	for _, m := range members {
 		if m.Skew >= MaxSkew {
-			c.add(Warning, "clock_skew", "sudo timedatectl set-ntp true  # on every machine", "The clocks of nodes %s and %s differ by %s", m.ID, f.active().ID, duration(m.Skew))
+			skewed = append(skewed, m)
+			largest = max(largest, m.Skew)
 		}
 	}
-	c.Summary = "No revocation or rotation is stuck, and no disk or certificate is running out."
-	if len(f.Members) > 1 {
-		c.Summary += " The clocks agree."
+
+	if skewed != nil {
+		c.add(Warning, "clock_skew", "sudo timedatectl set-ntp true  # on every machine",
+			"The clocks of the active node %s and of %s differ by up to %s", f.active().ID, nameNodes(skewed), duration(largest))
+	}
+}
+
+// LeaseQuota is a lease count quota.
+type LeaseQuota struct {
+	Name        string
+	Leases      int64 // in use
+	Inheritable bool
+}
+
+func (f Facts) checkQuotas(c *Check) {
+	for _, q := range f.FullQuotas {
+		// A write without inheritable would reset it.
+		fix := fmt.Sprintf("vault write %s max_leases=%d inheritable=%t  # or revoke unused leases",
+			quote("sys/quotas/lease-count/"+q.Name), 2*q.Leases, q.Inheritable)
+		c.add(Warning, "lease_quota_full", fix, "The lease count quota %q is full, so it refuses new tokens and leases", q.Name)
 	}
 }
 

@@ -28,6 +28,8 @@ func (s *running) checkupOptions() checkup.Options {
 		AuditFile:     s.config.Audit.suggestedFile(),
 		LogFile:       s.config.Log.File,
 		Heartbeat:     s.newHeartbeat(),
+		Access:        s.config.describeAccess(),
+		TLSIssuer:     s.tlsIssuer,
 		Certificates:  s.checkCertificates,
 		ConfigChanges: s.watchConfig(),
 

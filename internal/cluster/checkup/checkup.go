@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
@@ -49,6 +50,10 @@ type Options struct {
 
 	Heartbeat *heartbeat.Sender // may be nil
 
+	// Access has the fields that the configuration determines.
+	Access doctor.NodeAccess
+	// TLSIssuer says who issued the listeners' certificates. It may be nil.
+	TLSIssuer func() doctor.TLSIssuer
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
 	// ConfigChanges names the settings on disk that the process has not applied. It may be nil.
@@ -70,6 +75,7 @@ type Config struct {
 	APIAddr, Version string
 	Membership       *membership.Membership
 	Unsealer         *unseal.Unsealer
+	Ceremonies       *ceremony.Ceremonies
 }
 
 // Collector computes reports while Run runs. It is safe for concurrent use.

@@ -24,17 +24,19 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	defer cancel()
 	m := c.Node.Member()
 	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile, Recommended: c.Recommended}
-	var keysErr, policiesErr, schedulesErr error
+	var keysErr, policiesErr, schedulesErr, ceremoniesErr, quotasErr error
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
 	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge > 0) })
+	checks.Go(func() { f.Ceremonies, ceremoniesErr = c.Ceremonies.InProgress(ctx) })
+	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
 	f.FailingLeases, f.OverdueLeases, f.FailingRotations = max(failing, stuck.IrrevocableLeases), stuck.OverdueLeases, stuck.FailingRotations
 	checks.Wait()
-	f.Errors = map[string]error{doctor.Power: keysErr, doctor.Backup: cmp.Or(keysErr, schedulesErr), doctor.Access: cmp.Or(keysErr, policiesErr), doctor.Resources: cmp.Or(stuckErr, failingErr)}
+	f.Errors = map[string]error{doctor.Power: keysErr, doctor.Backup: cmp.Or(keysErr, schedulesErr), doctor.Access: cmp.Or(keysErr, policiesErr, ceremoniesErr), doctor.Resources: cmp.Or(stuckErr, failingErr, quotasErr)}
 	f.Now = time.Now()
 	if c.AcceptedWarnings != nil {
 		f.AcceptedWarnings = c.AcceptedWarnings()

@@ -53,6 +53,10 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.HostIP = c.HostIP
 	l.SavedData = c.savedData(m)
+	l.Access = c.checkAccess()
+	if c.TLSIssuer != nil {
+		l.TLSIssuer = c.TLSIssuer()
+	}
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
 		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
@@ -137,6 +141,11 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 	devices, err := s.TestAudit(ctx, since)
 	l.AuditChecked = err == nil
 	for _, h := range devices {
+		if h.Discards {
+			l.AuditDiscards = append(l.AuditDiscards, h.Path)
+			continue
+		}
+
 		d := doctor.AuditDevice{Path: h.Path, Unconfirmed: h.UDP}
 		if h.Err != nil {
 			d.Error = h.Err.Error()
@@ -179,13 +188,24 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 		_, err := os.Stat(c.Files.IdentityPath())
 		l.DataMissing = err != nil || !raftstore.Present(c.Files.RaftDir())
 	}
+
+	readingOf := map[volume]int{}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		usage, err := disk.UsageWithContext(ctx, dir)
 		if err != nil {
 			l.Disks = append(l.Disks, doctor.Reading{Name: dir, Status: doctor.Unknown, Text: err.Error()})
 			continue
 		}
+		if dir == c.Files.Path() && doctor.IsVolatile(usage) {
+			l.Volatile = true
+		}
+
+		id := identifyVolume(usage)
+		if i, seen := readingOf[id]; seen {
+			l.Disks[i].Text += ". It also contains " + dir
+			continue
+		}
+		readingOf[id] = len(l.Disks)
 		l.Disks = append(l.Disks, doctor.CheckDiskInUse(usage))
-		l.Volatile = l.Volatile || dir == c.Files.Path() && doctor.IsVolatile(usage)
 	}
 }

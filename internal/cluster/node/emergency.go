@@ -52,6 +52,9 @@ func (e emergencyToken) run(ctx context.Context) {
 		switch {
 		case err == nil:
 			logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file", "file", file, "ttl", emergencyTTL)
+			if err := e.node.checkup.RecordEmergencyFile(file); err != nil {
+				logger.Warn("the doctor cannot remind you to delete the emergency token's file", "error", err)
+			}
 			return
 		case errors.Is(err, errHasKeyHolders):
 			logger.Error("emergency_token_file is refused", "error", err)

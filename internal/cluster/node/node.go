@@ -154,7 +154,7 @@ func New(config Config) *Node {
 	if config.History != nil {
 		n.config.Session.History = clusterHistory{n}.report
 	}
-	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer})
+	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer, Ceremonies: n.Ceremonies})
 	n.faults = &faultMonitor{node: n, wake: make(chan struct{}, 1)}
 	n.compare = compare.New(n, config.NodeID, n.logger)
 	n.config.Session.Inspect.Doctor = n.checkup.Report

@@ -87,6 +87,9 @@ func at(t *testing.T, client *kube.Client, r Request, now time.Time, trusting ..
 	if err != nil || s.Type != "kubernetes.io/tls" {
 		t.Fatalf("%+v, %v", s, err)
 	}
+	if !HasGeneratedIssuer(out.Cert) {
+		t.Errorf("the issuer %s is not recognized", out.Cert.Issuer)
+	}
 	if s.Data[caKeysKey] != nil || bytes.Count(s.Data[keyKey], []byte("BEGIN")) != 1 {
 		t.Fatal("the key of the authority is in the Secret that servers mount")
 	}

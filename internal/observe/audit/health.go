@@ -17,9 +17,11 @@ type Health struct {
 	File string // "" unless it writes to a file
 	UDP  bool
 	Err  error
+
+	Discards bool // it keeps no records
 }
 
-// Test returns the health of the devices that keep their records. Only a write shows that a device works, so each gets a test
+// Test returns the health of the devices. Only a write shows that a device works, so each gets a test
 // record, unless its last write succeeded after since. d may be nil.
 func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 	if d == nil {
@@ -39,16 +41,44 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 		case *socket:
 			h.UDP = strings.HasPrefix(s.network, "udp")
 		}
-		if h.File == os.DevNull || r.device.sink == (stream{io.Discard}) {
-			continue
-		}
 		all = append(all, h)
 		if result := &all[len(all)-1].Err; !r.device.wroteSince(since) {
 			tests.Go(func() { *result = r.writeTest(ctx) })
 		}
 	}
 	tests.Wait()
+
+	for i, r := range d.list {
+		if all[i].Err == nil { // a failing device's file system may hang
+			all[i].Discards = discardsRecords(r.device.sink)
+		}
+	}
 	return all
+}
+
+// discardsRecords also detects a link to /dev/null, and a standard output that is redirected there.
+func discardsRecords(to sink) bool {
+	switch s := to.(type) {
+	case *file:
+		info, err := os.Stat(s.path)
+		return err == nil && isNullDevice(info)
+	case stream:
+		if f, ok := s.to.(*os.File); ok {
+			info, err := f.Stat()
+			return err == nil && isNullDevice(info)
+		}
+		return s.to == io.Discard
+	}
+	return false
+}
+
+func isNullDevice(info os.FileInfo) bool {
+	for _, path := range []string{os.DevNull, "/dev/zero"} {
+		if null, err := os.Stat(path); err == nil && os.SameFile(info, null) {
+			return true
+		}
+	}
+	return false
 }
 
 func (d *device) wroteSince(t time.Time) bool {

@@ -146,7 +146,10 @@ initialize "base" {
 		return err
 	})
 	s.backUpTo(s3test.New(t).Access)
-	s.passes(doctor.Access, doctor.Backup)
+	s.passes(doctor.Backup)
+	if found := s.report().Check(doctor.Access).Findings; len(found) != 1 || found[0].Code != "emergency_token_enabled" {
+		t.Errorf("with a working seal, the findings are %+v", found)
+	}
 
 	must(t, os.Remove(key))
 	s.exports(`vault_doctor_findings{check="access",code="no_way_in",severity="critical"} 1`) // before any command refreshes the report

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -137,6 +138,19 @@ func (d *days) allReady(t *testing.T, names []string) {
 	})
 }
 
+// followCertificateAdvice runs the doctor's fix for an expiring certificate that the chart issued.
+func followCertificateAdvice(t *testing.T, d *days) {
+	t.Helper()
+	local := &doctor.Local{TLSIssuer: doctor.IssuedByChart, Certificates: []doctor.Reading{{Status: doctor.Warning}}}
+	member := doctor.Member{Active: true, Responds: true, Address: "open-vault-0.open-vault-internal:8201", Local: local}
+	report := doctor.Evaluate(doctor.Facts{Namespace: tlsSpace, Members: []doctor.Member{member}})
+
+	for line := range strings.Lines(report.Check(doctor.Resources).Findings[0].Fix) {
+		command, _, _ := strings.Cut(line, "#")
+		d.kubectl(t, strings.Fields(command)[1:]...)
+	}
+}
+
 // certificateRenewed deletes the certificate and has the chart's job make a new
 // one, by the same authority. Every server shows it to clients without a restart.
 func certificateRenewed(t *testing.T, d *days) {
@@ -157,8 +171,8 @@ func certificateRenewed(t *testing.T, d *days) {
 	}
 	old := shown(addresses[0])
 	d.kubectl(t, "delete", "secret", "open-vault-tls", "-n", tlsSpace)
-	d.kubectl(t, "create", "job", "renew", "--from=cronjob/open-vault-tls", "-n", tlsSpace)
-	d.kubectl(t, "wait", "--for=condition=Complete", "job/renew", "-n", tlsSpace, "--timeout=60s")
+	followCertificateAdvice(t, d)
+	d.kubectl(t, "wait", "--for=condition=Complete", "job/renew-tls", "-n", tlsSpace, "--timeout=60s")
 	began := time.Now()
 	var renewed []string
 	poll.Within(t, 3*time.Minute, func() error {
