@@ -25,6 +25,8 @@ const (
 	remoteHeader = "X-Strongroom-Remote"
 	// repeatedHeader carries exchange.repeated, in requests and in rejections.
 	repeatedHeader = "X-Strongroom-Repeated"
+	// guardedHeader says that the standby's listener requires a token, even if the leader's listeners do not.
+	guardedHeader = "X-Strongroom-Guarded"
 	// timeoutHeader carries the rest of max_request_duration. The standby waits responseGrace longer, so that
 	// the client gets the leader's error, which says how much was done.
 	timeoutHeader = "X-Strongroom-Timeout"
@@ -190,6 +192,9 @@ func (x *exchange) forwardedRequest(ctx context.Context, leader member.Leader, b
 	out.Header.Set(remoteHeader, x.r.RemoteAddr)
 	if x.repeated {
 		out.Header.Set(repeatedHeader, "1")
+	}
+	if x.guarded {
+		out.Header.Set(guardedHeader, "1")
 	}
 	x.setPeer(out.Header)
 	return out, nil

@@ -67,7 +67,8 @@ type openPath struct {
 
 // needsToken reports whether x needs a token. A DELETE always does, so an anonymous caller cannot cancel someone else's operation.
 func (o *openPath) needsToken(x *exchange) bool {
-	return !o.public || x.r.Method == http.MethodDelete
+	standbyNeedsToken := x.forwarded && header(x.r, guardedHeader) != ""
+	return !o.public || standbyNeedsToken || x.r.Method == http.MethodDelete
 }
 
 // matchOpenPath returns the openPath that matches x, or nil.
@@ -335,6 +336,9 @@ func (h *Handler) dispatch(x *exchange) {
 	case x.path == "sys/seal" && x.namespace == "" && isWrite(x.r.Method):
 		h.sealStandby(x)
 	default:
+		if o := h.matchOpenPath(x); o != nil {
+			x.guarded = o.needsToken(x)
+		}
 		if !h.leaders.forward(x) {
 			h.dispatch(x)
 		}

@@ -189,3 +189,18 @@ initialize "base" {
 	s.sh(s.finds(doctor.Access, doctor.Warning, "rekey_unverified", "not valid yet").Fix)
 	s.passes(doctor.Access)
 }
+
+func TestStandbyListenerRequiresToken(t *testing.T) {
+	t.Parallel()
+	configs := []string{`enable_unauthenticated_access = ["generate-root", "rekey"]`, ""}
+	active := start(t, cluster.Options{Nodes: 2, Node: func(i int) string { return configs[i] }})
+	standby := active.on(1)
+
+	for _, command := range []string{"vault operator generate-root -status", "vault operator rekey -status"} {
+		active.sh("VAULT_TOKEN= " + command)
+		standby.sh(command)
+		if out, _ := standby.run("VAULT_TOKEN= " + command); !strings.Contains(out, "403") {
+			t.Errorf("%s needs no token on the standby: %s", command, out)
+		}
+	}
+}
