@@ -77,6 +77,7 @@ func writeField(w io.Writer, f settings.Field) {
 
 // checkStartFiles checks the files and directories that only a start needs.
 func checkStartFiles(c *Config) (err error) {
+	err = checkDisabledSeal(c.Seals)
 	for _, r := range c.Storage.RetryJoin {
 		_, tlsErr := JoinTLS(r)
 		err = errors.Join(err, tlsErr)

@@ -35,7 +35,7 @@ func addSeal(o *unseal.Options, s SealStanza) (err error) {
 		return err
 	}
 	kind := sealKinds[s.Type]
-	n := seal.Named{Name: cmp.Or(s.Name, s.Type), Type: s.Type, Priority: s.Priority, Disabled: s.Disabled, PerNode: kind.perNode}
+	n := seal.Named{Name: cmp.Or(s.Name, s.Type), Type: s.Type, Priority: s.Priority, Disabled: s.Disabled, PerNode: kind.perNode, Source: s.source()}
 	if kind.key != nil {
 		params, _ := kind.resolve(s.Params) // openSeal reports the error
 		n.Key, n.Host = kind.key(params), serviceHost(params)
@@ -47,7 +47,7 @@ func addSeal(o *unseal.Options, s SealStanza) (err error) {
 	case err != nil && !o.Multi:
 		return err
 	case err != nil:
-		n.Auto = seal.NewDeferred(s.Type, func() (seal.Auto, error) { return openSeal(s) })
+		n.Auto = seal.NewDeferred(s.Type, n.Source.Open)
 	case !o.Multi && s.Disabled:
 		o.OldSeal = n.Auto
 	case !o.Multi && n.Auto != nil:

@@ -2,6 +2,7 @@ package unseal
 
 import (
 	"context"
+	"crypto/rand"
 	"io"
 	"reflect"
 	"slices"
@@ -15,9 +16,10 @@ import (
 // sealManager owns the configured seals: it replaces and closes them, renews their tokens and checks their health.
 type sealManager struct {
 	unwrapper
-	node    Node
-	joiner  Joiner
-	removed func() bool
+	node     Node
+	joiner   Joiner
+	removed  func() bool
+	instance seal.Instance
 
 	seals        atomic.Pointer[Seals]
 	reconfigured chan struct{}  // wakes renewTokens
@@ -40,7 +42,8 @@ func idOf(n seal.Named) sealID { return sealID{n.Name, n.Type, n.Key, n.Disabled
 func newSealManager(c Config) *sealManager {
 	s := &sealManager{node: c.Node, joiner: c.Joiner, removed: c.Removed, unwrapper: unwrapper{newNodeKeys(c.Files, c.Logger), c.Logger},
 		reconfigured: make(chan struct{}, 1), recheck: make(chan time.Time), results: map[sealID]checkResult{}, logged: map[sealID]string{}}
-	s.seals.Store(newSeals(c.Options))
+	s.instance.ID = rand.Text()
+	s.seals.Store(s.adoptSeals(c.Options))
 	return s
 }
 
@@ -54,7 +57,7 @@ func (s *sealManager) MultiSeal() bool { return s.Seals().Multi }
 
 // Reconfigure replaces the configured seals, and closes those that o does not have. It changes nothing in storage. o.Peers is ignored.
 func (s *sealManager) Reconfigure(o Options) {
-	next := newSeals(o)
+	next := s.adoptSeals(o)
 	s.mu.Lock()
 	closed, previous := s.closed, s.seals.Swap(next)
 	for id := range s.results {

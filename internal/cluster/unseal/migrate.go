@@ -40,6 +40,9 @@ func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, 
 			}
 		}
 		switch {
+		case errors.Is(err, seal.ErrOwnCluster):
+			u.logger.Error("the seal was not migrated; restore the previous seal configuration on every node", "error", err)
+			return
 		case errors.Is(err, secret.ErrOpen):
 			u.logger.Error("the seal was not migrated, because the key shares entered on this node are no longer current; restart the node and unseal with -migrate again", "error", err)
 			return

@@ -33,6 +33,8 @@ type checkInput struct {
 	member  *member.Member
 	session *active.Session
 	sealed  bool
+
+	approved bool // key holders have just unsealed this node, which approves its PCR values
 }
 
 func (a *checkInput) equal(b *checkInput) bool {
@@ -171,18 +173,19 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 	}
 	var repairErr error
 	if n.PerNode && !in.sealed {
-		repairErr = s.nodeKeys.ensureKey(ctx, in.member, n)
+		repairErr = s.nodeKeys.ensureKey(ctx, in.member, n, in.approved)
 	}
 	if len(copies) > 0 {
-		key, opened, err := s.unwrapAny(ctx, n, copies, s.keyCheck(ctx, in.member, in.stored))
+		isKey := s.keyCheck(ctx, in.member, in.stored)
+		key, opened, err := s.unwrapAny(ctx, n, copies, isKey)
 		clear(key)
 		if repairErr != nil && !errors.Is(repairErr, barrier.ErrSealed) { // even if the old entry opens: it may lack PCRs that now apply
 			err = repairErr
 		}
 		if err == nil {
-			err = seal.CheckNextStart(ctx, n.Auto)
+			err = s.checkNextStart(ctx, n, opened, isKey)
 		}
-		r.opened, r.copyErr = opened.Sealed, err
+		r.opened, r.copyErr = opened.Sealed, explainUnreachable(ctx, n, err)
 	}
 	switch {
 	case named || r.opened != nil || n.Disabled:
@@ -194,12 +197,13 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 	return r
 }
 
-// StoreNodeKeys writes this node's key for each enrolled per-node seal now, so that the node survives a power cut.
-// The node must be unsealed. If a device fails or hangs, the health check tries again.
-func (s *sealManager) StoreNodeKeys(ctx context.Context) {
+// approveNodeKeys writes this node's key for each enrolled per-node seal now, so that the node survives a power cut.
+// Key holders must just have unsealed the node. If a device fails or hangs, the health check tries again, but accepts no new PCR values.
+func (s *sealManager) approveNodeKeys(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeKeysTimeout)
 	defer cancel()
 	in := s.currentInput()
+	in.approved = true
 	for _, n := range in.seals.Configured {
 		if n.PerNode && !in.sealed {
 			s.repairAndCheck(ctx, n, in)

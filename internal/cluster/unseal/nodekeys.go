@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/seal/tpm"
 )
 
 // NodeKeysFile is in a node's data directory. It has the node key of each per-node seal, wrapped by this node's own device.
@@ -36,6 +37,8 @@ type nodeKeys struct {
 	files   member.Files
 	logger  hclog.Logger
 	writing member.Lock // held from reading the enrollment until the write, so that an older key never replaces a newer one
+
+	bindings tpm.Bindings
 
 	mu     sync.Mutex
 	memory []seal.Copy // replaces the file on a node without a directory
@@ -108,6 +111,8 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 		return nil, err
 	}
 	defer clear(nodeKey)
+	k.bindings.MarkOpened(stored.Name, entries[i].Sealed)
+
 	key, err := seal.Key(nodeKey).OpenCopy(stored)
 	if err != nil {
 		return nil, fmt.Errorf("the key in %s does not match the cluster's data, which can happen after a snapshot restore: %w", NodeKeysFile, errNoNodeKey)
@@ -138,7 +143,8 @@ func findConsentedEntry(e seal.Enrollment, n seal.Named) (seal.Enrolled, bool) {
 }
 
 // ensureKey writes or repairs this node's key for n, if the enrollment has that seal. m must be unsealed.
-func (k *nodeKeys) ensureKey(ctx context.Context, m *member.Member, n seal.Named) error {
+// Unless approved is set, the new key must have the PCR values of the old one.
+func (k *nodeKeys) ensureKey(ctx context.Context, m *member.Member, n seal.Named, approved bool) error {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
 	release, err := k.writing.Acquire(ctx)
@@ -151,17 +157,18 @@ func (k *nodeKeys) ensureKey(ctx context.Context, m *member.Member, n seal.Named
 	if err != nil {
 		return err
 	}
-	return k.write(ctx, n, enrollment)
+	return k.write(ctx, n, enrollment, approved)
 }
 
 // write keeps a current entry. It test-unwraps a new entry before replacing the old one.
-func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enrollment) error {
+func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enrollment, approved bool) error {
 	enrolled, ok := findConsentedEntry(enrollment, n)
 	if !ok || len(enrolled.NodeKey) == 0 {
 		return nil
 	}
 	entries, _ := k.load() // a damaged file is replaced
 	if i := indexOfEntry(entries, enrolled.Name, enrolled.Type); i >= 0 {
+		k.bindings.MarkStored(enrolled.Name, entries[i].Sealed)
 		if current, err := isCurrent(ctx, n, entries[i], enrolled.NodeKey); current || err != nil {
 			return err
 		}
@@ -171,9 +178,15 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 	if err != nil {
 		return err
 	}
+	if err := k.bindings.CheckReplacement(enrolled.Name, wrapped, approved); err != nil {
+		return err
+	}
+
 	if err := k.store(append(entries, seal.Copy{Name: enrolled.Name, Type: n.Type, Key: n.Key, Sealed: wrapped})); err != nil {
 		return fmt.Errorf("cannot store this node's key; check that the node's data directory is writable and has room: %w", err)
 	}
+	k.bindings.MarkStored(enrolled.Name, wrapped)
+	k.bindings.MarkOpened(enrolled.Name, wrapped)
 	k.logger.Info("stored this node's wrapped key for a per-node seal", "seal", n.Name, "type", n.Type)
 	return nil
 }
@@ -247,7 +260,7 @@ func (s *sealManager) InitNodeKeys(ctx context.Context, seals []seal.Named, enro
 		return err
 	}
 	for _, n := range seals {
-		if err := s.nodeKeys.write(ctx, n, enrollment); err != nil {
+		if err := s.nodeKeys.write(ctx, n, enrollment, true); err != nil {
 			return &seal.Error{Name: n.Name, Err: err}
 		}
 	}

@@ -29,10 +29,11 @@ type rootKeyServer struct {
 	last map[string]time.Time // each member's last request; members only, so it stays small
 }
 
-// Serve registers the peer unseal handler on the cluster port.
+// Serve registers the handlers for peer unseal and for the instance ID on the cluster port.
 func (u *Unsealer) Serve(mux *http.ServeMux) {
 	s := &rootKeyServer{peers: u.peers, id: u.id, member: u.node.Member, logger: u.logger}
 	mux.HandleFunc("POST "+unsealPath, s.serve)
+	mux.HandleFunc("GET "+instancePath, u.serveInstance)
 }
 
 // serve responds with the raw root key.

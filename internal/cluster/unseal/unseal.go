@@ -141,7 +141,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	m, err := u.takeShare(ctx, share, source, migrate)
 	end()
 	if m != nil {
-		u.StoreNodeKeys(ctx)
+		u.approveNodeKeys(ctx)
 		u.AwaitActive(ctx, m)
 	}
 	return err
@@ -174,6 +174,12 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 	}
 	var opened *member.Member
 	open := func(held seal.Key) error {
+		if migrate {
+			if err := checkMigrationTarget(ctx, configured.Current); err != nil {
+				return err
+			}
+		}
+
 		m, err := u.openWithHeld(ctx, m, c, seals, held)
 		if errors.Is(err, secret.ErrOpen) {
 			err = engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", c.Threshold)

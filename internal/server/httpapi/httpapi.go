@@ -179,6 +179,10 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener requires it to be \"true\""))
 		return
 	}
+	if isInstanceRequest(r) {
+		writeJSON(w, http.StatusOK, h.node.Unsealer.Instance())
+		return
+	}
 	if err := cmp.Or(x.check(), h.checkSnapshotRef(x)); err != nil {
 		h.respondError(w, x.id, err)
 		return

@@ -87,6 +87,7 @@ func sealRemedy(sealType, problem string) string {
 		"key missing":  "Restore or enable the seal's key, or replace the seal.",
 		"wrong key":    "Restore the seal's original key, or replace the seal.",
 		"bad response": "Check that the seal's address or device is the right one.",
+		"own cluster":  "The seal's address leads to this cluster itself. Run \"vault operator doctor\" before you stop a node.",
 		"bad settings": "Correct the seal's stanza, or the files that the stanza names.",
 	}[problem] + " " + seeLog)
 }

@@ -20,9 +20,10 @@ type Deferred struct {
 	open  func() (Auto, error)
 	ready chan struct{} // closed once auto is set
 
-	mu     sync.Mutex
-	auto   Auto
-	closed bool
+	mu       sync.Mutex
+	auto     Auto
+	closed   bool
+	isMember MemberCheck // nil outside a node
 }
 
 // NewDeferred returns a seal that calls open on each use until it succeeds.
@@ -41,6 +42,9 @@ func (d *Deferred) Get() (Auto, error) {
 		auto, err := d.open()
 		if err != nil {
 			return nil, fmt.Errorf("%w: %v", ErrSettings, err)
+		}
+		if d.isMember != nil {
+			SetMemberCheck(auto, d.isMember)
 		}
 		d.auto = auto
 		close(d.ready)

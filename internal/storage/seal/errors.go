@@ -21,7 +21,7 @@ var (
 // errDamaged is for a stored copy that is not in its seal's format.
 var errDamaged = fmt.Errorf("seal: the stored copy of the unseal key is damaged; unseal with another seal, or restore a snapshot: %w", secret.ErrOpen)
 
-// Checker is a seal that can work now and still fail at the next start, because it keeps its key in memory.
+// Checker is a seal that can work now and still fail at the next start, for example because it keeps its key in memory.
 type Checker interface {
 	// Check returns the error that a restart would cause.
 	Check(context.Context) error
@@ -32,6 +32,8 @@ func Problem(err error) string {
 	switch {
 	case err == nil:
 		return ""
+	case errors.Is(err, ErrOwnCluster):
+		return "own cluster"
 	case errors.Is(err, ErrTimeout), errors.Is(err, context.DeadlineExceeded):
 		return "timeout"
 	case errors.Is(err, ErrUnreachable):

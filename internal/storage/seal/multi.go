@@ -24,6 +24,8 @@ type Named struct {
 	Host     string // the service's host, if the stanza names one; shown to key holders, never stored
 	PerNode  bool   // only this node can unwrap what Auto wraps
 	Auto     Auto   // nil: key shares
+
+	Source *Source // may be nil
 }
 
 // Copy is the unseal key, wrapped for one of several seals.

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/reconnect"
@@ -26,6 +27,8 @@ import (
 type Transit struct {
 	config TransitConfig
 	client *http.Client
+
+	isMember atomic.Pointer[MemberCheck] // nil outside a node
 }
 
 // TransitConfig says where the key is.
@@ -55,7 +58,7 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 	}
 	c.Address, c.MountPath = strings.TrimSuffix(c.Address, "/"), strings.Trim(c.MountPath, "/")
 	transport := &http.Transport{TLSClientConfig: c.TLS, Proxy: http.ProxyFromEnvironment, MaxIdleConns: 1, IdleConnTimeout: time.Minute}
-	return &Transit{c, &http.Client{Timeout: transitTimeout, Transport: reconnect.New(transport), CheckRedirect: follow}}, nil
+	return &Transit{config: c, client: &http.Client{Timeout: transitTimeout, Transport: reconnect.New(transport), CheckRedirect: follow}}, nil
 }
 
 // follow goes where a standby sends its clients, but takes the token out of TLS for nobody.
@@ -108,7 +111,7 @@ func (t *Transit) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 // CheckKey finds out whether the key exists, by decrypting a made-up ciphertext. Wrap would create the key if its token may.
 func (t *Transit) CheckKey(ctx context.Context) error {
-	_, err := t.Unwrap(ctx, []byte("vault:v1:"+base64.StdEncoding.EncodeToString(make([]byte, 64))))
+	_, err := t.Unwrap(ctx, []byte(dummyCiphertext()))
 	if errors.Is(err, secret.ErrOpen) && !errors.Is(err, ErrNoKey) {
 		return nil
 	}

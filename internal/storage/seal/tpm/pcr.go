@@ -119,10 +119,8 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 // checkStable refuses a PCR that was extended while this process ran. The next boot would not reproduce its value,
 // so a key sealed to it would pass every health check, and then fail after a power cut.
 func checkStable(earlier, now []pcr) error {
-	for _, p := range now {
-		if slices.ContainsFunc(earlier, func(e pcr) bool { return e.index == p.index && e.value != p.value }) {
-			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the server does not seal the key to the new value: find out what extends this PCR. If the PCR changes routinely, remove it from the pcrs setting", p.index)
-		}
+	if changed := changedPCRs(earlier, now); len(changed) > 0 {
+		return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the server does not seal the key to the new value: find out what extends this PCR. If the PCR changes routinely, remove it from the pcrs setting", changed[0])
 	}
 	return nil
 }
@@ -142,5 +140,5 @@ func (c *conn) changedPCRsError(sealed []pcr) error {
 	if len(changed) == 0 {
 		return fmt.Errorf("the TPM refuses to unseal the key, although it reports that PCR %s has not changed since the key was sealed", formatPCRs(indexes(sealed)))
 	}
-	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), resealRemedy)
+	return unapprovedBootError(changed)
 }
