@@ -66,7 +66,12 @@ const helmUpgrade = "helm upgrade <RELEASE> <CHART> -n {ns} --reuse-values "
 
 // addAutoSeal keeps the key shares, so that losing the new key loses no data.
 func (c commands) addAutoSeal() string {
-	return "# Anyone with this key and a disk can read all data. Other seals: docs/operations/auto-unseal.md\n" + c.choose(Member{},
+	const caution = "# Anyone with this key and a disk can read all data. Other seals: docs/operations/auto-unseal.md\n"
+	if c.recommended != "" {
+		return caution + c.addRecommendedSeal()
+	}
+
+	return caution + c.choose(Member{},
 		`kubectl create secret generic vault-unseal -n {ns} --from-literal=current_key="$(openssl rand -hex 32)"
 `+helmUpgrade+`--set-json 'server.seals=[{"type":"static","secretName":"vault-unseal","secretKeys":["current_key"],"config":{"current_key_id":"1"}},{"type":"shamir"}]'
 kubectl delete pod -n {ns} <POD>  # each pod in turn; unseal it before you delete the next

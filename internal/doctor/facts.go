@@ -96,6 +96,10 @@ type Seal struct {
 	Reading
 	Enrolled bool `json:"enrolled"`
 	PerNode  bool `json:"per_node"`
+
+	OwnCluster    bool     `json:"own_cluster"`    // a transit seal whose address leads to this cluster
+	VolatileFiles []string `json:"volatile_files"` // its files that a power cut deletes
+	Pipes         []string `json:"pipes"`          // its files that cannot be read again
 }
 
 // AuditDevice is an audit device on one node.

@@ -18,7 +18,8 @@ type Files struct {
 	Unverified string        `json:"unverified"` // why there is no result
 	Age        time.Duration `json:"age"`
 	Damage     string        `json:"damage"`
-	Repaired   string        `json:"repaired"` // the last damage that it no longer has
+	Forbidden  string        `json:"forbidden"` // a path that the server lacks permissions for
+	Repaired   string        `json:"repaired"`  // the last damage that it no longer has
 	RepairAge  time.Duration `json:"repair_age"`
 }
 
@@ -28,6 +29,8 @@ func (f Facts) checkFiles(c *Check, m Member) {
 	case files == nil:
 		c.addEffect("version_mismatch", Unknown, "node_not_checked", cmd.upgrade(m),
 			"Node %s does not verify its files, because it runs an earlier release", m.ID)
+	case files.Forbidden != "":
+		c.add(Critical, "data_permissions", cmd.restorePermissions(m, files.Dir), "Node %s may not come back, because it lacks permission to read or write %s", m.ID, files.Forbidden)
 	case files.Damage != "":
 		c.add(Critical, "data_damaged", f.adviseDamaged(m), "Node %s may not come back: %s", m.ID, files.Damage)
 	case files.Unverified != "":
@@ -81,6 +84,6 @@ func (m Member) isHealthy() bool {
 		return false
 	}
 
-	isVerified := m.Local.Files.Damage == "" && m.Local.Files.Unverified == ""
+	isVerified := m.Local.Files.Damage == "" && m.Local.Files.Unverified == "" && m.Local.Files.Forbidden == ""
 	return isVerified && !m.Sealed && m.Autopilot == OK && m.defect() == ""
 }

@@ -15,8 +15,17 @@ func (k Keys) shares() string {
 	return fmt.Sprintf("%d of the %d key shares", k.Threshold, k.Shares)
 }
 
-// findSeal returns a matching seal of any member.
+// findSeal returns a matching seal of any member. A seal that leads to this cluster is healthy on none of them.
 func (f Facts) findSeal(matches func(Seal) bool) (Seal, bool) {
+	return f.findReportedSeal(func(s Seal) bool {
+		if f.leadsToOwnCluster(s) {
+			s.Status = Critical
+		}
+		return matches(s)
+	})
+}
+
+func (f Facts) findReportedSeal(matches func(Seal) bool) (Seal, bool) {
 	for _, m := range f.Members {
 		if m.Local != nil {
 			if i := slices.IndexFunc(m.Local.Seals, matches); i >= 0 {
@@ -37,9 +46,11 @@ func (f Facts) withoutSeal() Status {
 
 func (f Facts) checkPower(c *Check) {
 	cmd, pending := f.commands(), false
-	for _, m := range f.inspected(c) {
+	members := f.inspected(c)
+	f.checkSeals(c, members)
+
+	for _, m := range members {
 		pending = pending || m.Local.SealChange
-		f.checkSeals(c, m)
 		f.checkFiles(c, m)
 		if m.Local.Volatile {
 			c.add(Critical, "storage_volatile", "vault operator raft snapshot save backup.snap  # then move the storage to a disk",
@@ -61,6 +72,11 @@ func (f Facts) checkPower(c *Check) {
 			c.add(Critical, "tls_files_invalid", cmd.replaceCertificate(m), "Node %s would not start: %s", m.ID, m.Local.TLSError)
 		}
 	}
+
+	if _, found := f.findSeal(Seal.isOwnCluster); found {
+		pending = false // that finding has the next step
+	}
+
 	fix := cmd.addAutoSeal()
 	if pending {
 		fix = applySeals
@@ -70,26 +86,7 @@ func (f Facts) checkPower(c *Check) {
 		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
 	}
 	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
-}
-
-func (f Facts) checkSeals(c *Check, m Member) {
-	if m.Local.SealMigration {
-		c.add(Warning, "seal_change_pending", f.commands().unseal(m, " -migrate"), "Node %s needs a person after a restart, until its seal migration is complete", m.ID)
-		return
-	}
-	stranded, before := f.Keys.Auto && !slices.ContainsFunc(m.Local.Seals, Seal.unseals), len(c.Findings)
-	for _, s := range m.Local.Seals {
-		switch {
-		case s.Status == OK:
-		case s.Status == Unknown:
-			c.add(Unknown, "not_checked", sealsStatus, "The check of the seal %q on node %s has not finished", s.Name, m.ID)
-		case stranded:
-			c.add(Critical, "seal_unhealthy", sealsStatus, "Node %s would stay sealed, because its seal %q fails (%s)", m.ID, s.Name, s.Text)
-		default:
-			c.add(Warning, "seal_unhealthy", sealsStatus, "The seal %q fails on node %s (%s)", s.Name, m.ID, s.Text)
-		}
-	}
-	if stranded && len(c.Findings) == before {
-		c.add(Critical, "seal_unhealthy", sealsStatus, "Node %s would stay sealed, because it has none of the cluster's auto seals", m.ID)
+	if f.Namespace == "" {
+		c.Summary += " Service units and their variables were not checked."
 	}
 }

@@ -109,7 +109,7 @@ func (c *Collector) checkFiles(ctx context.Context, m *member.Member, fresh bool
 		return &doctor.Files{Unverified: err.Error()}
 	}
 
-	files := &doctor.Files{Dir: dir}
+	files := &doctor.Files{Dir: dir, Forbidden: c.findForbiddenFile(checkAccess)}
 	switch last := c.verifier.result(ctx, fresh); {
 	case last == nil:
 		files.Unverified = "the first pass is still running"

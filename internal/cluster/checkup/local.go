@@ -3,6 +3,7 @@ package checkup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -128,7 +129,10 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 			status = doctor.Unknown
 		}
 		perNode := slices.ContainsFunc(seals.Configured, func(n seal.Named) bool { return n.Name == s.Name && n.PerNode })
-		l.Seals = append(l.Seals, doctor.Seal{Reading: doctor.Reading{Name: s.Name, Status: status, Text: s.Problem}, Enrolled: s.Enrolled, PerNode: perNode})
+		state := doctor.Seal{Reading: doctor.Reading{Name: s.Name, Status: status, Text: s.Problem}, Enrolled: s.Enrolled, PerNode: perNode}
+		state.OwnCluster = errors.Is(s.Err, seal.ErrOwnCluster)
+		c.describeSealFiles(ctx, seals.Configured, &state)
+		l.Seals = append(l.Seals, state)
 	}
 }
 
@@ -186,7 +190,8 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.IdentityPath())
-		l.DataMissing = err != nil || !raftstore.Present(c.Files.RaftDir())
+		isAbsent := err != nil || !raftstore.Present(c.Files.RaftDir())
+		l.DataMissing = isAbsent && c.findForbiddenFile(checkAccess) == ""
 	}
 
 	readingOf := map[volume]int{}

@@ -211,7 +211,7 @@ func scrapeUntil(t *testing.T, c *cluster.Cluster, values string, done func(all 
 	path := field(t, monitor, ".spec.endpoints[0].path") + "?format=" + field(t, monitor, ".spec.endpoints[0].params.format[0]")
 	keep := regexp.MustCompile("^(?:" + cmp.Or(field(t, monitor, ".spec.endpoints[0].metricRelabelings[0].regex"), ".*") + ")$")
 	line := regexp.MustCompile(`(?m)^(\w+)(?:\{(.*)\})? (\d+)$`)
-	ofThisMachine := regexp.MustCompile(`disk_space|storage_volatile`)
+	ofThisMachine := regexp.MustCompile(`disk_space|storage_volatile|seal_file_volatile`)
 	poll.Within(t, time.Minute, func() error {
 		input = timeline{}
 		for _, n := range c.Nodes {

@@ -136,7 +136,7 @@ func (s site) passes(checks ...string) {
 				return fmt.Errorf("%s is affected by %q", id, causes)
 			}
 			for _, f := range r.Check(id).Findings {
-				if f.Code != "storage_volatile" && f.Code != "disk_space" {
+				if f.Code != "storage_volatile" && f.Code != "seal_file_volatile" && f.Code != "disk_space" {
 					return fmt.Errorf("%s: %+v", id, f)
 				}
 			}

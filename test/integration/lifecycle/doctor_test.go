@@ -8,6 +8,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/doctor"
@@ -23,7 +24,7 @@ func readCheck(o *owner, id string) doctor.Check {
 		o.t.Fatalf("the report has no check %q: %+v", id, resp.Data)
 	}
 	// TMPDIR may be in memory, which outlasts this test's power cuts.
-	check.Findings = slices.DeleteFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == "storage_volatile" })
+	check.Findings = slices.DeleteFunc(check.Findings, func(f doctor.Finding) bool { return strings.HasSuffix(f.Code, "_volatile") })
 	if len(check.Findings) == 0 && len(check.Causes) == 0 {
 		check.Status = doctor.OK
 	}
