@@ -27,6 +27,7 @@ var directEgress = map[string]string{
 	"internal/observe/audit":           "a trial ignores stored devices",
 	"internal/observe/metrics/push.go": "the configuration names the sink",
 	"internal/pluginhost/process.go":   "Instance calls egress.Check, and the configuration names seal plugins",
+	"internal/server/checkuppod.go":    "returns no client in a trial",
 	"internal/server/diagnose":         "is a separate command",
 	"internal/server/dryrun.go":        "is a separate command",
 	"internal/server/peer.go":          "the configuration asks for it",

@@ -30,6 +30,8 @@ var warningCodes = []string{
 	"node_sealed",
 	"node_unreachable",
 	"nodes_share_machine",
+	"pod_template_changed",
+	"pod_values_changed",
 	"rekey_in_progress",
 	"rekey_unverified",
 	"restore_misconfigured",

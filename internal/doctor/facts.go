@@ -82,6 +82,8 @@ type Local struct {
 	Access         *NodeAccess   `json:"access"` // earlier releases omit it
 	SavedData      *SavedData    `json:"saved_data"`
 	Files          *Files        `json:"files"` // earlier releases omit it
+
+	Pod []PodObject `json:"pod"` // earlier releases omit it
 }
 
 // Reading is the state of one named thing.

@@ -45,6 +45,9 @@ func (f Facts) withoutSeal() Status {
 }
 
 func (f Facts) checkPower(c *Check) {
+	f.checkPods(c)
+	f = f.withoutPodSymptoms()
+
 	cmd, pending := f.commands(), false
 	members := f.inspected(c)
 	f.checkSeals(c, members)
@@ -86,6 +89,7 @@ func (f Facts) checkPower(c *Check) {
 		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
 	}
 	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
+	c.Summary += f.podSummary()
 	if f.Namespace == "" {
 		c.Summary += " Service units and their variables were not checked."
 	}

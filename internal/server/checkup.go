@@ -25,6 +25,7 @@ func (s *running) checkupOptions() checkup.Options {
 		HostIP:        os.Getenv("HOST_IP"),
 		Namespace:     os.Getenv("VAULT_K8S_NAMESPACE"),
 		Recommended:   recommendedStatefulSet(s.config.Storage.PodName),
+		Pod:           s.checkupPod(),
 		AuditFile:     s.config.Audit.suggestedFile(),
 		LogFile:       s.config.Log.File,
 		Heartbeat:     s.newHeartbeat(),

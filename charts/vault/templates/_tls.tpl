@@ -4,6 +4,10 @@
 {{- .Values.server.tls.secretName | default (printf "%s-tls" (include "vault.fullname" .)) -}}
 {{- end -}}
 
+{{- define "vault.tls.cronJob" -}}
+{{- include "vault.short" (dict "name" (printf "%s-tls" (include "vault.fullname" .)) "most" 52) -}}
+{{- end -}}
+
 {{/* The names that the servers are reached by, as a YAML list: Services, pods, and the pod from within. */}}
 {{- define "vault.tls.dnsNames" -}}
 {{- $full := include "vault.fullname" . -}}

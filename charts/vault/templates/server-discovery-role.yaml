@@ -19,4 +19,12 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ include "vault.fullname" . }}]
     verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [{{ include "vault.fullname" . }}-internal]
+    verbs: [get]
 {{- end }}

@@ -2,6 +2,7 @@
 {{- include "vault.checks" . }}
 {{- if include "vault.runs" . }}
 {{- $server := .Values.server }}
+{{- $sources := include "vault.sources" . | fromJsonArray }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -59,6 +60,9 @@ spec:
       {{- end }}
       volumes:
         {{- include "vault.volumes" . | trim | nindent 8 }}
+        {{- with $sources }}
+        {{- include "vault.sources.volumes" . | trim | nindent 8 }}
+        {{- end }}
       {{- with $server.hostAliases }}
       hostAliases:
         {{- toYaml . | nindent 8 }}
@@ -86,8 +90,17 @@ spec:
           {{- end }}
           env:
             {{- include "vault.env" . | nindent 12 }}
+            {{- with $sources }}
+            - name: VAULT_K8S_SOURCES
+              value: {{ toJson . | quote }}
+            {{- end }}
           volumeMounts:
             {{- include "vault.volumeMounts" . | trim | nindent 12 }}
+            {{- range $i, $source := $sources }}
+            - name: doctor-source-{{ $i }}
+              readOnly: true
+              mountPath: {{ .dir }}
+            {{- end }}
           ports:
             - containerPort: 8200
               name: {{ include "vault.scheme" . }}

@@ -1,6 +1,6 @@
 {{- include "vault.defaults" . -}}
 {{- if include "vault.tls.generated" . }}
-{{- $name := include "vault.short" (dict "name" (printf "%s-tls" (include "vault.fullname" .)) "most" 52) }}
+{{- $name := include "vault.tls.cronJob" . }}
 {{- $hook := include "vault.short" (dict "name" (printf "%s-install" $name) "most" 63) }}
 {{- $when := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 # Before the servers start they need a certificate. Where there is a good one, this does nothing.

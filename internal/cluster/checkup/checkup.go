@@ -44,6 +44,7 @@ type Options struct {
 
 	Recommended string // see doctor.Facts
 	HostIP      string // see doctor.Local
+	Pod         *Pod   // nil on other machines
 
 	// AcceptedWarnings returns the codes that the owner accepts. It may be nil.
 	AcceptedWarnings func() []string

@@ -51,6 +51,7 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
 	checks.Go(func() { l.Files = c.checkFiles(ctx, m, maxAge == 0) })
+	checks.Go(func() { l.Pod = c.Pod.check(ctx) })
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.HostIP = c.HostIP
 	l.SavedData = c.savedData(m)

@@ -101,7 +101,7 @@ func TestVaultStatefulSet(t *testing.T) {
 
 		// Environment.
 		statefulSet("environment", nil, map[string]string{
-			container + ".env[*].name": "HOST_IP POD_IP VAULT_K8S_POD_NAME VAULT_K8S_NAMESPACE HOSTNAME VAULT_ADDR VAULT_API_ADDR SKIP_CHOWN SKIP_SETCAP VAULT_CLUSTER_ADDR HOME",
+			container + ".env[*].name": "HOST_IP POD_IP VAULT_K8S_POD_NAME VAULT_K8S_NAMESPACE HOSTNAME VAULT_ADDR VAULT_API_ADDR SKIP_CHOWN SKIP_SETCAP VAULT_CLUSTER_ADDR HOME VAULT_K8S_SOURCES",
 			env("VAULT_ADDR"):          "http://127.0.0.1:8200", env("VAULT_API_ADDR"): "http://$(POD_IP):8200", env("VAULT_CLUSTER_ADDR"): "https://$(HOSTNAME).vault-internal:8201", env("HOME"): "/home/vault",
 			container + ".env[?(@.name=='HOSTNAME')].valueFrom.fieldRef.fieldPath": "metadata.name", container + ".env[?(@.name=='HOST_IP')].valueFrom.fieldRef.fieldPath": "status.hostIP",
 		}),

@@ -45,6 +45,7 @@ func TestInstall(t *testing.T) {
 	applyGuideManifests(t, g.pods)
 	g.pods.awaitBucketKey(t, "first")
 
+	losePodSecrets(t, g)
 	cutPower(t, g.pods)
 	g.pods.vault(t, "vault-1", "kv", "patch", "secret/longhorn-r2", "AWS_ACCESS_KEY_ID=last")
 	g.pods.awaitBucketKey(t, "last")
