@@ -85,7 +85,7 @@ func (f Facts) checkPods(c *Check) {
 				"A deleted pod would not come back, because the %s %s %s", p.Kind, p.Name, p.describeLoss())
 		case !canRestart: // the remaining fixes would delete pods that cannot come back
 		case p.TemplateChanged:
-			c.add(Warning, "pod_template_changed", cmd.restartPods(p.members),
+			c.addEffect("version_mismatch", Warning, "pod_template_changed", cmd.restartPods(p.members),
 				"The StatefulSet %s has a new pod template that not every node has started with", p.Name)
 		default:
 			c.add(Warning, "pod_values_changed", cmd.applyValues(p),
@@ -172,10 +172,6 @@ func (l Local) withoutPodSymptoms() *Local {
 
 // podSummary continues the power summary. It names only what every node has checked.
 func (f Facts) podSummary() string {
-	if f.Namespace == "" {
-		return ""
-	}
-
 	var checked []string
 	for i, m := range f.Members {
 		var labels []string
@@ -219,7 +215,8 @@ func (c commands) restoreObject(o PodObject) string {
 		return "kubectl apply -f recovery-kit.yaml" + delay
 	case o.CronJob != "":
 		job := quote(o.CronJob)
-		return "kubectl create job -n " + namespace + " --from=cronjob/" + job + " " + job + "-$(date +%s)" + delay
+		return "# If the CA was lost too, this creates a new one, and clients need the new ca.crt\n" +
+			"kubectl create job -n " + namespace + " --from=cronjob/" + job + " " + job + "-$(date +%s)" + delay
 	case isSource && !o.FromChart:
 		return "kubectl apply -n " + namespace + " -f <" + strings.ToUpper(o.Kind) + "_MANIFEST>" + delay
 	}

@@ -87,7 +87,7 @@ func (f Facts) leadsToOwnCluster(s Seal) bool {
 }
 
 func (f Facts) reportSealFault(c *Check, fault sealFault, members []Member) {
-	nodes := describeNodes(members)
+	nodes := nameNodes(members)
 	stranded := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !f.isStranded(m) })
 	editConfig := f.commands().configure(members[0], "--set-json 'server.seals=<SEALS>'", "ssh -t {node} sudoedit <CONFIG_FILE>")
 
@@ -111,7 +111,7 @@ func (f Facts) reportSealFault(c *Check, fault sealFault, members []Member) {
 		case len(members):
 			c.add(Critical, "seal_unhealthy", sealsStatus, "The seal %q fails (%s), so %s would stay sealed", fault.seal, fault.detail, nodes)
 		default:
-			c.add(Critical, "seal_unhealthy", sealsStatus, "The seal %q fails on %s (%s), so %s would stay sealed", fault.seal, nodes, fault.detail, describeNodes(stranded))
+			c.add(Critical, "seal_unhealthy", sealsStatus, "The seal %q fails on %s (%s), so %s would stay sealed", fault.seal, nodes, fault.detail, nameNodes(stranded))
 		}
 	}
 }
@@ -132,19 +132,6 @@ func (f Facts) reportOwnCluster(c *Check, name string, m Member, isStranded bool
 	}
 
 	c.add(severity, "seal_own_cluster", fix, "The transit seal %q is this cluster itself. %s", name, effect)
-}
-
-// describeNodes returns "node a" or "nodes a, b".
-func describeNodes(members []Member) string {
-	if len(members) == 1 {
-		return "node " + members[0].ID
-	}
-
-	var ids []string
-	for _, m := range members {
-		ids = append(ids, m.ID)
-	}
-	return "nodes " + strings.Join(ids, ", ")
 }
 
 const reloadNodes = "sudo systemctl reload strongroom  # on every node"
