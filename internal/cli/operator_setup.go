@@ -36,6 +36,7 @@ shares and password. The command ends with the report and exit code of "operator
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
 			f.BoolVar(&s.platform, "platform-role", false, "Also give the service account vault-config in this namespace full control, to manage the server from Git.")
 			f.BoolVar(&s.allowShared, "allow-shared-prefix", false, "Back up to BACKUP_URL even if another cluster does.")
+			f.BoolVar(&s.offsite, "confirm-offsite", false, "Confirm that the bucket is outside the cluster, although its address is private.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if c.options.curl || c.options.policy {
@@ -58,6 +59,7 @@ type clusterSetup struct {
 	dir         string
 	platform    bool
 	allowShared bool
+	offsite     bool
 	timeout     time.Duration
 	kit         recoveryKit
 }
@@ -92,6 +94,9 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 	_ = s.await(ctx, "Checking the cluster", func() error { // the report itself says what is wrong
 		if report, err = fetchReport(ctx, s.client); err != nil || few && report.Status == doctor.Warning {
 			return err
+		}
+		if onlyBucketLocationRemains(report) {
+			return nil
 		}
 		return reportExit(report)
 	})

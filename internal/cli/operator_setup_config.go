@@ -9,6 +9,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
 const (
@@ -68,15 +71,18 @@ func (s *clusterSetup) configureBackups(ctx context.Context) error {
 		return err
 	}
 
-	settings := map[string]any{"aws_s3_bucket": s.kit.bucket.Bucket, "path_prefix": s.kit.bucket.Prefix}
+	settings := map[string]any{"storage_type": "aws-s3", "aws_s3_bucket": s.kit.bucket.Bucket, "path_prefix": s.kit.bucket.Prefix}
 	if !exists {
-		maps.Copy(settings, map[string]any{"storage_type": "aws-s3", "interval": "1h", "on_change": "10s"})
+		maps.Copy(settings, map[string]any{"interval": "1h", "on_change": "10s"})
 	}
 	if s.allowShared {
 		settings["allow_shared_prefix"] = true
 	}
+	if s.offsite {
+		settings["offsite_endpoint"] = bucket.Config{Endpoint: s.kit.secret["AWS_ENDPOINT_URL"], Bucket: s.kit.bucket.Bucket}.Address()
+	}
 
-	if err := s.write(ctx, schedulePath, settings); err != nil {
+	if err := s.writeSchedule(ctx, settings, exists); err != nil {
 		if strings.Contains(err.Error(), "allow_shared_prefix") {
 			return fmt.Errorf("%w\n\nChoose another BACKUP_URL, or pass -allow-shared-prefix and set server.restore.clusterId", err)
 		}
@@ -84,6 +90,44 @@ func (s *clusterSetup) configureBackups(ctx context.Context) error {
 	}
 
 	return s.write(ctx, snapshotAutoPath+"run/recommended", nil)
+}
+
+// writeSchedule removes the schedule's own endpoint and credentials, unless the kit's cannot write.
+// A kit with a read-only key still restores, and the report checks that.
+func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]any, exists bool) error {
+	fromKit := maps.Clone(settings)
+	for _, name := range []string{"aws_s3_endpoint", "aws_s3_region", "aws_s3_ca_certificate", "aws_access_key_id"} {
+		fromKit[name] = ""
+	}
+
+	kitErr := s.write(ctx, schedulePath, fromKit)
+	if kitErr == nil || !exists || strings.Contains(kitErr.Error(), "allow_shared_prefix") {
+		return kitErr
+	}
+
+	if err := s.write(ctx, schedulePath, settings); err != nil {
+		return kitErr
+	}
+	s.complain(ansiYellow, "The schedule keeps its own endpoint and credentials, because the kit's cannot store a snapshot.")
+	return nil
+}
+
+// onlyBucketLocationRemains reports whether waiting is useless, because the owner must confirm or move the bucket.
+func onlyBucketLocationRemains(report doctor.Report) bool {
+	found := false
+	for _, check := range report.Checks {
+		if check.Status == doctor.OK {
+			continue
+		}
+
+		for _, f := range check.Findings {
+			if f.Code != "backup_location_unconfirmed" && f.Code != "backup_missing" {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
 }
 
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -11,81 +10,119 @@ import (
 // maxBehind is how long a change may wait for its off-site backup, whatever the schedule's interval. It allows a daily schedule.
 const maxBehind = 25 * time.Hour
 
-func (s Schedule) host() string {
-	_, host, ok := strings.Cut(s.Endpoint, "://")
-	if !ok {
-		host = s.Endpoint
-	}
-	u, err := url.Parse("//" + strings.ToLower(host))
-	if err != nil {
-		return ""
-	}
-	return u.Hostname()
-}
-
-// offsite is false for a directory and for a Kubernetes Service. Any other endpoint may be a tunnel, even on loopback,
-// so the summary names it for the reader to judge.
-func (f Facts) offsite(s Schedule) bool {
-	host := s.host()
-	service := strings.HasSuffix(host, ".svc") || strings.Contains(host, ".svc.cluster.") || f.Namespace != "" && host != "" && !strings.ContainsAny(host, ".:")
-	return s.Bucket != "" && !service
-}
-
 func (s Schedule) path(route string) string {
 	return quote("sys/storage/raft/snapshot-auto/" + route + "/" + s.Name)
 }
 
+func (s Schedule) isUsable() bool { return !s.Stale && s.Rehearsal == nil }
+
+// prefer returns the schedules that match, or all if none does.
+func prefer(all []Schedule, matches func(Schedule) bool) []Schedule {
+	if !slices.ContainsFunc(all, matches) {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(s Schedule) bool { return !matches(s) })
+}
+
 func (f Facts) checkBackup(c *Check) {
-	good := slices.DeleteFunc(slices.Clone(f.Schedules), func(s Schedule) bool { return !f.offsite(s) || s.Stale || s.Rehearsal != nil })
-	severity := Warning
-	if len(good) == 0 {
-		severity = Critical
-	}
+	offsite := slices.DeleteFunc(slices.Clone(f.Schedules), func(s Schedule) bool { return f.locate(s).placement == inside })
+	good := slices.DeleteFunc(slices.Clone(offsite), func(s Schedule) bool { return !s.isUsable() })
 	for _, s := range f.Schedules {
-		s.check(c, severity, f.Now)
+		severity := Warning
+		if len(good) == 0 || f.isKitSchedule(s) {
+			severity = Critical
+		}
+		f.checkSchedule(c, s, severity)
 	}
-	if !slices.ContainsFunc(f.Schedules, f.offsite) {
-		c.add(Critical, "backup_missing", addSchedule, "There is no off-site backup: no schedule writes to a bucket outside the cluster")
+
+	if len(offsite) == 0 {
+		f.addBackupMissing(c)
 	}
 	if len(good) == 0 {
 		return
 	}
-	best := slices.MaxFunc(good, func(a, b Schedule) int { return a.Taken.Compare(b.Taken) })
+
+	candidates := prefer(good, func(s Schedule) bool { return s.RestoreBlock == nil })
+	candidates = prefer(candidates, func(s Schedule) bool { return f.locate(s).placement == outside })
+	best := slices.MaxFunc(candidates, func(a, b Schedule) int { return a.Taken.Compare(b.Taken) })
+	where := f.locate(best)
+	if where.placement == unclear {
+		fix := "# If the bucket would survive the loss of every node, confirm that. Otherwise, see docs/operations/backup.md\n" + best.confirmFix()
+		c.add(Warning, "backup_location_unconfirmed", fix, "%s may be inside the cluster. %s", best.place(), where.reason)
+	}
+
 	if best.Behind > maxBehind {
 		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s", "Changes have waited %s for an off-site backup", duration(best.Behind))
 	}
 	for _, s := range good {
 		s.checkDelay(c)
 	}
-	if !slices.ContainsFunc(good, func(s Schedule) bool { return s.RestoreBlock == nil }) {
-		c.add(Warning, "restore_misconfigured", f.commands().configure(f.active(), "--set server.restore.url=<URL> --set server.restore.at=", "ssh -t {node} sudoedit <CONFIG_FILE>  # and restart"),
-			"The restore block would not restore the newest off-site snapshot: %v", best.RestoreBlock)
-	}
-	seal, ok := f.findSeal(func(s Seal) bool { return s.unseals() && !s.PerNode })
-	keys := fmt.Sprintf("the key of the seal %q", seal.Name)
-	switch {
-	case f.Keys.SharesUnseal && ok:
-		keys += ", or " + f.Keys.shares()
-	case f.Keys.SharesUnseal:
-		keys = f.Keys.shares()
-	case !ok:
+	f.checkRestoreBlock(c, best)
+
+	keys := f.restoreKeys()
+	if keys == "" {
 		c.add(f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
 	}
-	c.Summary = best.describe(f.Now) + " A restore needs " + keys + "."
+	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
+		best.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
+}
+
+func (f Facts) addBackupMissing(c *Check) {
+	message := "There is no off-site backup: no schedule writes to a bucket outside the cluster."
+	fix := f.addOffsiteFix()
+	for _, s := range f.Schedules {
+		if s.Bucket != "" {
+			message += fmt.Sprintf(" %s is inside. %s", s.place(), f.locate(s).reason)
+			fix += "\n# Or, if that address only forwards to another site: " + s.confirmFix()
+		}
+	}
+	c.add(Critical, "backup_missing", fix, "%s", message)
+}
+
+func (f Facts) checkRestoreBlock(c *Check, best Schedule) {
+	isReported := slices.ContainsFunc(f.Schedules, func(s Schedule) bool { return f.isKitSchedule(s) && !s.isUsable() })
+	if best.RestoreBlock == nil || isReported {
+		return
+	}
+
+	severity, subject := Warning, "restore block"
+	if f.Recommended != "" && !best.RestorePinned { // the kit omits a time or a snapshot
+		severity, subject = Critical, "recovery kit"
+	}
+	c.add(severity, "restore_misconfigured", f.restoreBlockFix(best),
+		"The %s would not restore the newest off-site snapshot: %v", subject, best.RestoreBlock)
+}
+
+// restoreKeys names what decrypts a snapshot on a new machine, or is "" if nothing does.
+func (f Facts) restoreKeys() string {
+	var keys []string
+	if seal, ok := f.findSeal(func(s Seal) bool { return s.unseals() && !s.PerNode }); ok {
+		keys = append(keys, fmt.Sprintf("the key of the seal %q", seal.Name))
+	}
+	if f.Keys.SharesUnseal && !f.Keys.Discarded {
+		keys = append(keys, f.Keys.shares())
+	}
+	return strings.Join(keys, ", or ")
+}
+
+func (s Schedule) place() string {
+	if host := hostOf(s.Endpoint); host != "" {
+		return fmt.Sprintf("The bucket %q at %s", s.Bucket, host)
+	}
+	return fmt.Sprintf("The bucket %q", s.Bucket)
 }
 
 func (s Schedule) describe(now time.Time) string {
-	place, content := fmt.Sprintf("The bucket %q", s.Bucket), "is up to date"
-	if s.host() != "" {
-		place += " at " + s.host()
-	}
-	if s.Behind > 0 {
-		content = "is " + duration(s.Behind) + " behind"
-	}
+	place := s.place()
 	if age := now.Sub(s.Listed); age >= time.Minute {
 		place += ", last checked " + duration(age) + " ago,"
 	}
-	return fmt.Sprintf("%s %s. The last rehearsal passed %s ago.", place, content, duration(now.Sub(s.Rehearsed)))
+
+	content := "up to date"
+	if s.Behind > 0 {
+		content = duration(s.Behind) + " behind"
+	}
+	return fmt.Sprintf("%s is %s, except for tokens and leases of the last %s.", place, content, duration(now.Sub(s.Taken)))
 }
 
 func (s Schedule) checkDelay(c *Check) {
@@ -101,33 +138,39 @@ func (s Schedule) checkDelay(c *Check) {
 		duration(delay), s.Name)
 }
 
-// check adds the schedule's findings. severity applies to those that leave it without a usable backup.
-func (s Schedule) check(c *Check, severity Status, now time.Time) {
-	backup := "vault operator raft snapshot backup " + quote(s.Name)
-	repair := "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or remove the cause that the error names\n" + backup
+// checkSchedule adds at most one finding. severity applies if the schedule has no usable backup.
+func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
+	fix, cause := s.backupFix(), ""
+	if s.Failing {
+		fix, cause = f.repairFix(s), s.Problem
+	}
+
 	switch {
 	case s.Rival:
 		c.add(severity, "backup_failing", s.rivalFix(), "%s", s.Problem)
-		return
-	case s.Failing:
-		c.add(Warning, "backup_failing", repair, "%s", s.Problem)
-	}
-	switch {
 	case s.Taken.IsZero() && !s.Failing:
 		c.add(Unknown, "backup_not_rehearsed", rerun, "The schedule %q is taking its first snapshot", s.Name)
 	case s.Taken.IsZero():
-		c.add(severity, "backup_stale", backup, "The schedule %q has not stored a snapshot yet", s.Name)
+		c.add(severity, "backup_stale", fix, "The schedule %q has not stored a snapshot yet. %s", s.Name, cause)
 	case s.Stale:
-		c.add(severity, "backup_stale", backup, "The last snapshot of the schedule %q is %s old, and the next is overdue", s.Name, duration(now.Sub(s.Taken)))
+		c.add(severity, "backup_stale", fix, "The backup of the schedule %q is %s old, and the next is overdue. %s",
+			s.Name, duration(f.Now.Sub(s.Taken)), cause)
+	case s.Shared:
+		c.add(severity, "backup_unrestorable", f.newPrefixFix(s),
+			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself. %s", s.Name, cause)
+	case s.Unrestorable:
+		if s.Copies {
+			fix = s.copiesFix()
+		}
+		c.add(severity, "backup_unrestorable", fix, "The backup of the schedule %q failed its rehearsal: %v. %s", s.Name, s.Rehearsal, cause)
+	case s.Failing && s.Rehearsal != nil:
+		c.add(Unknown, "backup_failing", fix, "%s. The earlier snapshots could not be checked", cause)
+	case s.Failing:
+		c.add(Warning, "backup_failing", fix, "%s", cause)
 	case s.Rehearsing:
 		c.add(Unknown, "backup_not_rehearsed", rerun, "The backup of the schedule %q is being rehearsed", s.Name)
-	case s.Shared:
-		c.add(severity, "backup_unrestorable", "vault write "+s.path("config")+" path_prefix=<NEW_PREFIX>",
-			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself", s.Name)
-	case s.Unrestorable:
-		c.add(severity, "backup_unrestorable", backup, "The backup of the schedule %q failed its rehearsal: %v", s.Name, s.Rehearsal)
 	case s.Rehearsal != nil:
-		c.add(Unknown, "backup_not_rehearsed", repair, "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
+		c.add(Unknown, "backup_not_rehearsed", f.repairFix(s), "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
 	}
 }
 

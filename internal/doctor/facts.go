@@ -1,6 +1,9 @@
 package doctor
 
-import "time"
+import (
+	"net/netip"
+	"time"
+)
 
 // Facts is what the active node has found out about its cluster.
 type Facts struct {
@@ -9,6 +12,8 @@ type Facts struct {
 	Members   []Member
 	Keys      Keys
 	Schedules []Schedule
+
+	KubernetesService netip.Addr // the cluster IP of the Kubernetes API, or zero
 
 	// Recommended is the name of the StatefulSet if the chart has recommended=true, and otherwise "".
 	Recommended string
@@ -62,6 +67,7 @@ type SavedData struct {
 type Local struct {
 	HostIP         string        `json:"host_ip"`     // of its Kubernetes node
 	Unreachable    []string      `json:"unreachable"` // the IDs of the members that it cannot reach
+	Addresses      []netip.Addr  `json:"addresses"`   // of its machine or pod; earlier releases omit them
 	AddressWarning string        `json:"address_warning"`
 	Volatile       bool          `json:"volatile"` // its data is in memory
 	Seals          []Seal        `json:"seals"`    // the auto seals that it depends on
@@ -133,6 +139,10 @@ type Schedule struct {
 	Behind   time.Duration // the age of the oldest change that it lacks
 	Delay    time.Duration // how long cost limits make changes wait, or 0 unless that is far beyond on_change
 
+	URL              string       // of the bucket and prefix
+	Peers            []netip.Addr // where the bucket has responded; the zero Addr is a proxy
+	ConfirmedOffsite bool         // by the owner, for this Endpoint
+
 	RivalURL   string // that copy's newest snapshot, or ""
 	RivalAhead bool   // this cluster began with older data than that snapshot has
 
@@ -142,7 +152,11 @@ type Schedule struct {
 	Unrestorable bool  // Rehearsal proves that it would not
 	Rehearsing   bool  // Rehearsal only says that there is no result yet
 	Shared       bool  // Rehearsal is about another cluster's snapshots
+	Copies       bool  // Rehearsal is about another copy of this cluster
 	RestoreBlock error // why the configuration's restore block would not choose this schedule's snapshot
+
+	RestorePinned    bool   // the restore block names a time or a snapshot
+	RestoreClusterID string // this cluster's ID, if the restore block names another
 }
 
 // Evaluate answers every question.

@@ -13,7 +13,7 @@ func TestPastedFixLosesNoData(t *testing.T) {
 	for ahead, want := range map[bool]string{true: "vault operator raft snapshot load", false: resume} {
 		var c Check
 		s := Schedule{Name: "r2", Problem: "There is a rival", Rival: true, RivalURL: "s3://backups/other.snap", RivalAhead: ahead}
-		s.check(&c, Critical, time.Now())
+		Facts{Now: time.Now()}.checkSchedule(&c, s, Critical)
 
 		fix := c.Findings[0].Fix
 		runsOneCommand := strings.Count(fix, "\n") == strings.Count(fix, "\n#")

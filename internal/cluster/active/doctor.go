@@ -3,6 +3,7 @@ package active
 import (
 	"context"
 	"errors"
+	"path"
 	"sync"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
@@ -48,6 +48,11 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		s.schedules.RecheckRivals(ctx)
 	}
 
+	pinned, correctID, err := s.schedules.RestoreFilters(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	reports, err := s.schedules.Reports(ctx)
 	all := make([]doctor.Schedule, len(reports))
 	var rehearsals sync.WaitGroup
@@ -61,17 +66,27 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		if r.Plan.S3 == nil {
 			continue
 		}
-		target, _ := bucket.FromEnv(bucket.Config{Endpoint: r.Plan.S3.Endpoint}) // the rehearsal reports an error
-		if d.Bucket, d.Endpoint = r.Plan.S3.Bucket, target.Endpoint; !d.Stale {
+
+		d.Bucket = r.Plan.S3.Bucket
+		d.URL = "s3://" + path.Join(d.Bucket, r.Plan.PathPrefix)
+		d.Endpoint = r.Plan.Address()
+		d.ConfirmedOffsite = r.Plan.ConfirmedOffsite()
+		d.RestorePinned, d.RestoreClusterID = pinned, correctID
+		if !d.Stale {
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
 				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
 				d.Listed = result.Listed
 				d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
-				d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !errors.Is(result.Err, offsite.ErrCopies)
+				d.Copies = errors.Is(result.Err, offsite.ErrCopies)
+				d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !d.Copies
 			})
 		}
 	}
 	rehearsals.Wait()
+
+	for i := range all {
+		all[i].Peers = s.schedules.Peers(all[i].Name)
+	}
 	return all, err
 }

@@ -54,6 +54,7 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	checks.Go(func() { l.Pod = c.Pod.check(ctx) })
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.HostIP = c.HostIP
+	l.Addresses = localAddresses()
 	l.SavedData = c.savedData(m)
 	l.Access = c.checkAccess()
 	if c.TLSIssuer != nil {

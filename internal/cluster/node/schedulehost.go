@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"io"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
@@ -28,6 +29,11 @@ func scheduleHost(current func() *member.Member, files member.Files, block *rest
 	}
 	if block != nil {
 		host.SelectRestore = block.Select
+		host.RestoreBlock = &schedule.RestoreBlock{
+			Open:      block.Open,
+			Pinned:    !block.At.IsZero() || strings.HasSuffix(block.URL, ".snap"),
+			ClusterID: block.ClusterID,
+		}
 	}
 	return host
 }

@@ -107,7 +107,7 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 }
 
 func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, error) {
-	catalog, err := r.config.Source.open()
+	catalog, err := r.config.Source.Open()
 	if err != nil {
 		return nil, err
 	}

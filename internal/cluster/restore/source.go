@@ -30,8 +30,8 @@ type Source struct {
 	Getenv func(string) string // reads the AWS_* variables; nil: os.Getenv
 }
 
-// open rereads the CA file at every attempt, because it may be mounted late.
-func (s *Source) open() (*offsite.Catalog, error) {
+// Open rereads the CA file at every attempt, because it may be mounted late.
+func (s *Source) Open() (*offsite.Catalog, error) {
 	c, err := bucket.ParseURL(s.URL)
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (s *Source) open() (*offsite.Catalog, error) {
 
 // Select returns the snapshot that the block would restore.
 func (s *Source) Select(ctx context.Context) (offsite.Snapshot, error) {
-	catalog, err := s.open()
+	catalog, err := s.Open()
 	if err != nil {
 		return offsite.Snapshot{}, err
 	}

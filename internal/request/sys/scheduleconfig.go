@@ -24,6 +24,7 @@ type snapshotPlan struct {
 	Thinning      schedule.Thinning
 	LocalMaxSpace int64 `param:"local_max_space" help:"For local storage: the maximum total size of this schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
+	Offsite       string `param:"offsite_endpoint,trim" help:"Repeat the bucket's endpoint to confirm that it is outside the cluster. The confirmation lapses if the endpoint changes."`
 	Autoload      bool   `param:"autoload_enabled" help:"Must be false, because snapshots are not loaded automatically. To load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME."`
 	AllowShared   bool   `param:"allow_shared_prefix,writeonly" help:"Create or move the schedule even if path_prefix has snapshots of another cluster. A restore from there then needs a cluster ID. Applies only to this request."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
@@ -34,6 +35,7 @@ func parametersOf(p schedule.Plan) snapshotPlan {
 		Retain: int64(p.Retain), Thinning: p.Thinning, LocalMaxSpace: p.LocalMaxSpace}
 	if p.S3 != nil {
 		in.S3, in.Credentials = *p.S3, p.CredentialsSource()
+		in.Offsite = p.OffsiteEndpoint
 	}
 	return in
 }
@@ -42,6 +44,7 @@ func (in snapshotPlan) plan() schedule.Plan {
 	p := schedule.Plan{Interval: in.Interval, OnChange: in.OnChange, PathPrefix: in.PathPrefix, FilePrefix: in.FilePrefix, Retain: int(in.Retain), Thinning: in.Thinning}
 	if in.StorageType == schedule.AWSS3 {
 		p.S3 = &in.S3
+		p.OffsiteEndpoint = in.Offsite
 	} else {
 		p.PathPrefix, p.LocalMaxSpace = path.Clean(p.PathPrefix), in.LocalMaxSpace
 	}
@@ -75,6 +78,11 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	}
 
 	p := in.plan()
+	confirms := p.OffsiteEndpoint != "" && p.OffsiteEndpoint != old.OffsiteEndpoint
+	if confirms && !p.ConfirmedOffsite() {
+		return nil, engine.Invalidf("offsite_endpoint must be empty or the schedule's endpoint, which is %q", p.Address())
+	}
+
 	warnings, err := s.checkStorage(ctx, req, old, p, in.AllowShared)
 	if err != nil {
 		return nil, err
@@ -107,8 +115,9 @@ func (s scheduleRoutes) checkStorage(ctx context.Context, req *engine.Request, o
 			". This schedule never deletes those snapshots, but you will have to specify a cluster ID to restore from this prefix."), nil
 	}
 
-	return nil, engine.Invalidf("the schedule was not saved: %s. Use another path_prefix, or restore that cluster if you meant to. "+
-		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID", result.Conflict)
+	return nil, engine.Invalidf("the schedule was not saved: %s. Use %s, or restore that cluster if you meant to. "+
+		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID",
+		result.Conflict, schedule.OtherPrefix(req.Data.String("name")))
 }
 
 // sameStorage reports whether two plans use the same location with the same settings and credentials.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"os"
 	"regexp"
@@ -39,6 +40,9 @@ type Config struct {
 
 	StallTimeout time.Duration       // how long a request may make no progress; 0 means 30 seconds
 	Getenv       func(string) string // reads the AWS_* variables; nil means os.Getenv
+
+	// ObservePeer gets the IP address of each successful response, or the zero Addr if a proxy hides it. It may be nil.
+	ObservePeer func(netip.Addr)
 }
 
 // Format prints only the location, to keep credentials out of logs.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -28,7 +29,8 @@ const (
 type transport struct {
 	base    *http.Transport
 	timeout time.Duration
-	skew    atomic.Int64 // how far our clock was ahead of the last response's Date, as a time.Duration
+	observe func(netip.Addr) // may be nil
+	skew    atomic.Int64     // how far our clock was ahead of the last response's Date, as a time.Duration
 }
 
 func newTransport(c Config) (*transport, error) {
@@ -39,7 +41,7 @@ func newTransport(c Config) (*transport, error) {
 			return nil, fmt.Errorf("the CA certificate for the bucket's endpoint: %w", err)
 		}
 	}
-	return &transport{timeout: c.StallTimeout, base: &http.Transport{
+	return &transport{timeout: c.StallTimeout, observe: c.ObservePeer, base: &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
 		TLSClientConfig:        tlsConfig,
@@ -75,7 +77,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 		}}
 	}
-	resp, err := t.base.RoundTrip(req)
+	resp, peer, err := t.send(req)
 	responded.Store(true)
 	if err != nil {
 		cancel(nil)
@@ -90,6 +92,10 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp.Body = &responseBody{resp.Body, timer, timeout, cancel}
 	if err := checkResponse(req, resp); err != nil {
 		return nil, err
+	}
+
+	if t.observe != nil && resp.StatusCode < 300 {
+		t.observe(peer)
 	}
 	return resp, nil
 }

@@ -50,6 +50,9 @@ func (c *Catalog) Close() {
 // URL returns s3://BUCKET/PREFIX/ or file://DIRECTORY/.
 func (c *Catalog) URL() string { return c.store.URL(c.prefix) }
 
+// Address is [bucket.Config.Address]. The catalog must be in a bucket.
+func (c *Catalog) Address() string { return c.bucket.Address() }
+
 // Probe checks that snapshots can be stored in the catalog, which must be in a bucket. See [bucket.Bucket.Probe].
 func (c *Catalog) Probe(ctx context.Context) (warnings []string, err error) {
 	if c.exact {

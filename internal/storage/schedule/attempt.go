@@ -23,6 +23,7 @@ type attempt struct {
 	plan    Plan
 	extra   bool // taken before the next interval snapshot is due
 	history *history
+	peers   *peerSet
 	catalog *offsite.Catalog
 	listing offsite.Listing // providers charge for listings, so an attempt lists once and updates the result
 	stored  bool            // the upload has succeeded
@@ -36,7 +37,7 @@ type attempt struct {
 // store takes a snapshot, uploads it and verifies it. size is valid even after an error.
 // Before it uploads or deletes anything, it calls announce, whose commit of the URL and h proves that this node still leads.
 func (a *attempt) store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
-	if a.catalog, err = a.plan.openCatalog(); err != nil {
+	if a.catalog, err = a.plan.openObserved(a.peers.add); err != nil {
 		return 0, err
 	}
 	defer a.catalog.Close()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"syscall"
 	"time"
@@ -16,18 +17,27 @@ import (
 const listTimeout = 20 * time.Second
 
 // openCatalog sends no request. The caller closes the catalog.
-func (p Plan) openCatalog() (*offsite.Catalog, error) {
-	s := p.S3
-	if s == nil {
+func (p Plan) openCatalog() (*offsite.Catalog, error) { return p.openObserved(nil) }
+
+// openObserved is openCatalog with a [bucket.Config.ObservePeer].
+func (p Plan) openObserved(observePeer func(netip.Addr)) (*offsite.Catalog, error) {
+	if p.S3 == nil {
 		return offsite.OpenDirectory(p.PathPrefix), nil
 	}
-	c, err := bucket.FromEnv(bucket.Config{Bucket: s.Bucket, Prefix: p.PathPrefix, Endpoint: s.Endpoint, Region: s.Region,
-		AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, CACert: s.CACertificate,
-		DisableTLS: s.DisableTLS, ForcePathStyle: s.ForcePathStyle, EnableKMS: s.EnableKMS, ServerSideEncryption: s.ServerSideEncryption, KMSKey: s.KMSKey})
+
+	c, err := p.bucketConfig()
 	if err != nil {
 		return nil, err
 	}
+	c.ObservePeer = observePeer
 	return offsite.Open(c)
+}
+
+func (p Plan) bucketConfig() (bucket.Config, error) {
+	s := p.S3
+	return bucket.FromEnv(bucket.Config{Bucket: s.Bucket, Prefix: p.PathPrefix, Endpoint: s.Endpoint, Region: s.Region,
+		AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, CACert: s.CACertificate,
+		DisableTLS: s.DisableTLS, ForcePathStyle: s.ForcePathStyle, EnableKMS: s.EnableKMS, ServerSideEncryption: s.ServerSideEncryption, KMSKey: s.KMSKey})
 }
 
 // CredentialsSource is "configuration", or "environment" for the server's variables, files and identity. The plan must have a bucket.

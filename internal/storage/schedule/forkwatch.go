@@ -40,11 +40,15 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	// A known rival may have replaced its snapshot, or be gone.
 	current := st.Bucket
 	current.setRival(verdict, i)
-	if current.Rival == st.Bucket.Rival {
+	if current.Rival == st.Bucket.Rival && st.Bucket.Unchecked == "" {
 		return nil
 	}
 	return w.update(ctx, func(st *Status) {
 		showsRival := strings.Contains(st.LastError, path.Base(st.Bucket.Rival)) // it may show a failed deletion instead
+		if st.Bucket.Rival == "" {
+			showsRival = st.LastError == st.Bucket.warning(w.name)
+		}
+
 		st.Bucket.setRival(verdict, i)
 		if showsRival {
 			st.LastError = st.Bucket.warning(w.name)
@@ -101,7 +105,7 @@ func (w *worker) pollVerdict(ctx context.Context) (offsite.Verdict, bool) {
 }
 
 func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {
-	catalog, err := w.plan.openCatalog()
+	catalog, err := w.plan.openObserved(w.peers.add)
 	if err != nil {
 		return offsite.Verdict{}, err
 	}

@@ -20,6 +20,8 @@ type history struct {
 	Seen   *uint64 `json:"seen_index,omitempty"` // see offsite.Self
 	Paused bool    `json:"paused,omitempty"`
 	Rival  string  `json:"rival,omitempty"` // the URL of offsite.Verdict.Rival
+	// Unchecked is why the last upload could not check for a rival, or "".
+	Unchecked string `json:"unchecked,omitempty"`
 	// Missing is the period whose changes only the rival has. It is zero unless this cluster is behind, and its start may be unknown.
 	Missing [2]time.Time `json:"missing,omitzero"`
 	// Revision is that of the last good snapshot.
@@ -30,6 +32,7 @@ type history struct {
 
 func (h *history) setRival(verdict offsite.Verdict, i installation) {
 	h.Rival, h.Missing = "", [2]time.Time{}
+	h.Unchecked = ""
 	if verdict.Rival != nil {
 		h.Rival = verdict.Rival.URL
 	}
@@ -41,8 +44,11 @@ func (h *history) setRival(verdict offsite.Verdict, i installation) {
 // LacksRivalData reports whether this cluster began with older data than the rival has.
 func (h history) LacksRivalData() bool { return !h.Missing[1].IsZero() }
 
-// warning explains why a restore would not choose this plan's snapshots, or is "" if it would.
+// warning explains why a restore might not choose this plan's snapshots, or is "" if it would.
 func (h history) warning(name string) string {
+	if h.Rival == "" && h.Unchecked != "" {
+		return "the snapshot was stored, but a restore may not choose it, because the check for other copies of this cluster failed: " + h.Unchecked
+	}
 	if h.Rival == "" {
 		return ""
 	}
@@ -197,8 +203,8 @@ func (a *attempt) checkOriginal() error {
 
 	a.history.Paused = true
 	return fmt.Errorf("paused: this cluster is a restored copy, and the original cluster is still running: it stored %s. "+
-		"Give this schedule another path_prefix, or stop the original cluster and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
-		original.URL, a.name)
+		"Give this schedule %s, or stop the original cluster and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
+		original.URL, OtherPrefix(a.name), a.name)
 }
 
 // checkRival records whether a restore would choose the snapshot that the attempt has stored.
@@ -206,6 +212,7 @@ func (a *attempt) checkOriginal() error {
 func (a *attempt) checkRival(ctx context.Context) error {
 	if err := a.readLineage(ctx); err != nil {
 		a.Logger.Warn("cannot check whether another copy of this cluster stores snapshots in the same place", "name", a.name, "error", err)
+		a.history.Unchecked = err.Error()
 		return nil
 	}
 

@@ -42,6 +42,9 @@ type Plan struct {
 	OnChange time.Duration `json:"on_change,omitempty"` // 0: only at the interval
 	Thinning Thinning      `json:"thinning,omitzero"`
 	S3       *S3           `json:"s3,omitempty"` // nil: a local directory
+
+	// OffsiteEndpoint is the endpoint that the owner has confirmed to be outside the cluster. Earlier releases ignore it.
+	OffsiteEndpoint string `json:"offsite_endpoint,omitempty"`
 }
 
 // S3 configures a plan's bucket.

@@ -37,7 +37,7 @@ type Rehearsal struct {
 	At           time.Time // of the last download
 	Listed       time.Time // of the last selection
 	Err          error
-	RestoreBlock error // why Host.SelectRestore does not choose the plan's newest snapshot
+	RestoreBlock error // why the restore block would not restore the plan's newest snapshot
 }
 
 // Unrestorable reports whether Err proves that a restore would fail or lose data. After other errors that is unknown.
@@ -62,6 +62,7 @@ type rehearser struct {
 	worker               *worker
 	requests             chan chan struct{} // each is closed after a download, if one was due
 	selected, downloaded atomic.Pointer[outcome]
+	selector             selector
 }
 
 // outcome is the result of a selection or download, and the plan's status before it.
@@ -70,6 +71,8 @@ type outcome struct {
 	status Status
 	read   int64 // bytes
 	again  bool  // an earlier snapshot failed too, so a new one is unlikely to help
+
+	blockDownload error // why the restore block cannot download the snapshot that it chooses
 
 	failingFor time.Duration // from the first of the consecutive failures to this one
 }
@@ -104,22 +107,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	case last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour:
 		return Rehearsal{Err: ErrRehearsing}
 	}
-	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: selected.RestoreBlock}
-}
-
-// selection returns the last selection, or a new one if that is stale.
-func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Duration) *outcome {
-	last := r.selected.Load()
-	if last != nil && !last.stale(st, maxAge) {
-		return last
-	}
-
-	next := r.fetchSnapshot(ctx, false)
-	if last != nil && last.failed() {
-		next.continueFailure(last)
-	}
-	r.selected.Store(next)
-	return next
+	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownload)}
 }
 
 func (r *rehearser) request(ctx context.Context) {
@@ -141,6 +129,8 @@ func (r *rehearser) status(ctx context.Context) (Status, error) {
 }
 
 func (r *rehearser) run(ctx context.Context) {
+	defer r.selector.stop()
+
 	for {
 		var done chan struct{}
 		select {
@@ -156,7 +146,7 @@ func (r *rehearser) run(ctx context.Context) {
 				return
 			}
 			t.again = last.failedBefore(t)
-			if last != nil && last.Err != nil {
+			if last != nil && last.downloadFailed() {
 				t.continueFailure(last)
 			}
 			if r.downloaded.Store(t); t.Err != nil {
@@ -170,6 +160,8 @@ func (r *rehearser) run(ctx context.Context) {
 }
 
 func (t *outcome) failed() bool { return t.Err != nil || t.RestoreBlock != nil }
+
+func (t *outcome) downloadFailed() bool { return t.Err != nil || t.blockDownload != nil }
 
 // continueFailure lengthens the backoff of t, which follows the failure last.
 func (t *outcome) continueFailure(last *outcome) {
@@ -190,7 +182,8 @@ func (t *outcome) stale(st Status, maxAge time.Duration) bool {
 	uploadHealthChanged := (t.status.ConsecutiveErrors > 0) != (st.ConsecutiveErrors > 0)
 	rivalryChanged := (t.status.Bucket.Rival != "") != (st.Bucket.Rival != "")
 	writerChanged := t.status.Bucket.Writer != st.Bucket.Writer
-	if time.Since(t.At) >= maxAge || uploadHealthChanged || rivalryChanged || writerChanged {
+	uploadUnchecked := st.Bucket.Unchecked != "" && t.status.LastURL != st.LastURL && !t.failed()
+	if time.Since(t.At) >= maxAge || uploadHealthChanged || rivalryChanged || writerChanged || uploadUnchecked {
 		return true
 	}
 	return t.failed() && t.retryDue(st)
@@ -219,7 +212,7 @@ func (t *outcome) due(st Status, requested bool) bool {
 		return false
 	}
 
-	retry := t.Err != nil && t.retryDue(st)
+	retry := t.downloadFailed() && t.retryDue(st)
 	return requested || retry
 }
 
@@ -229,7 +222,7 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 	t := new(outcome)
 	for attempt := range 3 {
 		st, err := r.status(ctx)
-		if attempt > 0 && (err != nil || t.Err == nil || st.LastURL == t.status.LastURL) {
+		if attempt > 0 && (err != nil || !t.downloadFailed() || st.LastURL == t.status.LastURL) {
 			break
 		}
 		if t = (&outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
@@ -243,7 +236,7 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
 	defer cancel()
-	catalog, err := w.plan.openCatalog()
+	catalog, err := w.plan.openObserved(w.peers.add)
 	if err != nil {
 		return err
 	}
@@ -266,6 +259,12 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	}
 	if err := w.Verify(ctx, file); err != nil && ctx.Err() == nil {
 		return unrestorableError{err}
+	}
+
+	if t.RestoreBlock == nil {
+		read, err := w.RestoreBlock.checkDownload(ctx, w.plan, chosen)
+		t.read += read
+		t.blockDownload = err
 	}
 	return ctx.Err()
 }
@@ -298,14 +297,20 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 		}
 		return s, err
 	}
+
+	var query offsite.Query
 	if selectRestore := r.worker.SelectRestore; selectRestore != nil {
 		s, err := requireNewest(selectRestore(ctx))
-		if t.RestoreBlock = err; err == nil {
-			return s, nil
+		t.RestoreBlock = err
+		if err == nil {
+			if !r.worker.RestoreBlock.usesOtherEndpoint(r.worker.plan) {
+				return s, nil
+			}
+			query.ClusterID = s.ClusterID
 		}
 	}
 
-	s, err := requireNewest(catalog.Select(ctx, offsite.Query{}))
+	s, err := requireNewest(catalog.Select(ctx, query))
 	_, isWrongSnapshot := errors.AsType[unrestorableError](err)
 	mayBeACopy := isWrongSnapshot || errors.Is(err, offsite.ErrCopies)
 	if mayBeACopy && t.status.Bucket.Rival == "" {

@@ -106,7 +106,7 @@ func (r Report) Problem() string {
 		return fmt.Sprintf("The schedule %q is %s", r.Name, r.LastError)
 	case r.ConsecutiveErrors > 0:
 		return fmt.Sprintf("The last snapshot of the schedule %q failed: %s", r.Name, r.LastError)
-	case r.Bucket.Rival != "":
+	case r.Bucket.Rival != "" || r.Bucket.Unchecked != "":
 		return fmt.Sprintf("The schedule %q has a warning: %s", r.Name, r.Bucket.warning(r.Name))
 	case r.LastStart.IsZero():
 		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)

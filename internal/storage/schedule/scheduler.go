@@ -32,6 +32,8 @@ type Host struct {
 	Verify func(context.Context, io.ReadSeeker) error
 	// SelectRestore returns the snapshot that the configuration's restore block chooses. It is nil without such a block.
 	SelectRestore func(context.Context) (offsite.Snapshot, error)
+	// RestoreBlock is nil without such a block.
+	RestoreBlock *RestoreBlock
 }
 
 type Config struct {

@@ -21,6 +21,7 @@ type worker struct {
 	backlog   backlog
 	throttle  throttle
 	rehearser rehearser
+	peers     peerSet
 	requests  chan snapshotRequest
 	wake      chan struct{} // unbuffered; starts a tick
 	cancel    context.CancelFunc
@@ -101,7 +102,7 @@ func (w *worker) tick(ctx context.Context) error {
 }
 
 func (w *worker) newAttempt() *attempt {
-	return &attempt{Config: w.Config, name: w.name, plan: w.plan, self: offsite.Self{Uploaded: w.uploaded}}
+	return &attempt{Config: w.Config, name: w.name, plan: w.plan, peers: &w.peers, self: offsite.Self{Uploaded: w.uploaded}}
 }
 
 // snapshot runs one attempt and records its outcome.

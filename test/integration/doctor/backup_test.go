@@ -67,7 +67,7 @@ func TestRekeyWithoutNewSnapshot(t *testing.T) {
 		must(t, err)
 	}
 	s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "keep the old ones")
-	s.finds(doctor.Backup, doctor.Warning, "backup_failing", "offsite")
+	s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", `"offsite" failed: `)
 	outage.Release()
 	s.passes(doctor.Backup)
 }

@@ -95,6 +95,7 @@ func writeLastSecrets(t *testing.T, p *pods) (secrets, rotated map[string]string
 func backupGuide(t *testing.T, p *pods, s3 s3test.Access, path string) *guide {
 	g := newGuide(t, p, path, [][2]string{
 		{"https://<YOUR_ACCOUNT_ID>.r2.cloudflarestorage.com", bucketEndpoint},
+		{"vault operator setup", "vault operator setup -confirm-offsite"}, // bucketEndpoint is a Service that leads outside
 		{"aws_s3_bucket=backups", "aws_s3_bucket=" + s3.Bucket},
 		{"s3://backups/", "s3://" + s3.Bucket + "/"},
 		{"<ACCESS_KEY_ID>", s3.AccessKeyID},

@@ -35,6 +35,9 @@ func testDoctor(t *testing.T, p *pods) {
 		t.Log(finding.Message)
 		typeFix(t, g, finding.Fix)
 	}
+
+	// The bucket's Service leads outside the cluster, which only the owner knows.
+	p.vault(t, "vault-0", "write", "sys/storage/raft/snapshot-auto/config/offsite", "offsite_endpoint="+bucketEndpoint)
 	awaitFindings(t, p)
 	t.Log(p.vault(t, "vault-1", "operator", "doctor")) // fails unless the exit code is 0
 	if !slices.ContainsFunc(s3.Keys(), func(key string) bool { return strings.HasSuffix(key, ".snap") }) {

@@ -1,0 +1,88 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+)
+
+// isKitSchedule reports whether s takes its bucket and credentials from the recovery kit, through "operator setup".
+func (f Facts) isKitSchedule(s Schedule) bool { return f.Recommended != "" && s.Name == "recommended" }
+
+func (f Facts) fillRecommended(template string) string {
+	return strings.NewReplacer("{ns}", quote(f.Namespace), "{name}", quote(f.Recommended)).Replace(template)
+}
+
+// rerunSetup makes the kit's schedule write where the kit restores from.
+func (f Facts) rerunSetup() string {
+	return f.fillRecommended(`kubectl exec -it -n {ns} {name}-0 -- vault login -method=userpass username=admin
+(umask 077; kubectl exec -n {ns} {name}-0 -- vault operator setup >> recovery-kit.yaml)`)
+}
+
+// changeKit changes the bucket or its credentials in the kit, the Secret and the schedule.
+func (f Facts) changeKit(edit string) string {
+	return f.fillRecommended(`# In your recovery kit's last Secret {name}-recovery, `+edit+`. Then:
+kubectl apply -f recovery-kit.yaml
+kubectl rollout restart -n {ns} statefulset/{name}
+kubectl rollout status -n {ns} statefulset/{name}
+`) + f.rerunSetup()
+}
+
+func (f Facts) addOffsiteFix() string {
+	hasKitBucket := slices.ContainsFunc(f.Schedules, func(s Schedule) bool { return f.isKitSchedule(s) && s.Bucket != "" })
+	switch {
+	case f.Recommended == "":
+		return addSchedule
+	case hasKitBucket:
+		return f.changeKit("set BACKUP_URL and the AWS_* values to a bucket outside the cluster")
+	}
+	return f.rerunSetup()
+}
+
+func (s Schedule) confirmFix() string {
+	return "vault write " + s.path("config") + " offsite_endpoint=" + quote(s.Endpoint)
+}
+
+func (s Schedule) backupFix() string { return "vault operator raft snapshot backup " + quote(s.Name) }
+
+func (f Facts) repairFix(s Schedule) string {
+	if f.isKitSchedule(s) {
+		return "# If the kit is right, remove the cause that the error names, and run only: " + s.backupFix() + "\n" +
+			f.changeKit("correct BACKUP_URL or the AWS_* values")
+	}
+	return "vault write " + s.path("config") + " <SETTING>=<VALUE>  # or remove the cause that the error names\n" + s.backupFix()
+}
+
+func (f Facts) newPrefixFix(s Schedule) string {
+	if f.isKitSchedule(s) {
+		return f.changeKit("give BACKUP_URL an unused prefix")
+	}
+	return "vault write " + s.path("config") + " path_prefix=<NEW_PREFIX>"
+}
+
+// copiesFix changes nothing when it is pasted, because only the owner can choose between the copies.
+func (s Schedule) copiesFix() string {
+	return "vault read " + s.path("snapshots") + "\n" +
+		"# To keep this cluster's data, stop the other copy, and run: vault write -f " + s.path("resume") + "\n" +
+		"# Or replace this cluster's data: vault operator raft snapshot restore <URL>"
+}
+
+// restoreBlockFix makes the restore block choose the newest snapshot.
+func (f Facts) restoreBlockFix(s Schedule) string {
+	flags := "--set server.restore.at="
+	if s.RestoreClusterID != "" {
+		flags += " --set-string server.restore.clusterId=" + quote(s.RestoreClusterID)
+	}
+
+	switch {
+	case f.Recommended == "":
+		flags += " --set server.restore.url=" + quote(s.URL) + "\n" +
+			"# The Secret in server.restore.secretName needs this bucket's endpoint and credentials\n" +
+			"kubectl delete pod -n {ns} <POD>  # each pod in turn; wait until it is unsealed"
+		return f.commands().configure(f.active(), flags, "ssh -t {node} sudoedit <CONFIG_FILE>  # and restart")
+	case s.RestorePinned || s.RestoreClusterID != "":
+		return f.commands().configure(f.active(), flags+" --set server.restore.url=", "")
+	case !slices.ContainsFunc(f.Schedules, f.isKitSchedule):
+		return f.rerunSetup()
+	}
+	return f.changeKit("check that BACKUP_URL and the AWS_* values are those of your off-site bucket")
+}
