@@ -14,9 +14,15 @@ import (
 func TestCanceledSelectionIsNotCached(t *testing.T) {
 	monitored(t, func(t *testing.T, c *monitoredCluster) {
 		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		r := &(*c.scheduler.workers.Load())["local"].rehearser
-		r.selection(ctx, c.report(t).Status, 0)
+		defer cancel()
+
+		synctest.Wait()
+		w := (*c.scheduler.workers.Load())["local"]
+		w.SelectRestore = func(ctx context.Context) (offsite.Snapshot, error) {
+			cancel()
+			return c.selectRestore(ctx, w.plan)
+		}
+		c.scheduler.Rehearse(ctx, "local", time.Nanosecond)
 		synctest.Wait()
 
 		if got := c.scheduler.Rehearse(t.Context(), "local", MonitorMaxAge); got.Err != nil {
