@@ -116,10 +116,6 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 func onlyBucketLocationRemains(report doctor.Report) bool {
 	found := false
 	for _, check := range report.Checks {
-		if check.Status == doctor.OK {
-			continue
-		}
-
 		for _, f := range check.Findings {
 			if f.Code != "backup_location_unconfirmed" && f.Code != "backup_missing" {
 				return false

@@ -8,6 +8,7 @@ var warningCodes = []string{
 	"audit_missing",
 	"backup_behind",
 	"backup_failing",
+	"backup_location_unconfirmed",
 	"backup_stale",
 	"backup_unrestorable",
 	"certificate_expiry",

@@ -36,7 +36,13 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
 	f.FailingLeases, f.OverdueLeases, f.FailingRotations = max(failing, stuck.IrrevocableLeases), stuck.OverdueLeases, stuck.FailingRotations
 	checks.Wait()
-	f.Errors = map[string]error{doctor.Power: keysErr, doctor.Backup: cmp.Or(keysErr, schedulesErr), doctor.Access: cmp.Or(keysErr, policiesErr, ceremoniesErr), doctor.Resources: cmp.Or(stuckErr, failingErr, quotasErr)}
+
+	f.Errors = map[string]error{
+		doctor.Power:     keysErr,
+		doctor.Backup:    cmp.Or(keysErr, schedulesErr),
+		doctor.Access:    cmp.Or(keysErr, policiesErr, ceremoniesErr),
+		doctor.Resources: cmp.Or(stuckErr, failingErr, quotasErr),
+	}
 	f.KubernetesService = addressFromEnv("KUBERNETES_SERVICE_HOST")
 	f.Now = time.Now()
 	if c.AcceptedWarnings != nil {

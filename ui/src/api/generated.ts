@@ -603,11 +603,15 @@ export interface components {
             truncated: boolean;
         };
         DoctorCheck: {
+            /** @description Warnings that the configuration accepts. */
+            accepted?: components["schemas"]["DoctorFinding"][];
+            /** @description Codes of other checks' findings that affect this status. */
+            causes?: string[];
             findings: components["schemas"]["DoctorFinding"][];
             /** @description nodes, power, backup, access, audit or resources. */
             id: string;
             question: string;
-            /** @description From best to worst: ok, warning, unknown or critical. */
+            /** @description From best to worst: ok, accepted, warning, unknown or critical. */
             status: string;
             /** @description What was confirmed. Set only if the status is ok. */
             summary?: string;
@@ -625,7 +629,7 @@ export interface components {
             /** Format: date-time */
             checked_at: string;
             checks: components["schemas"]["DoctorCheck"][];
-            /** @description The worst status of all checks. It is development on a development server, and trial in trial mode. */
+            /** @description The worst status of all checks, where accepted counts as ok. It is development on a development server, and trial in trial mode. */
             status: string;
             summary: string;
         };
@@ -3551,6 +3555,7 @@ export interface components {
             file_prefix: string;
             interval: number;
             local_max_space: number;
+            offsite_endpoint: string;
             on_change: number;
             path_prefix: string;
             retain: number;
@@ -7490,6 +7495,7 @@ export interface components {
                     file_prefix?: string;
                     interval?: string;
                     local_max_space?: number;
+                    offsite_endpoint?: string;
                     on_change?: string;
                     path_prefix?: string;
                     retain?: number;

@@ -553,6 +553,18 @@ spec:
           secret:
             secretName: vault-tls
             defaultMode: 0440
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
+        - name: doctor-source-1
+          secret:
+            secretName: "vault-tls"
+            defaultMode: 0440
+            optional: true
       containers:
         - name: vault
           image: strongroom:0.1.1-dev
@@ -609,6 +621,8 @@ spec:
               value: /home/vault
             - name: VAULT_CACERT
               value: /vault/tls/ca.crt
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"},{\"cron_job\":\"vault-tls\",\"dir\":\"/vault/sources/1\",\"kind\":\"Secret\",\"mount\":\"/vault/tls\",\"name\":\"vault-tls\"}]"
           volumeMounts:
             - name: data
               mountPath: /vault/data
@@ -623,6 +637,12 @@ spec:
             - name: tls
               readOnly: true
               mountPath: /vault/tls
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
+            - name: doctor-source-1
+              readOnly: true
+              mountPath: /vault/sources/1
           ports:
             - containerPort: 8200
               name: https

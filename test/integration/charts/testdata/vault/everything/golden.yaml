@@ -219,6 +219,14 @@ rules:
     resources: [statefulsets]
     resourceNames: [vault]
     verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [vault-internal]
+    verbs: [get]
 ---
 # Source: vault/templates/server-tls-job.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -553,6 +561,37 @@ spec:
                 path: b
         - emptyDir: {}
           name: plugins
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
+        - name: doctor-source-1
+          secret:
+            secretName: "vault-tls"
+            defaultMode: 0440
+            optional: true
+        - name: doctor-source-2
+          secret:
+            secretName: "my-secret"
+            defaultMode: 0440
+            optional: true
+        - name: doctor-source-3
+          configMap:
+            name: "my-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "a", path: "a"}
+        - name: doctor-source-4
+          secret:
+            secretName: "tokens"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "token", path: "token"}
       hostAliases:
         - hostnames:
           - transit.example.com
@@ -646,6 +685,8 @@ spec:
                 secretKeyRef:
                   name: tokens
                   key: token
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"},{\"cron_job\":\"vault-tls\",\"dir\":\"/vault/sources/1\",\"kind\":\"Secret\",\"mount\":\"/vault/tls\",\"name\":\"vault-tls\"},{\"dir\":\"/vault/sources/2\",\"kind\":\"Secret\",\"mount\":\"/vault/userconfig/my-secret\",\"name\":\"my-secret\"},{\"dir\":\"/vault/sources/3\",\"keys\":[{\"name\":\"a\"}],\"kind\":\"ConfigMap\",\"name\":\"my-config\"},{\"dir\":\"/vault/sources/4\",\"keys\":[{\"env\":\"TOKEN\",\"name\":\"token\"}],\"kind\":\"Secret\",\"name\":\"tokens\"}]"
           volumeMounts:
             - name: audit
               mountPath: /vault/audit
@@ -674,6 +715,21 @@ spec:
             - mountPath: /usr/local/libexec/vault
               name: plugins
               readOnly: true
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
+            - name: doctor-source-1
+              readOnly: true
+              mountPath: /vault/sources/1
+            - name: doctor-source-2
+              readOnly: true
+              mountPath: /vault/sources/2
+            - name: doctor-source-3
+              readOnly: true
+              mountPath: /vault/sources/3
+            - name: doctor-source-4
+              readOnly: true
+              mountPath: /vault/sources/4
           ports:
             - containerPort: 8200
               name: https
@@ -1021,8 +1077,8 @@ spec:
             unless (strongroom:findings:lasting{code=~"backup_missing"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupMissing"}[12m]))
             unless (strongroom:findings:lasting{code=~"backup_stale"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomBackupStale"}[12m]))
             unless (strongroom:findings:lasting{code=~"data_mismatch"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomDataMismatch"}[12m]))
-            unless (strongroom:findings:lasting{code=~"seal_change_pending"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealChangePending"}[12m]))
-            unless (strongroom:findings:lasting{code=~"seal_unhealthy"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealUnhealthy"}[12m]))
+            unless (strongroom:findings:lasting{code=~"seal_change_pending|seals_apply_in_progress"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealChangePending"}[12m]))
+            unless (strongroom:findings:lasting{code=~"seal_unhealthy|seal_own_cluster"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealUnhealthy"}[12m]))
           annotations:
             summary: vault/vault reports {{ $labels.code }}
             description: "For the cause and the fix, run: vault operator doctor"

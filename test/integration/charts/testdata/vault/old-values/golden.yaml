@@ -106,6 +106,14 @@ rules:
     resources: [statefulsets]
     resourceNames: [vault]
     verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [vault-internal]
+    verbs: [get]
 ---
 # Source: vault/templates/server-discovery-rolebinding.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -324,6 +332,25 @@ spec:
           secret:
             secretName: vault-server-tls
             defaultMode: 420
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
+        - name: doctor-source-1
+          secret:
+            secretName: "vault-server-tls"
+            defaultMode: 0440
+            optional: true
+        - name: doctor-source-2
+          secret:
+            secretName: "transit"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "token", path: "token"}
       containers:
         - name: vault
           resources:
@@ -395,6 +422,8 @@ spec:
                 secretKeyRef:
                   name: transit
                   key: token
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"},{\"dir\":\"/vault/sources/1\",\"kind\":\"Secret\",\"mount\":\"/vault/userconfig/vault-server-tls\",\"name\":\"vault-server-tls\"},{\"dir\":\"/vault/sources/2\",\"keys\":[{\"env\":\"VAULT_TOKEN\",\"name\":\"token\"}],\"kind\":\"Secret\",\"name\":\"transit\"}]"
           volumeMounts:
             - name: audit
               mountPath: /vault/audit
@@ -411,6 +440,15 @@ spec:
             - name: userconfig-vault-server-tls
               readOnly: true
               mountPath: /vault/userconfig/vault-server-tls
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
+            - name: doctor-source-1
+              readOnly: true
+              mountPath: /vault/sources/1
+            - name: doctor-source-2
+              readOnly: true
+              mountPath: /vault/sources/2
           ports:
             - containerPort: 8200
               name: https

@@ -128,6 +128,14 @@ rules:
     resources: [statefulsets]
     resourceNames: [vault]
     verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [vault-internal]
+    verbs: [get]
 ---
 # Source: vault/templates/server-discovery-rolebinding.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -311,6 +319,13 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
       containers:
         - name: vault
           image: strongroom:0.1.1-dev
@@ -359,6 +374,8 @@ spec:
               value: https://$(HOSTNAME).vault-internal:8201
             - name: HOME
               value: /home/vault
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"}]"
           volumeMounts:
             - name: data
               mountPath: /vault/data
@@ -370,6 +387,9 @@ spec:
               mountPath: /vault/logs
             - name: tmp
               mountPath: /tmp
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
           ports:
             - containerPort: 8200
               name: http

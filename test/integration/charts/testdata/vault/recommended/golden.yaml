@@ -70,7 +70,7 @@ metadata:
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
   annotations:
-    vault.hashicorp.com/config-checksum: b5cb976dd7bf4f191b9aa06e9eee70c067261bdc26c44c59b09d388d668aff25
+    vault.hashicorp.com/config-checksum: d566948ffbd7d42264b3adee542d8117be14faf9261659bb83f790b9a45ee189
 data:
   extraconfig-from-values.hcl: |-
     ui = true
@@ -129,6 +129,11 @@ data:
       rotate_bytes = "268435456"
     }
     enable_unauthenticated_access = ["generate-root"]
+    heartbeat {
+      url = "file:///vault/recovery/HEARTBEAT_URL"
+      failure_url = "file:///vault/recovery/HEARTBEAT_FAILURE_URL"
+      optional = true
+    }
     disable_mlock = true
   replicas: "3"
   recovery-kit.yaml: |
@@ -179,6 +184,23 @@ data:
     kind: Secret
     metadata: {name: "vault-recovery", namespace: "vault"}
 ---
+# Source: vault/templates/server-priorityclass-rbac.yaml
+# Lets the doctor check the priority class, without which Kubernetes creates no pod.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: vault-priority.vault
+  labels:
+    helm.sh/chart: vault-0.1.1
+    app.kubernetes.io/name: vault
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: Helm
+rules:
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
+    resourceNames: [vault.vault]
+    verbs: [get]
+---
 # Source: vault/templates/server-clusterrolebinding.yaml
 # Lets the servers ask Kubernetes whose a token is, which logins by Kubernetes need.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -194,6 +216,25 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: system:auth-delegator
+subjects:
+  - kind: ServiceAccount
+    name: vault
+    namespace: vault
+---
+# Source: vault/templates/server-priorityclass-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: vault-priority.vault
+  labels:
+    helm.sh/chart: vault-0.1.1
+    app.kubernetes.io/name: vault
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: Helm
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: vault-priority.vault
 subjects:
   - kind: ServiceAccount
     name: vault
@@ -218,6 +259,14 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [vault]
+    verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [vault-internal]
     verbs: [get]
 ---
 # Source: vault/templates/server-tls-job.yaml
@@ -420,7 +469,7 @@ spec:
         app.kubernetes.io/instance: vault
         component: server
       annotations:
-        vault.hashicorp.com/config-checksum: b5cb976dd7bf4f191b9aa06e9eee70c067261bdc26c44c59b09d388d668aff25
+        vault.hashicorp.com/config-checksum: d566948ffbd7d42264b3adee542d8117be14faf9261659bb83f790b9a45ee189
     spec:
       affinity:
         podAntiAffinity:
@@ -462,6 +511,29 @@ spec:
             secretName: vault-recovery
             defaultMode: 0440
             optional: true
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
+        - name: doctor-source-1
+          secret:
+            secretName: "vault-tls"
+            defaultMode: 0440
+            optional: true
+        - name: doctor-source-2
+          secret:
+            secretName: "vault-recovery"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "AWS_ACCESS_KEY_ID", path: "AWS_ACCESS_KEY_ID"}
+              - {key: "AWS_ENDPOINT_URL", path: "AWS_ENDPOINT_URL"}
+              - {key: "AWS_REGION", path: "AWS_REGION"}
+              - {key: "AWS_SECRET_ACCESS_KEY", path: "AWS_SECRET_ACCESS_KEY"}
+              - {key: "BACKUP_URL", path: "BACKUP_URL"}
       containers:
         - name: vault
           resources:
@@ -552,6 +624,8 @@ spec:
                   key: AWS_REGION
                   name: vault-recovery
                   optional: true
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"},{\"cron_job\":\"vault-tls\",\"dir\":\"/vault/sources/1\",\"kind\":\"Secret\",\"mount\":\"/vault/tls\",\"name\":\"vault-tls\"},{\"dir\":\"/vault/sources/2\",\"keys\":[{\"env\":\"AWS_ACCESS_KEY_ID\",\"name\":\"AWS_ACCESS_KEY_ID\"},{\"env\":\"AWS_ENDPOINT_URL\",\"name\":\"AWS_ENDPOINT_URL\",\"optional\":true},{\"env\":\"AWS_REGION\",\"name\":\"AWS_REGION\",\"optional\":true},{\"env\":\"AWS_SECRET_ACCESS_KEY\",\"name\":\"AWS_SECRET_ACCESS_KEY\"},{\"env\":\"BACKUP_URL\",\"name\":\"BACKUP_URL\"}],\"kind\":\"Secret\",\"name\":\"vault-recovery\",\"seals\":[\"static\"]}]"
           volumeMounts:
             - name: data
               mountPath: /vault/data
@@ -572,6 +646,15 @@ spec:
             - name: data
               subPath: audit-log
               mountPath: /vault/audit
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
+            - name: doctor-source-1
+              readOnly: true
+              mountPath: /vault/sources/1
+            - name: doctor-source-2
+              readOnly: true
+              mountPath: /vault/sources/2
           ports:
             - containerPort: 8200
               name: https

@@ -171,6 +171,14 @@ rules:
     resources: [statefulsets]
     resourceNames: [vault]
     verbs: [get]
+  # The doctor checks that these still exist.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [vault-internal]
+    verbs: [get]
 ---
 # Source: vault/templates/server-discovery-rolebinding.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -384,6 +392,13 @@ spec:
             secretName: "unseal"
             defaultMode: 0440
             optional: true
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
       containers:
         - name: vault
           resources:
@@ -441,6 +456,8 @@ spec:
               value: https://$(HOSTNAME).vault-internal:8201
             - name: HOME
               value: /home/vault
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"}]"
           volumeMounts:
             - name: data
               mountPath: /vault/data
@@ -464,6 +481,9 @@ spec:
             - name: seal-5
               readOnly: true
               mountPath: /vault/seals/static
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
           ports:
             - containerPort: 8200
               name: http

@@ -197,6 +197,13 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        - name: doctor-source-0
+          configMap:
+            name: "vault-config"
+            defaultMode: 0440
+            optional: true
+            items:
+              - {key: "extraconfig-from-values.hcl", path: "extraconfig-from-values.hcl"}
       containers:
         - name: vault
           image: strongroom:0.1.1-dev
@@ -251,6 +258,8 @@ spec:
               value: https://$(HOSTNAME).vault-internal:8201
             - name: HOME
               value: /home/vault
+            - name: VAULT_K8S_SOURCES
+              value: "[{\"dir\":\"/vault/sources/0\",\"from_chart\":true,\"keys\":[{\"name\":\"extraconfig-from-values.hcl\"}],\"kind\":\"ConfigMap\",\"name\":\"vault-config\"}]"
           volumeMounts:
             - name: audit
               mountPath: /vault/audit
@@ -264,6 +273,9 @@ spec:
               mountPath: /vault/logs
             - name: tmp
               mountPath: /tmp
+            - name: doctor-source-0
+              readOnly: true
+              mountPath: /vault/sources/0
           ports:
             - containerPort: 8200
               name: http
