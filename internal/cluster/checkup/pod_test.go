@@ -55,6 +55,11 @@ func TestPodSources(t *testing.T) {
 	if got := checkSources(fmt.Sprintf(`[{"dir": %q, %s}]`, podVolume(t, ""), mount(""))); got != nil {
 		t.Errorf("an empty Secret cannot be checked, but got %+v", got)
 	}
+
+	absentSubPath := fmt.Sprintf(`[{"dir": %q, "keys": [{"name": "a", "file": %q}]}]`, podVolume(t, ""), t.TempDir())
+	if got := checkSources(absentSubPath); got != nil {
+		t.Errorf("the pod started without the key, but got %+v", got)
+	}
 }
 
 func TestPodAPIObjects(t *testing.T) {

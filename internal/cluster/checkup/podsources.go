@@ -64,6 +64,10 @@ func (s source) check() (doctor.PodObject, error) {
 		return object, nil
 	}
 
+	if slices.ContainsFunc(s.Keys, sourceKey.wasAbsentAtStart) {
+		return object, errors.New("a source that never had the key looks like a deleted one")
+	}
+
 	for _, key := range s.Keys {
 		if !key.Optional && !slices.Contains(present, key.Name) {
 			object.MissingKeys = append(object.MissingKeys, key.Name)
@@ -84,6 +88,12 @@ func (s source) check() (doctor.PodObject, error) {
 		}
 	}
 	return object, nil
+}
+
+// wasAbsentAtStart relies on the kubelet, which mounts an empty directory for a subPath that does not exist.
+func (k sourceKey) wasAbsentAtStart() bool {
+	info, err := os.Stat(k.File)
+	return err == nil && info.IsDir()
 }
 
 func (k sourceKey) hasChanged(dir string) (bool, error) {
