@@ -186,7 +186,8 @@ func (f Facts) podSummary() string {
 	if len(checked) == 0 {
 		return " Whether Kubernetes can start the pods again was not checked."
 	}
-	return " The pods still have their " + strings.Join(checked, ", ") + ". Their other needs, such as images, were not checked."
+	return " The pods still have their " + strings.Join(checked, ", ") +
+		". Immutable Secrets and ConfigMaps still look present after deletion. Other needs, such as images, were not checked."
 }
 
 // label is the same for all pods.

@@ -52,7 +52,7 @@ func TestPodsGiveOneFindingPerCause(t *testing.T) {
 func TestPodSummaryNamesOnlyWhatEveryNodeChecked(t *testing.T) {
 	for checked, want := range map[int]string{
 		0: "can start the pods again was not checked",
-		2: "still have their Secret vault-recovery, Secret vault-tls. ",
+		2: "still have their Secret vault-recovery, Secret vault-tls. Immutable",
 	} {
 		f := healthyPods()
 		f.Members[1].Local.Pod = f.Members[1].Local.Pod[:checked]
