@@ -88,7 +88,7 @@ func (f Facts) checkPods(c *Check) {
 			c.addEffect("version_mismatch", Warning, "pod_template_changed", cmd.restartPods(p.members),
 				"The StatefulSet %s has a new pod template that not every node has started with", p.Name)
 		default:
-			c.add(Warning, "pod_values_changed", cmd.applyValues(p),
+			c.add(Warning, "pod_values_changed", f.applyValuesFix(p),
 				"The %s %s has changes that not every node has started with (%s)", p.Kind, p.Name, strings.Join(p.ChangedKeys, ", "))
 		}
 	}
@@ -248,12 +248,16 @@ func (c commands) restartPods(members []Member) string {
 	return "kubectl delete pod -n " + quote(c.namespace) + " <POD>  # " + names + "; wait until each is unsealed again"
 }
 
-func (c commands) applyValues(p *podProblem) string {
-	restart := c.restartPods(p.members)
-	if c.isInKit(p.PodObject) {
-		return "# To undo a mistake, apply the recovery kit. Otherwise, restart the pods, and then repeat the set-up: docs/guides/install.md#log-in\n" + restart
+// applyValuesFix also updates the kit, because no check can see that the owner's copy is outdated.
+func (f Facts) applyValuesFix(p *podProblem) string {
+	cmd := f.commands()
+	restart := cmd.restartPods(p.members)
+	if !cmd.isInKit(p.PodObject) {
+		return restart
 	}
-	return restart
+
+	const undo = "# To undo a mistake, apply the recovery kit, and remove any key that the kit lacks from the Secret. Otherwise:\n"
+	return undo + restart + "\n" + f.rerunSetup()
 }
 
 // retainVolume keeps the data, because Kubernetes cannot cancel the deletion of a claim.
