@@ -41,6 +41,7 @@ func TestPodSources(t *testing.T) {
 		{variables, "a=2 b=1", doctor.PodObject{ChangedKeys: []string{"a", "b"}}},
 		{variables, "b=1", doctor.PodObject{MissingKeys: []string{"a"}}},
 		{variables, "", doctor.PodObject{Missing: true, MissingKeys: []string{"a"}}},
+		{`"keys": [{"name": "a", "env": "source-a"}]`, "a=1", doctor.PodObject{}},
 		{subPath, "a=1", doctor.PodObject{}},
 		{subPath, "a=2", doctor.PodObject{ChangedKeys: []string{"a"}}},
 		{mount("a=1"), "a=2", doctor.PodObject{}},

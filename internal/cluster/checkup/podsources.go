@@ -100,6 +100,9 @@ func (k sourceKey) hasChanged(dir string) (bool, error) {
 	if k.Env == "" && k.File == "" {
 		return false, nil
 	}
+	if strings.ContainsAny(k.Env, ".-") { // the container's shell drops such a variable, so a restart would not apply it
+		return false, nil
+	}
 
 	current, err := os.ReadFile(filepath.Join(dir, k.Name))
 	if err != nil && !os.IsNotExist(err) {
