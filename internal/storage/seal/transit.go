@@ -111,7 +111,7 @@ func (t *Transit) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 // CheckKey finds out whether the key exists, by decrypting a made-up ciphertext. Wrap would create the key if its token may.
 func (t *Transit) CheckKey(ctx context.Context) error {
-	_, err := t.Unwrap(ctx, []byte(dummyCiphertext()))
+	_, err := t.Unwrap(ctx, []byte("vault:v1:"+base64.StdEncoding.EncodeToString(make([]byte, 64))))
 	if errors.Is(err, secret.ErrOpen) && !errors.Is(err, ErrNoKey) {
 		return nil
 	}

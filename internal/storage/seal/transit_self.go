@@ -2,7 +2,6 @@ package seal
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 )
 
@@ -42,20 +41,16 @@ func (t *Transit) Check(ctx context.Context) error {
 		return nil
 	}
 
+	// The request has no ciphertext, because Vault responds to an invalid one with status 500 if the key is RSA.
 	var instance Instance
-	err := t.call(ctx, t.keyPath("decrypt")+"?"+InstanceQuery, map[string]string{"ciphertext": dummyCiphertext()}, &instance)
+	err := t.call(ctx, t.keyPath("decrypt")+"?"+InstanceQuery, map[string]string{}, &instance)
 	if errors.Is(err, ErrUnreachable) || errors.Is(err, ErrTimeout) {
 		return err
 	}
 
-	// Any other error is from a server that ignored the query, and rejected the ciphertext.
+	// Any other error is from a server that ignored the query, and rejected the request.
 	if instance.ID != "" && (*isMember)(ctx, instance) {
 		return ErrOwnCluster
 	}
 	return ctx.Err()
-}
-
-// dummyCiphertext is well-formed, but no key decrypts it.
-func dummyCiphertext() string {
-	return "vault:v1:" + base64.StdEncoding.EncodeToString(make([]byte, 64))
 }
