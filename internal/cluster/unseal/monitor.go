@@ -150,14 +150,17 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 		return true
 	}
 	s.logProblem(n, all[i].Err)
-	if !all[i].Healthy || r.opened == nil || in.session == nil {
+
+	// A changed file must not stop the rewrap, or retiring the old key version would lock the cluster.
+	worksNow := all[i].Healthy || errors.Is(all[i].Err, errFileChanged)
+	if !worksNow || r.opened == nil || in.session == nil {
 		return all[i].Healthy
 	}
 	err := s.rewrap(ctx, in, n, r.opened)
 	if err != nil && ctx.Err() == nil {
 		s.logger.Warn("cannot rewrap the unseal key with the seal's newest key; trying again", "seal", n.Name, "error", err)
 	}
-	return err == nil
+	return err == nil && all[i].Healthy
 }
 
 // checkSeal opens the seal's copy. If no copy has its name, it tries the unclaimed copies of its type, and then a test key.

@@ -19,6 +19,9 @@ const (
 	instanceTimeout = 2 * time.Second
 )
 
+// errFileChanged means that the running seal works, but one created from its current files does not.
+var errFileChanged = errors.New("a file that the seal's stanza names has changed; correct it before this node restarts")
+
 // Instance identifies this node until it stops.
 func (s *sealManager) Instance() seal.Instance { return s.instance }
 
@@ -76,7 +79,7 @@ func (s *sealManager) checkNextStart(ctx context.Context, n seal.Named, stored s
 	}
 
 	if err := s.checkReopened(ctx, n, stored, isKey); err != nil {
-		return fmt.Errorf("a file that the seal's stanza names has changed; correct it before this node restarts: %w", err)
+		return fmt.Errorf("%w: %w", errFileChanged, err)
 	}
 	return nil
 }

@@ -163,3 +163,19 @@ func TestTransitSealFilesChange(t *testing.T) {
 		return strings.Contains(out, "own cluster")
 	})
 }
+
+func TestRewrapWithoutTheTokenFile(t *testing.T) {
+	t.Parallel()
+	s, transit := start(t, cluster.Options{Nodes: 1}), start(t, cluster.Options{Nodes: 1})
+	transit.sh(enableTransit)
+	token := writeFile(t, "token", transit.token)
+	s.reloadSeals(multiseal + transitStanza(transit.node.Addr, "file://"+token, ""))
+	s.approveSeals()
+
+	must(t, os.Remove(token))
+	s.finds(doctor.Power, doctor.Critical, "seal_unhealthy", "bad settings")
+	transit.sh("vault write -f transit/keys/unseal/rotate")
+
+	poll.Until(t, "a rewrap", func() bool { return strings.Contains(s.node.Tail(), "rewrapped the unseal key") })
+	s.finds(doctor.Power, doctor.Critical, "seal_unhealthy", "bad settings")
+}
