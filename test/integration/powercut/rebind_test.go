@@ -65,4 +65,16 @@ func TestSecondSealAcceptsNoNewPCRs(t *testing.T) {
 	s.unseal(m)
 	s.bootWith("new firmware", tpmOnly, m)
 	s.serves(m)
+
+	// The advice for a cluster without key holders.
+	s.bootWith("newer firmware", tpmOnly, m)
+	s.staysSealed("delete this node's node-keys.json", m)
+	s.must(os.Remove(filepath.Join(m.Data, "node-keys.json")))
+	s.bootWith("newer firmware", both, m)
+	poll.Until(t, "a new node key", func() bool {
+		_, err := os.Stat(filepath.Join(m.Data, "node-keys.json"))
+		return err == nil
+	})
+	s.bootWith("newer firmware", tpmOnly, m)
+	s.serves(m)
 }
