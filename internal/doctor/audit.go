@@ -61,13 +61,23 @@ func (f Facts) checkAuditDevices(c *Check) {
 	}
 
 	for _, p := range failing {
-		c.add(p.severity, "audit_failing", p.fixEach(f.commands().logs),
+		cause := "disk_space"
+		if slices.ContainsFunc(p.members, func(m Member) bool { return !m.auditOnlyLacksSpace() }) {
+			cause = ""
+		}
+		c.addEffect(cause, p.severity, "audit_failing", p.fixEach(f.commands().logs),
 			"The audit device %s fails on %s: %s", p.key, nameNodes(p.members), strings.Join(p.details, "; "))
 	}
 	for _, p := range unconfirmed {
 		c.add(Unknown, "audit_unconfirmed", f.adviseAudit(),
 			"The audit device %s uses UDP, so %s cannot tell whether its records arrive", p.key, nameNodes(p.members))
 	}
+}
+
+// auditOnlyLacksSpace reports whether a full disk explains all of the member's audit errors.
+func (m Member) auditOnlyLacksSpace() bool {
+	hasOtherError := func(d AuditDevice) bool { return d.fails() && !strings.Contains(d.Error, "no space left on device") }
+	return m.hasFullDisk() && !slices.ContainsFunc(m.Local.Audit, hasOtherError)
 }
 
 func (f Facts) discardsAudit() bool {

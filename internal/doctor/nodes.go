@@ -104,6 +104,10 @@ func (m Member) cannotReach(other Member) bool {
 
 func (m Member) hasStorageFault() bool { return m.Local != nil && m.Local.StorageFault != "" }
 
+func (m Member) hasFullDisk() bool {
+	return slices.ContainsFunc(m.Local.Disks, func(d Reading) bool { return d.Status == Critical })
+}
+
 // defect says why a running member could not take over, or is "".
 func (m Member) defect() string {
 	switch l := m.Local; {
@@ -122,16 +126,16 @@ func (m Member) defect() string {
 // A low disk may not be the reason for a storage fault, so it explains only an error that says so.
 func (m Member) defectCause() string {
 	l := m.Local
-	hasFullDisk := slices.ContainsFunc(l.Disks, func(d Reading) bool { return d.Status == Critical })
-
 	switch {
 	case l.DataMissing:
 		return "storage_missing"
+	case l.StorageFault == "" && m.auditOnlyLacksSpace():
+		return "disk_space"
 	case l.StorageFault == "":
 		return "audit_failing"
 	case l.Files != nil && l.Files.Damage != "":
 		return "data_damaged"
-	case hasFullDisk && strings.Contains(l.StorageFault, "disk is full"):
+	case m.hasFullDisk() && strings.Contains(l.StorageFault, "disk is full"):
 		return "disk_space"
 	}
 	return ""

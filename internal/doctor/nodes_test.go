@@ -65,3 +65,25 @@ func TestQuorumOnOneMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestFullAuditDiskIsOneFinding(t *testing.T) {
+	const full = "/data/audit.log: no space left on device"
+	for _, c := range []struct {
+		want, auditError, storageFault string
+		disk                           Status
+	}{
+		{"critical disk_space", full, "a disk is full", Critical},
+		{"critical disk_space", full, "", Critical},
+		{"critical audit_failing, critical disk_space", "permission denied", "", Critical},
+		{"critical audit_failing, warning disk_space", full, "", Warning},
+	} {
+		f := healthy(3)
+		l := f.Members[1].Local
+		l.Audit[0].Error, l.StorageFault = c.auditError, c.storageFault
+		l.Disks = []Reading{{Status: c.disk}}
+
+		if r := Evaluate(f); codes(r) != c.want || r.Check(Audit).Status != Critical {
+			t.Errorf("%+v: got %q, and the audit check is %s", c, codes(r), r.Check(Audit).Status)
+		}
+	}
+}
