@@ -61,7 +61,7 @@ func (f Facts) checkBackup(c *Check) {
 
 	keys := f.restoreKeys()
 	if keys == "" {
-		c.add(f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
+		c.addEffect(f.missingKeyCause(), f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
 		best.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
@@ -103,6 +103,15 @@ func (f Facts) restoreKeys() string {
 		keys = append(keys, f.Keys.shares())
 	}
 	return strings.Join(keys, ", or ")
+}
+
+// missingKeyCause returns the code of the critical finding whose repair would also decrypt a snapshot, or "".
+func (f Facts) missingKeyCause() string {
+	_, isBroken := f.findSeal(func(s Seal) bool { return s.Enrolled && !s.PerNode && s.Status == Critical })
+	if isBroken && !slices.ContainsFunc(f.Members, Member.hasWorkingSeal) {
+		return "seal_unhealthy"
+	}
+	return ""
 }
 
 func (s Schedule) place() string {

@@ -98,3 +98,25 @@ func TestBackupSummaryStatesItsLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokenOnlySealIsOneFinding(t *testing.T) {
+	broken := Seal{Reading: Reading{Name: "kms", Status: Critical}, Enrolled: true}
+	tpm := Seal{Reading: Reading{Name: "tpm", Status: OK}, Enrolled: true, PerNode: true}
+	brokenTPM := tpm
+	brokenTPM.Status = Critical
+
+	for want, seals := range map[string][]Seal{
+		"critical seal_unhealthy":                               {broken},
+		"warning seal_unhealthy, critical backup_unrestorable":  {broken, tpm},
+		"critical seal_unhealthy, critical backup_unrestorable": {brokenTPM},
+	} {
+		f := healthy(3)
+		for _, m := range f.Members {
+			m.Local.Seals = seals
+		}
+
+		if r := Evaluate(f); codes(r) != want || r.Check(Backup).Status != Critical {
+			t.Errorf("got %q, want %q; the backup check is %s", codes(r), want, r.Check(Backup).Status)
+		}
+	}
+}

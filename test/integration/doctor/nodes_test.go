@@ -154,5 +154,5 @@ initialize "base" {
 	must(t, os.Remove(key))
 	s.exports(`vault_doctor_findings{check="access",code="no_way_in",severity="critical"} 1`) // before any command refreshes the report
 	s.finds(doctor.Access, doctor.Critical, "no_way_in", "Nobody has recovery keys")
-	s.finds(doctor.Backup, doctor.Critical, "backup_unrestorable", "No working seal")
+	s.affects(doctor.Backup, doctor.Critical, "seal_unhealthy")
 }
