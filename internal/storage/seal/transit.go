@@ -111,7 +111,12 @@ func (t *Transit) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 // CheckKey finds out whether the key exists, by decrypting a made-up ciphertext. Wrap would create the key if its token may.
 func (t *Transit) CheckKey(ctx context.Context) error {
-	_, err := t.Unwrap(ctx, []byte("vault:v1:"+base64.StdEncoding.EncodeToString(make([]byte, 64))))
+	return t.checkKeyWith(ctx, []byte("vault:v1:"+base64.StdEncoding.EncodeToString(make([]byte, 64))))
+}
+
+func (t *Transit) checkKeyWith(ctx context.Context, ciphertext []byte) error {
+	key, err := t.Unwrap(ctx, ciphertext)
+	clear(key)
 	if errors.Is(err, secret.ErrOpen) && !errors.Is(err, ErrNoKey) {
 		return nil
 	}
@@ -126,7 +131,9 @@ func (t *Transit) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, transitTimeout)
 	defer cancel()
-	if err := t.CheckKey(ctx); err != nil {
+
+	// With an RSA key, Vault responds to a made-up ciphertext with status 500.
+	if err := t.checkKeyWith(ctx, wrapped); err != nil {
 		return false, err
 	}
 	sample, err := t.Wrap(ctx, make([]byte, secret.KeySize))
