@@ -133,6 +133,10 @@ func TestServerUnsealsWithTheToken(t *testing.T) {
 	t.Log(s.vault("operator", "raft", "snapshot", "verify", "-config="+s.node.Config, k.path("snapshot")))
 
 	k.write("pin", "wrong-"+userPIN)
+	if report, _ := s.try("operator", "doctor"); !strings.Contains(report, "seal_unhealthy") || k.failures() != 0 {
+		t.Errorf("the doctor must report the PIN without trying it, but %d logins failed:\n%s", k.failures(), report)
+	}
+
 	s.restart()
 	s.awaitLog("rejected the PIN")
 	if k.failures() != 1 {

@@ -37,6 +37,29 @@ type RejectedPINs struct {
 	errors sync.Map // by PIN
 }
 
+// Check reports a configured PIN that differs from the running plugin's. It does not try that PIN,
+// because one attempt from each node could lock a shared token.
+func (s *Seal) Check(ctx context.Context) error {
+	params, err := s.config.Params()
+	if err != nil {
+		return fmt.Errorf("seal: %s: %w: %w", s.Type(), seal.ErrSettings, err)
+	}
+
+	isChanged := false
+	_, err = s.call(ctx, func(_ context.Context, in *instance) ([]byte, error) {
+		isChanged = in.pin != params["pin"]
+		return nil, nil
+	})
+	if err != nil {
+		return err
+	}
+
+	if isChanged {
+		return fmt.Errorf("seal: %s: %w: the PIN file has changed, but the old PIN still works: correct the file before this node restarts", s.Type(), seal.ErrSettings)
+	}
+	return nil
+}
+
 // call runs op on the plugin, one call at a time.
 // If the caller gives up, op still finishes: otherwise a rejected PIN could go unnoticed, and be sent again.
 func (s *Seal) call(ctx context.Context, op operation) ([]byte, error) {
