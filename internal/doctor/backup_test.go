@@ -16,7 +16,7 @@ func TestBucketLocation(t *testing.T) {
 		{"minio-0.minio.storage", "proxy", unconfirmed},
 		{"MINIO.minio.svc.k8s.example.com.", "10.100.0.9", missing},
 		{"minio.minio.svc.k8s.example.com", "proxy", unconfirmed},
-		{"10.43.7.7:9000", "proxy", missing},
+		{"10.43.7.7:9000", "proxy", unconfirmed},
 		{"10.42.1.9:9000", "", unconfirmed},
 		{"127.0.0.1:9000", "", unconfirmed},
 		{"[::ffff:192.0.2.10]:30900", "", missing},

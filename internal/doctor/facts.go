@@ -105,6 +105,7 @@ type Seal struct {
 	Enrolled bool `json:"enrolled"`
 	PerNode  bool `json:"per_node"`
 
+	Transit       bool     `json:"transit"`
 	OwnCluster    bool     `json:"own_cluster"`    // a transit seal whose address leads to this cluster
 	VolatileFiles []string `json:"volatile_files"` // its files that a power cut deletes
 	Pipes         []string `json:"pipes"`          // its files that cannot be read again

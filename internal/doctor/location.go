@@ -91,6 +91,8 @@ func (f Facts) locatePeers(host string, peers []netip.Addr) location {
 		switch {
 		case peer.IsLoopback() && host != "localhost":
 			all = append(all, location{unclear, "Its name leads to the server's own machine."})
+		case f.mayBeServiceAddress(peer) && strings.Count(host, ".") == 1: // SERVICE.NAMESPACE
+			all = append(all, location{inside, "It has the name and address of a Kubernetes Service."})
 		case peer.IsValid():
 			all = append(all, f.locateAddress(peer))
 		case publicName.MatchString(host) && !f.isMemberHost(host):
@@ -126,14 +128,19 @@ func (f Facts) locateAddress(address netip.Addr) location {
 	switch {
 	case slices.Contains(members, address) || f.isMemberHost(address.String()):
 		return location{inside, subject + " belongs to a node of this cluster."}
-	case sameNetwork(address, f.KubernetesService, 16, 108):
-		return location{inside, subject + " is in the range of Kubernetes Services."}
+	case f.mayBeServiceAddress(address):
+		return location{unclear, subject + " may be that of a Kubernetes Service."}
 	case !isPublic(address):
 		return location{unclear, subject + " is private."}
 	case isNeighbor:
 		return location{unclear, subject + " is in the same network as a node."}
 	}
 	return location{outside, "Its address is public, but what serves it was not checked."}
+}
+
+// mayBeServiceAddress assumes the size of K3s' Service range, because a pod knows only the API's address.
+func (f Facts) mayBeServiceAddress(address netip.Addr) bool {
+	return sameNetwork(address, f.KubernetesService, 16, 108)
 }
 
 func (f Facts) isMemberHost(host string) bool {

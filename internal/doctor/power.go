@@ -30,11 +30,18 @@ func (f Facts) checkPower(c *Check) {
 	}
 
 	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
+	if slices.ContainsFunc(members, Member.needsTransit) {
+		c.Summary += " That needs the transit server. Whether it comes back without this cluster was not checked."
+	}
 	if f.Namespace == "" {
 		c.Summary += " Service units and their variables were not checked."
 	} else {
 		c.Summary += f.podSummary()
 	}
+}
+
+func (m Member) needsTransit() bool {
+	return !slices.ContainsFunc(m.Local.Seals, func(s Seal) bool { return s.unseals() && !s.Transit })
 }
 
 func (f Facts) checkStorage(c *Check, members []Member) {

@@ -40,7 +40,6 @@ func (f Facts) checkSeals(c *Check, members []Member) {
 	for _, m := range members {
 		if m.Local.SealMigration && !slices.ContainsFunc(m.Local.Seals, Seal.isOwnCluster) {
 			c.add(Warning, "seal_change_pending", f.commands().unseal(m, " -migrate"), "Node %s needs a person after a restart, until its seal migration is complete", m.ID)
-			continue
 		}
 
 		for _, fault := range f.sealFaults(m) {
@@ -74,7 +73,7 @@ func (f Facts) sealFaults(m Member) (faults []sealFault) {
 		}
 	}
 
-	if len(faults) == 0 && f.isStranded(m) {
+	if len(faults) == 0 && f.isStranded(m) && !m.Local.SealMigration {
 		return []sealFault{{kind: sealMissing}}
 	}
 	return faults

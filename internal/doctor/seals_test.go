@@ -66,3 +66,14 @@ func TestRecommendedSealNeverReplacesAKey(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryNamesDependenceOnTransit(t *testing.T) {
+	for _, isTransit := range []bool{false, true} {
+		f := healthy(3)
+		f.Members[1].Local.Seals[0].Transit = isTransit
+
+		if summary := Evaluate(f).Check(Power).Summary; strings.Contains(summary, "transit server") != isTransit {
+			t.Errorf("transit is %t, but the summary is %q", isTransit, summary)
+		}
+	}
+}

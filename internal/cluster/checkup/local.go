@@ -132,6 +132,7 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 		}
 		perNode := slices.ContainsFunc(seals.Configured, func(n seal.Named) bool { return n.Name == s.Name && n.PerNode })
 		state := doctor.Seal{Reading: doctor.Reading{Name: s.Name, Status: status, Text: s.Problem}, Enrolled: s.Enrolled, PerNode: perNode}
+		state.Transit = s.Type == "transit"
 		state.OwnCluster = errors.Is(s.Err, seal.ErrOwnCluster)
 		c.describeSealFiles(ctx, seals.Configured, &state)
 		l.Seals = append(l.Seals, state)
