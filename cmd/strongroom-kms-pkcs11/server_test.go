@@ -133,8 +133,12 @@ func TestServerUnsealsWithTheToken(t *testing.T) {
 	t.Log(s.vault("operator", "raft", "snapshot", "verify", "-config="+s.node.Config, k.path("snapshot")))
 
 	k.write("pin", "wrong-"+userPIN)
-	if report, _ := s.try("operator", "doctor"); !strings.Contains(report, "seal_unhealthy") || k.failures() != 0 {
-		t.Errorf("the doctor must report the PIN without trying it, but %d logins failed:\n%s", k.failures(), report)
+	if report, _ := s.try("operator", "doctor"); !strings.Contains(report, "seal_unhealthy") {
+		t.Errorf("the doctor must report the changed PIN:\n%s", report)
+	}
+	s.awaitLog("has changed")
+	if strings.Contains(readFile(s.node.Log()), "rejected the PIN") { // a good login resets the token's count
+		t.Error("the running server tried the changed PIN")
 	}
 
 	s.restart()

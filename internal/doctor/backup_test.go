@@ -29,6 +29,7 @@ func TestBucketLocation(t *testing.T) {
 		{"s3.example.com", "203.0.113.5", ""},
 		{"s3.example.com", "proxy", ""},
 		{"s3.eu-west-1.amazonaws.com", "10.0.0.5", ""},
+		{"s3.eu-west-1.amazonaws.com", "10.43.7.7", unconfirmed},
 		{"internal-minio.eu-west-1.elb.amazonaws.com", "10.0.0.5", unconfirmed},
 		{"s3-minio.eu-west-1.elb.amazonaws.com", "10.0.0.5", unconfirmed},
 	} {

@@ -72,9 +72,10 @@ func (f Facts) locate(s Schedule) location {
 
 	found := f.locatePeers(host, s.Peers)
 	isHosted := s.Endpoint == "" || hostedProvider.MatchString(host)
+	isRedirected := found.placement == inside || slices.ContainsFunc(s.Peers, f.mayBeServiceAddress)
 	mayBeService := !strings.Contains(host, ".") || serviceNameInAnyDomain.MatchString(host)
 	switch {
-	case isHosted && found.placement != inside: // a VPC endpoint has a private address
+	case isHosted && !isRedirected: // a VPC endpoint has a private address
 		return location{outside, "A storage provider hosts it."}
 	case f.Namespace == "" || !mayBeService:
 		return found

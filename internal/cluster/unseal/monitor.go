@@ -151,7 +151,7 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 	}
 	s.logProblem(n, all[i].Err)
 
-	// A changed file must not stop the rewrap, or retiring the old key version would lock the cluster.
+	// A changed token or TLS file must not stop the rewrap, or retiring the old key version would lock the cluster.
 	worksNow := all[i].Healthy || errors.Is(all[i].Err, errFileChanged)
 	if !worksNow || r.opened == nil || in.session == nil {
 		return all[i].Healthy

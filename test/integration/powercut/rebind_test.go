@@ -68,7 +68,7 @@ func TestSecondSealAcceptsNoNewPCRs(t *testing.T) {
 
 	// The advice for a cluster without key holders.
 	s.bootWith("newer firmware", tpmOnly, m)
-	s.staysSealed("delete this node's node-keys.json", m)
+	s.staysSealed("rename this node's node-keys.json", m)
 	s.must(os.Remove(filepath.Join(m.Data, "node-keys.json")))
 	s.bootWith("newer firmware", both, m)
 	poll.Until(t, "a new node key", func() bool {
