@@ -27,6 +27,7 @@ export async function deadNode() {
   const findings = card(page).getByRole('region', { name: 'Can I lose a node?' })
   await findings.getByText(new RegExp(`${dead.node_id}.*unreachable`)).waitFor()
   equal(await card(page).locator('summary', { hasText: dead.node_id }).count(), 1, 'findings about the dead node')
+  await card(page).getByText('These problems also affect 3 checks').waitFor()
   await wideAndNarrow(page, 'verdict-dead-node')
   await findings.getByText('Show the fix').first().click()
   await findings.getByRole('button', { name: /^Copy/ }).first().click()

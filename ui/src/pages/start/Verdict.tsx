@@ -46,7 +46,7 @@ export function Verdict() {
   const rated = !!report && report.status !== 'development' && report.status !== 'trial'
   const checks = rated ? [...report.checks].sort((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical')) : []
   const passed = checks.filter((check) => check.status === 'ok')
-  const affected = checks.filter((check) => check.status !== 'ok' && !hasFindings(check))
+  const affected = checks.filter((check) => check.causes)
   return (
     <section className="card verdict">
       <header className={rated ? look(report.status) : undefined}>
@@ -71,7 +71,7 @@ export function Verdict() {
       {checks.map((check) => hasFindings(check) && <Findings key={check.id} check={check} />)}
       {affected.length > 0 && (
         <details>
-          <summary className="muted">This also affects {counted(affected.length, 'other check')}</summary>
+          <summary className="muted">These problems also affect {counted(affected.length, 'check')}</summary>
           <CheckList label="Affected checks" checks={affected} />
         </details>
       )}
