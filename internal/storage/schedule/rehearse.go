@@ -222,9 +222,13 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 	t := new(outcome)
 	for attempt := range 3 {
 		st, err := r.status(ctx)
-		if attempt > 0 && (err != nil || !t.downloadFailed() || st.LastURL == t.status.LastURL) {
-			break
+		if attempt > 0 {
+			hasNewSnapshot := err == nil && st.LastURL != t.status.LastURL
+			if !t.downloadFailed() || !hasNewSnapshot {
+				break
+			}
 		}
+
 		if t = (&outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
 			t.Err = r.restore(ctx, t, download)
 		}
