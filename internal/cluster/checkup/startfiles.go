@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/shirou/gopsutil/v4/disk"
+	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -65,4 +66,13 @@ func (c *Collector) findForbiddenFile(access func(path string, write bool) error
 		return nil
 	})
 	return found
+}
+
+// checkAccess does not open the file, because closing it would release the store's lock on it.
+func checkAccess(path string, write bool) error {
+	mode := uint32(unix.R_OK)
+	if write {
+		mode |= unix.W_OK
+	}
+	return unix.Access(path, mode)
 }
