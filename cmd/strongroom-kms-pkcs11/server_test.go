@@ -137,7 +137,7 @@ func TestServerUnsealsWithTheToken(t *testing.T) {
 		t.Errorf("the doctor must report the changed PIN:\n%s", report)
 	}
 	s.awaitLog("has changed")
-	if strings.Contains(readFile(s.node.Log()), "rejected the PIN") { // a good login resets the token's count
+	if k.failures() != 0 || strings.Contains(readFile(s.node.Log()), "rejected the PIN") { // a good login resets the token's count
 		t.Error("the running server tried the changed PIN")
 	}
 

@@ -69,7 +69,7 @@ func TestSecondSealAcceptsNoNewPCRs(t *testing.T) {
 	// The advice for a cluster without key holders.
 	s.bootWith("newer firmware", tpmOnly, m)
 	s.staysSealed("rename this node's node-keys.json", m)
-	s.must(os.Remove(filepath.Join(m.Data, "node-keys.json")))
+	s.must(os.Rename(filepath.Join(m.Data, "node-keys.json"), filepath.Join(m.Data, "node-keys.old")))
 	s.bootWith("newer firmware", both, m)
 	poll.Until(t, "a new node key", func() bool {
 		_, err := os.Stat(filepath.Join(m.Data, "node-keys.json"))

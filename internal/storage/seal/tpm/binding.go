@@ -7,8 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-const approveRemedy = `unseal this node with key shares, which approves the new values. If it is unsealed, first run "vault operator seal" on it. ` +
-	`If nobody has key shares, but a seal other than shamir or tpm is enrolled and healthy, rename this node's node-keys.json, and restart it`
+const approveRemedy = `unseal this node with key shares, which approves the new values. If it is unsealed and you have the shares, first run "vault operator seal" on it. ` +
+	`If nobody has key shares, but a seal other than shamir or tpm is enrolled and healthy, rename this node's node-keys.json, and restart it. ` +
+	`That accepts the current values. If the node stays sealed, rename the file back`
 
 // Bindings remembers the PCR values of a node's keys, by seal name. Unlike a Seal, it outlives a configuration reload.
 // It ignores keys that it cannot decode. The zero value is ready, and safe for concurrent use.
