@@ -63,7 +63,7 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 	if kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"]); err != nil {
 		return kit, usagef("BACKUP_URL in the recovery Secret: %w", err)
 	}
-	return kit, nil
+	return kit, kit.addCA(dir)
 }
 
 // render starts a YAML document, so that a new kit can follow an older one in the same file. kubectl applies the last.

@@ -22,6 +22,7 @@ var warningCodes = []string{
 	"generate_root_in_progress",
 	"heartbeat_failing",
 	"heartbeat_misconfigured",
+	"kit_ca_differs",
 	"lease_quota_full",
 	"manual_unseal",
 	"node_address",

@@ -85,6 +85,7 @@ type Local struct {
 	Heartbeat      *Heartbeat    `json:"heartbeat"` // earlier releases omit it
 	Certificates   []Reading     `json:"certificates"`
 	TLSIssuer      TLSIssuer     `json:"tls_issuer"`
+	KitCA          string        `json:"kit_ca"` // a tlssecret.KitState
 	Access         *NodeAccess   `json:"access"` // earlier releases omit it
 	SavedData      *SavedData    `json:"saved_data"`
 	Files          *Files        `json:"files"` // earlier releases omit it

@@ -35,6 +35,7 @@ func (f Facts) checkResources(c *Check) {
 		}
 	}
 	f.checkCertificates(c, members)
+	f.checkKitCA(c)
 	f.checkClocks(c, members)
 
 	c.Summary = "No lease revocation or password rotation is stuck, and no lease quota is full. " +

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/checkup"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 )
 
 const (
@@ -31,6 +32,7 @@ func (s *running) checkupOptions() checkup.Options {
 		Heartbeat:     s.newHeartbeat(),
 		Access:        s.config.describeAccess(),
 		TLSIssuer:     s.tlsIssuer,
+		KitCA:         compareKitCA,
 		Certificates:  s.checkCertificates,
 		ConfigChanges: s.watchConfig(),
 
@@ -49,6 +51,15 @@ func recommendedStatefulSet(pod string) string {
 		return ""
 	}
 	return strings.TrimSuffix(strings.TrimRight(pod, "0123456789"), "-")
+}
+
+func compareKitCA() string {
+	// These files exist only in the recommended set-up.
+	kit, _ := os.ReadFile("/vault/recovery/" + tlssecret.KitKey)
+	current, _ := os.ReadFile("/vault/kit-ca/" + tlssecret.KitKey)
+	history, _ := os.ReadFile("/vault/kit-ca/" + tlssecret.HistoryKey)
+
+	return string(tlssecret.CompareKit(string(kit), string(current), string(history), time.Now()))
 }
 
 // checkCertificates judges the chains that the listeners serve. The error says why the next start could not load their files.

@@ -240,6 +240,14 @@ exec /usr/local/bin/docker-entrypoint.sh vault server -config=/tmp/storageconfig
     defaultMode: 0440
     optional: true
 {{- end }}
+{{- if include "vault.tls.inKit" . }}
+- name: kit-ca
+  projected:
+    defaultMode: 0440
+    sources:
+      - secret: {name: {{ include "vault.tls.secretName" . }}-ca, optional: true, items: [{key: TLS_CA, path: TLS_CA}]}
+      - secret: {name: {{ include "vault.tls.secretName" . }}-ca-history, optional: true}
+{{- end }}
 {{- include "vault.seals.volumes" . }}
 {{- include "vault.volumes.theirs" . }}
 {{- end -}}

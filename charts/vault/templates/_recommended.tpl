@@ -82,6 +82,11 @@ heartbeat {
 - name: recovery
   readOnly: true
   mountPath: /vault/recovery
+{{- if include "vault.tls.inKit" . }}
+- name: kit-ca
+  readOnly: true
+  mountPath: /vault/kit-ca
+{{- end }}
 {{- if not $mounted }}
 - name: data
   subPath: audit-log

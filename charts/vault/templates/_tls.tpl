@@ -33,6 +33,11 @@
 {{- if and (include "vault.runs" .) .Values.server.tls.enabled (eq .Values.server.tls.source "generated") -}}true{{- end -}}
 {{- end -}}
 
+{{/* "true" if the recovery kit keeps the CA. A trial gets its own, so that production's clients refuse it. */}}
+{{- define "vault.tls.inKit" -}}
+{{- if and .Values.recommended (include "vault.tls.generated" .) (not .Values.server.trial) }}true{{ end -}}
+{{- end -}}
+
 {{/* The pod that sees to it that the Secret holds a certificate that is still good: dict "account" … "root" $. */}}
 {{- define "vault.tls.pod" -}}
 {{- $root := .root -}}
@@ -71,6 +76,13 @@ spec:
         {{- end }}
         - -valid={{ $tls.duration }}
         - -renew-before={{ $tls.renewBefore }}
+      {{- if include "vault.tls.inKit" $root }}
+      env:
+        - name: VAULT_K8S_KIT
+          value: "true"
+        - name: TLS_CA
+          valueFrom: {secretKeyRef: {name: {{ include "vault.recommended.secretName" $root | quote }}, key: TLS_CA, optional: true}}
+      {{- end }}
       {{- with include "vault.securityContext.container" $root }}
       {{- . | nindent 6 }}
       {{- end }}
@@ -95,7 +107,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $secret }}, {{ $secret }}-ca]
+    resourceNames: [{{ $secret }}, {{ $secret }}-ca{{ if include "vault.tls.inKit" .root }}, {{ $secret }}-ca-history{{ end }}]
     verbs: [get, update, patch]
   # A creation cannot be limited to a name.
   - apiGroups: [""]

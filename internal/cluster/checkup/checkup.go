@@ -55,6 +55,8 @@ type Options struct {
 	Access doctor.NodeAccess
 	// TLSIssuer says who issued the listeners' certificates. It may be nil.
 	TLSIssuer func() doctor.TLSIssuer
+	// KitCA compares the CA in the recovery Secret with the current one. It may be nil.
+	KitCA func() string
 	// Certificates judges the listeners' certificates. Its error says why their files would not load. It may be nil.
 	Certificates func() ([]doctor.Reading, error)
 	// ConfigChanges names the settings on disk that the process has not applied. It may be nil.

@@ -60,6 +60,9 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	if c.TLSIssuer != nil {
 		l.TLSIssuer = c.TLSIssuer()
 	}
+	if c.KitCA != nil {
+		l.KitCA = c.KitCA()
+	}
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
 		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -24,7 +25,7 @@ const usage = `Usage: strongroom tls ensure -secret=NAME [options]
             -dns-name='*.vault-internal' -ip-address=127.0.0.1
 
   The Secret NAME, of type kubernetes.io/tls, contains tls.crt, tls.key and ca.crt. Clients must trust the CAs in ca.crt. The Secret NAME-ca
-  contains the CA and its key; only this command needs that Secret. Servers mount the Secret NAME and load each new certificate from it.
+  contains the CA and its key; clients never need that Secret. Servers mount the Secret NAME and load each new certificate from it.
 
   A new certificate is created when the old one expires within -renew-before, when the names change, or when you pass -force. The CA is
   valid ten times as long as a certificate. A new CA is added to ca.crt first, and issues certificates only after -renew-before has
@@ -127,6 +128,11 @@ func run(ctx context.Context, r Request, kubeconfig string, stdout io.Writer) er
 	if r.Namespace = cmp.Or(r.Namespace, client.Namespace()); r.Namespace == "" {
 		return errors.New("cannot determine the namespace: set -namespace")
 	}
+
+	// The chart sets variables, because the image of an earlier release would refuse a flag.
+	r.KeepInKit = os.Getenv("VAULT_K8S_KIT") == "true"
+	r.KitCA = os.Getenv(KitKey)
+
 	got, err := Ensure(ctx, client, r)
 	if err != nil {
 		return err

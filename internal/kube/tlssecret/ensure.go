@@ -43,6 +43,9 @@ type Request struct {
 	Valid           time.Duration // of a certificate
 	RenewBefore     time.Duration // its end
 	Force           bool          // renew even if it is good
+
+	KeepInKit bool   // exchange the CA with the recovery kit
+	KitCA     string // the kit's KitKey, if it has one
 }
 
 // Result is what there is.
@@ -79,10 +82,22 @@ func ensure(ctx context.Context, store Store, r Request, now time.Time) (Result,
 	if err != nil {
 		return Result{}, err
 	}
+
+	if r.KeepInKit {
+		if err := restoreFromKit(ctx, store, r, now); err != nil {
+			return Result{}, err
+		}
+	}
 	authorities, err := ensureAuthorities(ctx, store, r, now)
 	if err != nil {
 		return Result{}, err
 	}
+	if r.KeepInKit {
+		if err := exportForKit(ctx, store, r, authorities); err != nil {
+			return Result{}, err
+		}
+	}
+
 	trusted := make([]*x509.Certificate, 0, len(authorities))
 	for _, a := range authorities {
 		trusted = append(trusted, a.cert)
@@ -181,16 +196,20 @@ func ensureAuthorities(ctx context.Context, store Store, r Request, now time.Tim
 		}
 		all = append(all, next)
 	}
+	return all, putAuthorities(ctx, store, s, all)
+}
+
+func putAuthorities(ctx context.Context, store Store, s *kube.Secret, all []*authority) error {
 	s.Data[caKey], s.Data[caKeysKey] = nil, nil
 	for _, a := range all {
 		key, err := keyPEM(a.key)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		s.Data[caKey] = append(s.Data[caKey], certPEM(a.cert)...)
 		s.Data[caKeysKey] = append(s.Data[caKeysKey], key...)
 	}
-	return all, store.PutSecret(ctx, s)
+	return store.PutSecret(ctx, s)
 }
 
 // issuer is the newest authority that has been published for long enough, or, where nothing else issues a whole certificate, the newest.

@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -43,8 +44,28 @@ func newAuthority(name string, now time.Time, life time.Duration) (*authority, e
 	if err != nil {
 		return nil, err
 	}
-	t := &x509.Certificate{SerialNumber: serial(), Subject: pkix.Name{CommonName: name + " " + now.UTC().Format(time.DateOnly)}, NotBefore: now.Add(-skew), NotAfter: now.Add(life),
-		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
+	return selfSign(name, key, now, now.Add(life))
+}
+
+// selfSign also recreates the CAs of recovery kits, so the subject and the key ID must never change.
+func selfSign(name string, key *ecdsa.PrivateKey, created, expires time.Time) (*authority, error) {
+	public, err := key.PublicKey.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	hash := sha256.Sum256(public)
+
+	t := &x509.Certificate{
+		SerialNumber:          serial(),
+		Subject:               pkix.Name{CommonName: name + " " + created.UTC().Format(time.DateOnly)},
+		SubjectKeyId:          hash[:20],
+		NotBefore:             created.Add(-skew),
+		NotAfter:              expires,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+	}
 	cert, err := sign(t, t, &key.PublicKey, key)
 	return &authority{cert, key}, err
 }
