@@ -114,11 +114,11 @@ func buildAndOpen(t *testing.T, args ...string) built {
 	t.Helper()
 	dir := t.TempDir()
 	build(t, dir, args...)
-	return built{dir, open(t, filepath.Join(dir, "strongroom.tar")), open(t, filepath.Join(dir, "strongroom-operator.tar"))}
+	return built{dir, open(t, filepath.Join(dir, "strongroom-1.2.3-test.tar")), open(t, filepath.Join(dir, "strongroom-operator-1.2.3-test.tar"))}
 }
 
-// open reads an archive as container runtimes do.
-func open(t *testing.T, file string) opened {
+// open reads an archive as container runtimes do. It must have one tag, and the aliases.
+func open(t *testing.T, file string, aliases ...string) opened {
 	t.Helper()
 	dir := t.TempDir()
 	docker, err := tarball.ImageFromPath(file, nil) // what podman load reads
@@ -136,11 +136,14 @@ func open(t *testing.T, file string) opened {
 		t.Fatal(err)
 	}
 	manifest, err := root.IndexManifest()
-	if err != nil || len(manifest.Manifests) != 2 {
+	if err != nil || len(manifest.Manifests) != 1+len(aliases) {
 		t.Fatalf("index.json names %d images: %v", len(manifest.Manifests), err)
 	}
-	if alias := manifest.Manifests[1]; alias.Digest != manifest.Manifests[0].Digest || !strings.HasSuffix(alias.Annotations["io.containerd.image.name"], ":1.2.0-dev") {
-		t.Errorf("the alias is %+v", alias)
+	for i, tag := range aliases {
+		alias := manifest.Manifests[1+i]
+		if alias.Digest != manifest.Manifests[0].Digest || !strings.HasSuffix(alias.Annotations["io.containerd.image.name"], ":"+tag) {
+			t.Errorf("the alias is %+v", alias)
+		}
 	}
 	o := opened{digest: manifest.Manifests[0].Digest.String(), names: manifest.Manifests[0].Annotations,
 		files: map[string]*tar.Header{}, content: map[string][]byte{}}
@@ -228,13 +231,22 @@ func TestImages(t *testing.T) {
 	first := buildAndOpen(t, "-programs", "../programs")
 	t.Run("the server's", func(t *testing.T) { testServer(t, first.server) })
 	t.Run("the operator's", func(t *testing.T) { testOperator(t, first.operator) })
+	t.Run("only the unversioned archives have the alias", func(t *testing.T) {
+		for name, want := range map[string]opened{"strongroom.tar": first.server, "strongroom-operator.tar": first.operator} {
+			got := open(t, filepath.Join(first.dir, name), "1.2.0-dev")
+			if got.digest != want.digest || !maps.Equal(got.names, want.names) {
+				t.Errorf("%s has %s as %v, want %s as %v", name, got.digest, got.names, want.digest, want.names)
+			}
+		}
+	})
 	t.Run("bills", func(t *testing.T) { testBills(t, first.dir) })
 	t.Run("the entrypoint", func(t *testing.T) { testEntrypoint(t, first.server) })
 	t.Run("the process is called vault", func(t *testing.T) { testProcessName(t, first.server) })
 	t.Run("built again elsewhere", func(t *testing.T) {
 		t.Chdir(sources(t, src))
 		again := buildAndOpen(t)
-		for _, name := range []string{"strongroom.tar", "strongroom-operator.tar", "strongroom.cdx.json", "strongroom-operator.cdx.json"} {
+		for _, name := range []string{"strongroom.tar", "strongroom-operator.tar", "strongroom.cdx.json", "strongroom-operator.cdx.json",
+			"strongroom-1.2.3-test.tar", "strongroom-operator-1.2.3-test.tar"} {
 			a, errA := os.ReadFile(filepath.Join(first.dir, name))
 			b, errB := os.ReadFile(filepath.Join(again.dir, name))
 			if err := errors.Join(errA, errB); err != nil || !bytes.Equal(a, b) {

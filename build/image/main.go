@@ -2,7 +2,8 @@
 // registry: it compiles both programs, takes busybox and the CA certificates from Debian's packages, and writes OCI
 // archives that `ctr images import`, `k3s ctr images import` and `podman load` take (`docker load` where Docker keeps
 // its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit and packages give the same bytes.
-// With -alias, an archive has two tags, so podman and skopeo need one of them: oci-archive:FILE:TAG.
+//
+// NAME-VERSION.tar has the version as its only tag. NAME.tar also has the tag of -alias, so podman and skopeo need oci-archive:FILE:TAG.
 //
 //	go run ./build/image -version 0.1.0 -arch amd64,arm64 -out dist
 package main
@@ -56,7 +57,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags := flag.NewFlagSet("image", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&o.version, "version", "", "`version` of the binaries, and tag of the images")
-	flags.StringVar(&o.alias, "alias", "", "second `tag` of the images")
+	flags.StringVar(&o.alias, "alias", "", "second `tag` of the images, in the archives that have no version in their names")
 	flags.StringVar(&architectures, "arch", "amd64,arm64", "`architectures` to build for, separated by commas")
 	flags.StringVar(&o.out, "out", "dist", "`directory` to write to")
 	flags.StringVar(&o.programs, "programs", "", "`directory` that caches the binaries, so that the next run links only the binaries that have changed")
@@ -176,25 +177,36 @@ func (o options) buildArch(ctx context.Context, src program.Source, arch, dir st
 	return err
 }
 
-// write writes one image's archive and bill.
+// write writes one image's archives and SBOM.
 func (o options) write(ctx context.Context, progress io.Writer, src program.Source, c *contents) error {
-	file := filepath.Join(o.out, c.name+".tar")
+	unversioned := filepath.Join(o.out, c.name+".tar")
 	if o.rootfs {
-		return writeRootFS(ctx, file, c.images[o.architectures[0]])
+		return writeRootFS(ctx, unversioned, c.images[o.architectures[0]])
 	}
+
 	index := index(c.images, o.architectures)
 	digest, err := index.Digest()
 	if err != nil {
 		return err
 	}
+	native := cmp.Or(c.images[runtime.GOARCH], c.images[o.architectures[0]])
+
+	versioned := filepath.Join(o.out, c.name+"-"+o.version+".tar")
 	tags := []string{o.version}
+	if err := writeArchive(versioned, index, native, c.name, tags); err != nil {
+		return err
+	}
+	fmt.Fprintf(progress, "%s: %s:%s for %s, %s\n", versioned, c.name, o.version, strings.Join(o.architectures, " and "), digest)
+
+	// Builds share the alias, so it belongs only in the file that each build replaces. At every start, K3s imports
+	// all archives in the order of their names, which could move the alias back to an older build.
 	if o.alias != "" && o.alias != o.version {
 		tags = append(tags, o.alias)
 	}
-	native := cmp.Or(c.images[runtime.GOARCH], c.images[o.architectures[0]])
-	if err := writeArchive(file, index, native, c.name, tags); err != nil {
+	if err := writeArchive(unversioned, index, native, c.name, tags); err != nil {
 		return err
 	}
-	fmt.Fprintf(progress, "%s: %s:%s for %s, %s\n", file, c.name, strings.Join(tags, " and :"), strings.Join(o.architectures, " and "), digest)
+	fmt.Fprintf(progress, "%s: the same image, as %s:%s\n", unversioned, c.name, strings.Join(tags, " and :"))
+
 	return newBill(c.kind, o.version, src.Created, c.programs, c.debs).write(filepath.Join(o.out, c.name+".cdx.json"))
 }

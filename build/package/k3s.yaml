@@ -1,6 +1,6 @@
 # Installs Strongroom's servers and operator on K3s. The charts are in this file.
 #
-#   1. On every node, first: copy strongroom.tar and strongroom-operator.tar to /var/lib/rancher/k3s/agent/images/
+#   1. On every node, first: copy strongroom-VERSION.tar and strongroom-operator-VERSION.tar to /var/lib/rancher/k3s/agent/images/
 #   2. On one server node: copy this file to /var/lib/rancher/k3s/server/manifests/
 #   3. kubectl exec -it -n vault vault-0 -- vault operator init
 #   4. For each pod, run this three times, with a different unseal key each time: kubectl exec -it -n vault vault-0 -- vault operator unseal

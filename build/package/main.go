@@ -92,7 +92,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
 	}
-	if err := removeFormer(o.out); err != nil {
+	if err := removeStale(o.out, o.version); err != nil {
 		return err
 	}
 	work, err := os.MkdirTemp("", "strongroom-package-")
@@ -162,22 +162,6 @@ func (o options) buildPlatform(ctx context.Context, src program.Source, system, 
 		return p, nil
 	}
 	return p, o.buildPackages(ctx, src, arch, dir, "deb", "rpm", "apk")
-}
-
-// removeFormer removes the output of earlier runs, of any version.
-func removeFormer(dir string) error {
-	for _, pattern := range []string{"strongroom-[0-9]*", "strongroom_[0-9]*", pkcs11Plugin + "-[0-9]*", "vault-[0-9]*.tgz", "vault-secrets-operator-[0-9]*.tgz", "helm/vault*", "completion", "SHA256SUMS"} {
-		files, err := filepath.Glob(filepath.Join(dir, pattern))
-		if err != nil {
-			return err
-		}
-		for _, file := range files {
-			if err := os.RemoveAll(file); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 func epoch(at time.Time) string { return fmt.Sprintf("SOURCE_DATE_EPOCH=%d", at.Unix()) }
