@@ -55,7 +55,7 @@ func text(root string) ([]byte, error) {
 func list(root, pkg string) (map[string]string, error) {
 	cmd := exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}\t{{with .Replace}}{{.Dir}}{{else}}{{.Dir}}{{end}}{{end}}{{end}}", pkg)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=1") // with cgo the server has more modules: the list is the same for both
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GOOS=linux") // both affect the modules, and the committed list must not vary
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

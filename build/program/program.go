@@ -141,12 +141,26 @@ func (s Source) Licences(ctx context.Context, p Program) ([]byte, error) {
 		return nil, err
 	}
 	var text bytes.Buffer
-	for _, m := range append(modules, Module{"Go", p.Info.GoVersion, goroot}) {
+	for _, m := range append(modules, Module{"Go", p.Info.GoVersion, goLicenceDir(goroot, modules)}) {
 		if err := addLicences(&text, m.Path+" "+m.Version, m.Dir); err != nil {
 			return nil, err
 		}
 	}
 	return text.Bytes(), nil
+}
+
+// goLicenceDir returns a directory with Go's licence. Distributions move it out of GOROOT, but golang.org/x/sys has the same text.
+func goLicenceDir(goroot string, modules []Module) string {
+	if _, err := Licence(goroot); err == nil {
+		return goroot
+	}
+
+	for _, m := range modules {
+		if m.Path == "golang.org/x/sys" {
+			return m.Dir
+		}
+	}
+	return goroot
 }
 
 func addLicences(text *bytes.Buffer, module, dir string) error {
