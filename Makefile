@@ -287,14 +287,21 @@ kubelogin: ## build kubelogin, and log in with it
 cert-manager: ## build cert-manager, and issue certificates with it; needs root
 	go test $(ALL_TAGS) -count=1 -timeout 30m -run TestCertManager ./test/integration/compat
 
-# ARCH=amd64 builds one architecture. This needs apt-get, because busybox and the CA certificates come from Debian.
-image: ui ## build the container images as OCI archives in dist/, without Docker
+.PHONY: need-apt package-without-images
+need-apt:
+	@command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null || { \
+	echo 'Cannot build the images without apt-get and dpkg-deb: busybox and the CA certificates come from Debian or Ubuntu.'; \
+	build/image-help ARCH=$(ARCH) SYSTEMS=$(SYSTEMS) $(if $(ALIAS),,VERSION=$(VERSION)); exit 1; } >&2
+
+# ARCH=amd64 builds one architecture.
+image: need-apt ui ## build the container images as OCI archives in dist/, without Docker; needs Debian or Ubuntu
+	rm -f dist/strongroom-[0-9]*.tar dist/strongroom-operator-[0-9]*.tar
 	go run ./build/image -version $(VERSION) -alias '$(ALIAS)' -arch $(ARCH) -out dist
 
 # ARCH=amd64 builds one architecture. SYSTEMS=linux,darwin adds archives for macOS. The images come first, for the checksums.
-package: ui ## build deb, rpm and apk packages, archives, images, a chart repository and a K3s manifest in dist/
-	@if command -v apt-get >/dev/null; then $(MAKE) --no-print-directory image; \
-	else echo "there is no apt-get, which container images need: dist/ gets none"; fi
+package: image package-without-images ## build deb, rpm and apk packages, archives, images, a chart repository and a K3s manifest in dist/
+
+package-without-images: ui ## build the rest of make package, on any Linux or macOS
 	go run ./build/package -version $(VERSION) -arch $(ARCH) -system $(SYSTEMS) -out dist
 
 # With cgo, so that it sees the pkcs11 plugin.
