@@ -1,11 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	_ "embed"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
@@ -63,6 +66,19 @@ func applets() []string {
 	}
 }
 
+// missingApplets searches busybox's sorted table of names, because a binary for another architecture cannot run.
+// Ubuntu 22.04's lacks base64, without which no injected agent starts.
+func missingApplets(busybox []byte) []string {
+	start := bytes.Index(busybox, []byte("[\x00[[\x00"))
+	if start < 0 {
+		return applets()
+	}
+
+	table, _, _ := bytes.Cut(busybox[start:], []byte("\x00\x00"))
+	names := strings.Split(string(table), "\x00")
+	return slices.DeleteFunc(applets(), func(name string) bool { return slices.Contains(names, name) })
+}
+
 // packages are the Debian packages that the images take files from.
 type packages struct{ busybox, certificates, base deb }
 
@@ -100,6 +116,11 @@ func (p packages) serverSystem() (tree, error) {
 	if err != nil {
 		return nil, err
 	}
+	if missing := missingApplets(busybox); len(missing) > 0 {
+		return nil, fmt.Errorf("%s's busybox %s lacks %s, which the image needs: use Debian 12, Ubuntu 24.04 or later. %s",
+			p.busybox.distribution, p.busybox.version, strings.Join(missing, ", "), buildElsewhere)
+	}
+
 	gpl, err := p.base.file("usr/share/common-licenses/GPL-2")
 	if err != nil {
 		return nil, err
@@ -109,15 +130,25 @@ func (p packages) serverSystem() (tree, error) {
 		t.symlink("bin/"+name, "busybox")
 	}
 	t.add("usr/share/common-licenses/GPL-2", 0o644, gpl)
-	t.add("usr/share/doc/busybox-static/SOURCE", 0o644, fmt.Appendf(nil, "/bin/busybox is Debian's package busybox-static %s (%s), unchanged.\n"+
-		"It is built from Debian's source package %s, and linked with: %s.\n"+
-		"Debian's snapshot archive has every version of these packages; \"apt-get source\" fetches only the current version.\n",
-		p.busybox.version, p.busybox.arch, p.busybox.source, p.busybox.builtUsing))
+	t.add("usr/share/doc/busybox-static/SOURCE", 0o644, sourceNotice(p.busybox))
 	t.mkdir("tmp", 0o1777, 0, 0)
 	for _, dir := range []string{"home/vault", "vault", "vault/config", "vault/data", "vault/file", "vault/logs"} {
 		t.mkdir(dir, 0o755, vaultUID, vaultGID)
 	}
 	return t, p.copyright(t, p.busybox)
+}
+
+// sourceNotice says where to get the source of busybox.
+func sourceNotice(busybox deb) []byte {
+	archive := "Debian's snapshot archive"
+	if busybox.distribution == "Ubuntu" {
+		archive = "Launchpad"
+	}
+
+	return fmt.Appendf(nil, "/bin/busybox is %s's package busybox-static %s (%s), unchanged.\n"+
+		"It is built from %s's source package %s, and linked with: %s.\n"+
+		"%s has every version of these packages; \"apt-get source\" fetches only the current version.\n",
+		busybox.distribution, busybox.version, busybox.arch, busybox.distribution, busybox.source, busybox.builtUsing, archive)
 }
 
 // programLayer is the layer of what is built here: binary at path, and the licences of all in it.

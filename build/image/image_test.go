@@ -525,11 +525,11 @@ func testServesUI(t *testing.T, address string) {
 }
 
 func TestAppletsAreBusyboxs(t *testing.T) {
-	debs, err := fetchPackages(t.Context(), []string{runtime.GOARCH})
+	debs, err := fetchPackages(t.Context(), t.Output(), runtime.GOARCH, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	content, err := debs[runtime.GOARCH].busybox.file("bin/busybox", "usr/bin/busybox")
+	content, err := debs.busybox.file("bin/busybox", "usr/bin/busybox")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -545,6 +545,11 @@ func TestAppletsAreBusyboxs(t *testing.T) {
 		if !slices.Contains(strings.Fields(listed), name) {
 			t.Errorf("busybox has no %s", name)
 		}
+	}
+
+	debs.busybox.files["bin/busybox"] = bytes.ReplaceAll(content, []byte("\x00base64\x00basename"), []byte("\x00basename"))
+	if _, err := debs.serverSystem(); !strings.Contains(fmt.Sprint(err), "lacks base64, which") {
+		t.Errorf("a busybox without base64: %v", err)
 	}
 }
 

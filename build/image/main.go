@@ -1,5 +1,5 @@
 // Command image builds the container images of the server and of the operator, without a container engine and without a
-// registry: it compiles both programs, takes busybox and the CA certificates from Debian's packages, and writes OCI
+// registry: it compiles both programs, takes busybox and the CA certificates from Debian or Ubuntu, and writes OCI
 // archives that `ctr images import`, `k3s ctr images import` and `podman load` take (`docker load` where Docker keeps
 // its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit and packages give the same bytes.
 //
@@ -99,10 +99,16 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	debs, err := fetchPackages(ctx, o.architectures)
-	if err != nil {
-		return err
+
+	osRelease, _ := os.ReadFile("/etc/os-release") // a system without it is not Ubuntu
+	debs := map[string]packages{}
+	for _, arch := range o.architectures {
+		debs[arch], err = fetchPackages(ctx, progress, arch, ubuntuSources(string(osRelease), arch))
+		if err != nil {
+			return err
+		}
 	}
+
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
 	}
@@ -124,34 +130,8 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	return errors.Join(o.write(ctx, progress, src, server), o.write(ctx, progress, src, operator))
 }
 
-// fetchPackages gets the Debian packages for each architecture.
-func fetchPackages(ctx context.Context, architectures []string) (map[string]packages, error) {
-	a, close, err := openApt(architectures)
-	if err != nil {
-		return nil, err
-	}
-	defer close()
-	names := []string{"ca-certificates", "base-files:" + architectures[0]}
-	for _, arch := range architectures {
-		names = append(names, "busybox-static:"+arch)
-	}
-	debs, err := a.fetch(ctx, names...)
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]packages{}
-	for i, arch := range architectures {
-		found[arch] = packages{busybox: debs[2+i], certificates: debs[0], base: debs[1]}
-	}
-	return found, nil
-}
-
 // buildArch adds the images of one architecture to server and operator.
 func (o options) buildArch(ctx context.Context, src program.Source, arch, dir string, debs packages, server, operator *contents) error {
-	programs, err := src.Compile(ctx, "linux", arch, dir, "strongroom", "strongroom-operator")
-	if err != nil {
-		return err
-	}
 	serverSystem, err := debs.serverSystem()
 	if err != nil {
 		return err
@@ -160,6 +140,12 @@ func (o options) buildArch(ctx context.Context, src program.Source, arch, dir st
 	if err != nil {
 		return err
 	}
+
+	programs, err := src.Compile(ctx, "linux", arch, dir, "strongroom", "strongroom-operator")
+	if err != nil {
+		return err
+	}
+
 	serverFiles, err := serverLayer(ctx, src, programs[0])
 	if err != nil {
 		return err

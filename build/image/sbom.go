@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
@@ -46,7 +47,7 @@ type bill struct {
 	Components []component `json:"components"`
 }
 
-// newBill says what is in k: the Go modules that the compiled programs themselves name, and Debian's packages.
+// newBill says what is in k: the Go modules that the compiled programs themselves name, and the distribution's packages.
 func newBill(k kind, version string, at time.Time, programs []program.Program, debs []deb) bill {
 	b := bill{Format: "CycloneDX", SpecVersion: "1.6", Version: 1}
 	b.Metadata.Timestamp = at
@@ -60,8 +61,8 @@ func newBill(k kind, version string, at time.Time, programs []program.Program, d
 		}
 	}
 	for _, d := range debs {
-		c := component{Type: "library", Name: d.name, Version: d.version, Description: "from Debian's source package " + d.source,
-			PURL: "pkg:deb/debian/" + d.name + "@" + url.QueryEscape(d.version) + "?arch=" + d.arch}
+		c := component{Type: "library", Name: d.name, Version: d.version, Description: "from " + d.distribution + "'s source package " + d.source,
+			PURL: "pkg:deb/" + strings.ToLower(d.distribution) + "/" + d.name + "@" + url.QueryEscape(d.version) + "?arch=" + d.arch}
 		switch d.name {
 		case "busybox-static":
 			c.Type, c.Licenses = "application", licensed("GPL-2.0-only")
