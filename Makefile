@@ -321,7 +321,7 @@ release: need-tag ## empty dist/, and run make package for a tagged commit
 	@$(MAKE) --no-print-directory package
 
 publish: need-tag ## upload the files of make release to a draft release on GitHub; needs gh
-	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read docs/operations/upgrade-notes.md before you upgrade.' $$(find dist -maxdepth 1 -type f)
+	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read docs/operations/upgrade-notes.md before you upgrade.' $$(find dist -maxdepth 1 -type f ! -name strongroom.tar ! -name strongroom-operator.tar)
 
 clean: ## remove bin/ and dist/
 	rm -rf bin dist
