@@ -58,6 +58,8 @@ type IO struct {
 	statusLine   *statusLine // set by showStatus
 
 	resetInterrupt func() // lets SIGINT kill the process; may be nil
+
+	catchSignals func(context.Context) context.Context // may be nil
 }
 
 // ProcessIO is the IO of the running process.
@@ -74,6 +76,7 @@ func ProcessIO() IO {
 			return err != nil || group != syscall.Getpgrp()
 		},
 		resetInterrupt: func() { signal.Reset(os.Interrupt) },
+		catchSignals:   catchSignals,
 	}
 	if info, err := os.Stdout.Stat(); err == nil {
 		sys.outIsPipe = info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 // ksh builds pipelines from sockets

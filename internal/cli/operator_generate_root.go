@@ -111,10 +111,10 @@ func (g *generateRoot) decode(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	return printDecodedRoot(c, encoded, g.otp)
+	return printDecodedRoot(c.print, encoded, g.otp)
 }
 
-func printDecodedRoot(c *call, encoded, otp string) error {
+func printDecodedRoot(show func(any, func() string) error, encoded, otp string) error {
 	raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil {
 		return usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
@@ -125,7 +125,7 @@ func printDecodedRoot(c *call, encoded, otp string) error {
 	for i := range raw {
 		raw[i] ^= otp[i]
 	}
-	return c.print(map[string]string{"token": string(raw)}, func() string { return string(raw) })
+	return show(map[string]string{"token": string(raw)}, func() string { return string(raw) })
 }
 
 func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) error {
@@ -176,6 +176,9 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		return err
 	}
 
+	ctx, release := c.shield(ctx)
+	defer release()
+
 	expectsToken := st != nil && st.Nonce != "" && st.Progress == st.Required-1
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
 		return apiError("Error submitting the key", err)
@@ -206,6 +209,9 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 		return err
 	}
 
+	ctx, release := c.shield(ctx)
+	defer release()
+
 	if err := requestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": keys}, st); err != nil {
 		return apiError("Error submitting the keys", err)
 	}
@@ -220,7 +226,7 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 			return apiError("Error submitting the keys", err)
 		}
 	}
-	return printDecodedRoot(c, st.EncodedToken, otp)
+	return printDecodedRoot(c.printOnce, st.EncodedToken, otp)
 }
 
 // readShares reads at least required shares, which white space separates. A terminal prompts until there are enough.
@@ -242,7 +248,12 @@ func readShares(ctx context.Context, c *call, required int) (shares []string, er
 }
 
 func printRoot(c *call, st *api.GenerateRootStatusResponse) error {
-	return c.print(st, func() string {
+	show := c.print
+	if st.Complete {
+		show = c.printOnce
+	}
+
+	return show(st, func() string {
 		rows := []string{row("Nonce", st.Nonce), row("Started", st.Started), row("Progress", progress(st.Progress, st.Required)), row("Complete", st.Complete)}
 		if st.PGPFingerprint != "" {
 			rows = append(rows, row("PGP Fingerprint", st.PGPFingerprint))

@@ -172,6 +172,9 @@ func postInit(ctx context.Context, client *api.Client, request *initRequest) (ou
 }
 
 func initializeServer(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
+	ctx, release := c.shield(ctx)
+	defer release()
+
 	answer, err := postInit(ctx, client, request)
 	if err != nil {
 		return apiError("Error initializing", err)
@@ -188,7 +191,7 @@ func initializeServer(ctx context.Context, c *call, client *api.Client, request 
 		RootToken:         answer.RootToken,
 		KeysAlsoUnseal:    answer.KeysAlsoUnseal,
 	}
-	return c.print(result, func() string { return result.text() + encryptedNote(request) })
+	return c.printOnce(result, func() string { return result.text() + encryptedNote(request) })
 }
 
 func nonNil(texts []string) []string {

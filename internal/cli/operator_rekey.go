@@ -166,11 +166,15 @@ func (r *rekey) createFirst(ctx context.Context, c *call, client *api.Client, do
 	if r.request.PGPKeys, err = pgpKeys(r.keys); err != nil {
 		return err
 	}
+
+	ctx, release := c.shield(ctx)
+	defer release()
+
 	var res api.RekeyUpdateResponse
 	if err := requestJSON(ctx, client, http.MethodPut, do.path+"first", &r.request, &res); err != nil {
 		return apiError("Error creating the recovery keys", err)
 	}
-	return c.print(&res, func() string { return r.newKeys(&res) })
+	return c.printOnce(&res, func() string { return r.newKeys(&res) })
 }
 
 // needsToken reports whether the server refuses a rekey without a token. An outage or a rate limit does not show that.
@@ -211,12 +215,16 @@ func (r *rekey) provide(ctx context.Context, c *call, client *api.Client, do rek
 	if err != nil {
 		return err
 	}
+
+	ctx, release := c.shield(ctx)
+	defer release()
+
 	res, err := do.update(ctx, key, nonce)
 	if err != nil {
 		return apiError("Error submitting the key", err)
 	}
 	if res.Complete {
-		return c.print(res, func() string { return r.newKeys(res) })
+		return c.printOnce(res, func() string { return r.newKeys(res) })
 	}
 	st, err := do.status(ctx)
 	if err != nil {

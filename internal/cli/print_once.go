@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// catchSignals keeps a closed pipe, a hangup and repeated interrupts from killing the process, until it exits.
+// An interrupt only cancels the returned context.
+func catchSignals(ctx context.Context) context.Context {
+	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP, os.Interrupt, syscall.SIGTERM) // also removes main's handler, which exits
+	ctx, _ = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	return ctx
+}
+
+// shield returns the context for a request whose response has the only copy of new keys.
+// Only the client's timeout stops that request, unless the command is already interrupted.
+func (sys IO) shield(ctx context.Context) (_ context.Context, release func()) {
+	if ctx.Err() != nil {
+		return ctx, func() {}
+	}
+
+	if sys.catchSignals != nil {
+		ctx = sys.catchSignals(ctx)
+	}
+
+	stopNotice := context.AfterFunc(ctx, func() {
+		sys.complain(ansiYellow, "Waiting for the server, because stopping now could lose the keys.")
+	})
+	return context.WithoutCancel(ctx), func() { stopNotice() }
+}
+
+// printOnce is print for keys that the server will not repeat. If stdout fails, it saves them in a file, or else prints them on stderr.
+func (c *call) printOnce(value any, asTable func() string) error {
+	var output bytes.Buffer
+	buffered := c.screen
+	buffered.Stdout = &output
+	if err := buffered.print(value, asTable); err != nil {
+		return err
+	}
+
+	_, writeErr := c.Stdout.Write(output.Bytes())
+	if writeErr == nil {
+		return nil
+	}
+
+	path, err := c.saveOutput(output.Bytes())
+	if err != nil {
+		_, _ = c.Stderr.Write(output.Bytes())
+		return usagef("The operation succeeded, but its output could not be written (%v) or saved (%v). Copy it from above", writeErr, err)
+	}
+	return usagef("The operation succeeded, but its output could not be written (%v). Copy it from %s, and delete that file", writeErr, path)
+}
+
+func (c *call) saveOutput(output []byte) (path string, err error) {
+	home, err := c.homeDir()
+	if err != nil {
+		return "", err
+	}
+
+	file, err := os.CreateTemp(home, "vault-keys-*.txt")
+	if err != nil {
+		return "", err
+	}
+
+	_, err = file.Write(output)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		_ = os.Remove(file.Name())
+		return "", err
+	}
+	return file.Name(), nil
+}
