@@ -229,7 +229,7 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 	return printDecodedRoot(c.printOnce, st.EncodedToken, otp)
 }
 
-// readShares reads at least required shares, which white space separates. A terminal prompts until there are enough.
+// readShares reads at least required shares, from a kit or separated by white space. A terminal prompts until there are enough.
 func readShares(ctx context.Context, c *call, required int) (shares []string, err error) {
 	text, err := c.secretArg(ctx, 0, "Unseal Key")
 	if err != nil {
@@ -237,6 +237,13 @@ func readShares(ctx context.Context, c *call, required int) (shares []string, er
 	}
 
 	shares = strings.Fields(text)
+	if isKit(text) {
+		shares, err = kitShares(text, "that you gave")
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	for len(shares) < required {
 		text, err := c.secretInput(ctx, "Unseal Key")
 		if err != nil {

@@ -83,10 +83,14 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
-// parseKeys extracts unseal keys from text. The text has one key per line, or is the output of "operator init" or "operator rekey"
+// parseKeys extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of "operator init" or "operator rekey"
 // in any format. Error messages use location to say where the text came from. Recovery keys are accepted too, because a migration
 // away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
+	if isKit(text) {
+		return kitShares(text, location)
+	}
+
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
 		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
@@ -96,19 +100,23 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
-	// The pattern skips labels, comments and Vault tokens. It does match a slightly truncated key, so that the key causes an error instead
-	// of being skipped.
-	var keys []string
-	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
-		keys = append(keys, match[1])
-	}
-	if len(keys) > 0 {
+	if keys := findShares(text); len(keys) > 0 {
 		return keys, nil
 	}
 	if strings.Contains(text, "{") {
 		return nil, usagef("The JSON %s is malformed or has no keys. Give the unchanged output of 'operator init', or one key per line", location)
 	}
 	return strings.Fields(text), nil
+}
+
+// sharePattern skips labels, comments and Vault tokens. It matches a slightly truncated key, which then causes an error.
+var sharePattern = regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`)
+
+func findShares(text string) (shares []string) {
+	for _, match := range sharePattern.FindAllStringSubmatch(text, -1) {
+		shares = append(shares, match[1])
+	}
+	return shares
 }
 
 // readUnwrappedKey reads and checks the plaintext of root.Sealed. unwrapHelp tells the user how to get that plaintext.

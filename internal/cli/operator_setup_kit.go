@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
@@ -25,6 +26,8 @@ type recoveryKit struct {
 type kitKeys struct {
 	Shares   []string `json:"shares"`
 	Password string   `json:"password"`
+
+	otherThreshold bool // the shares come from a kit that does not say "any three"
 }
 
 func readKitHeader(dir string) (string, error) {
@@ -66,21 +69,32 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 	return kit, kit.addCA(dir)
 }
 
-// render starts a YAML document, so that a new kit can follow an older one in the same file. kubectl applies the last.
+// clearData makes "kubectl apply" remove the keys that stringData lacks. It follows them, so that a truncated kit removes none.
+const clearData = "data: null"
+
+// render starts a line and a YAML document, because the kit may be appended to anything.
 func (k recoveryKit) render() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "---\n%s\nstringData:\n", strings.TrimSpace(k.header))
+	fmt.Fprintf(&b, "\n---\n%s\nstringData:\n", strings.TrimSpace(k.header))
 	for _, name := range sortedKeys(k.secret) {
 		fmt.Fprintf(&b, "  %s: %+q\n", name, k.secret[name])
 	}
+	b.WriteString(clearData + " # kubectl apply removes all other keys, except with --server-side\n")
+
 	fmt.Fprintf(&b, "\n# Written on %s. After a rekey or a new password, edit it by hand.\n", time.Now().Format(time.DateOnly))
-	fmt.Fprintf(&b, "# Password of the user admin: %s\n", cmp.Or(k.Password, "(unchanged: write it here)"))
-	if k.Shares == nil {
-		return b.String() + "# Key shares: (unchanged: write them here)\n"
+	fmt.Fprintf(&b, "# %s %s\n", passwordLabel, cmp.Or(k.Password, unknownPassword))
+
+	switch {
+	case k.Shares == nil:
+		fmt.Fprintf(&b, "# %s: (unchanged: write them here)\n", sharesLabel)
+	case k.otherThreshold:
+		fmt.Fprintf(&b, "# %s:\n", sharesLabel)
+	default:
+		fmt.Fprintf(&b, "# %s, of which you need any three:\n", sharesLabel)
 	}
-	b.WriteString("# Key shares, of which you need any three:\n")
 	for i, share := range k.Shares {
 		fmt.Fprintf(&b, "#   %d: %s\n", i+1, share)
 	}
-	return b.String()
+
+	return b.String() + doctor.KitEnd + "\n"
 }

@@ -49,7 +49,7 @@ func snapshotVerifyCommand() *command {
 		help: snapshotVerifyHelp,
 		setup: func(f *flag.FlagSet) action {
 			var keys snapshotKeys
-			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, or the output of 'operator init'.")
+			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, a recovery kit, or the output of 'operator init'.")
 			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)

@@ -256,7 +256,7 @@ func (f Facts) applyValuesFix(p *podProblem) string {
 		return restart
 	}
 
-	const undo = "# To undo a mistake, apply the recovery kit, and remove any key that the kit lacks from the Secret. Otherwise:\n"
+	const undo = "# To undo a mistake, apply the recovery kit. Its line \"data: null\", which older kits lack, removes added keys. Otherwise:\n"
 	return undo + restart + "\n" + f.rerunSetup()
 }
 
