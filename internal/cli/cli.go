@@ -53,6 +53,7 @@ type IO struct {
 	// DryRunTakeover tests an in-place import of a snapshot with a server's configuration.
 	DryRunTakeover func(ctx context.Context, configPaths []string, snapshot io.Reader, warnings io.Writer, readKeys func(recovery bool, threshold int) ([]string, error)) (*takeover.Report, error)
 
+	inIsDevice   bool // a terminal, or the /dev/null of kubectl exec without -i
 	outIsPipe    bool
 	inBackground func() bool // whether another process group has stderr's terminal; may be nil
 	statusLine   *statusLine // set by showStatus
@@ -60,6 +61,7 @@ type IO struct {
 	resetInterrupt func() // lets SIGINT kill the process; may be nil
 
 	catchSignals func(context.Context) context.Context // may be nil
+	disableEcho  func() (restore func())               // may be nil
 }
 
 // ProcessIO is the IO of the running process.
@@ -77,9 +79,13 @@ func ProcessIO() IO {
 		},
 		resetInterrupt: func() { signal.Reset(os.Interrupt) },
 		catchSignals:   catchSignals,
+		disableEcho:    disableEcho,
 	}
 	if info, err := os.Stdout.Stat(); err == nil {
 		sys.outIsPipe = info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 // ksh builds pipelines from sockets
+	}
+	if info, err := os.Stdin.Stat(); err == nil {
+		sys.inIsDevice = info.Mode()&os.ModeCharDevice != 0
 	}
 	if fd := int(os.Stdin.Fd()); term.IsTerminal(fd) {
 		sys.ReadPassword = func(ctx context.Context) ([]byte, error) { return readPassword(ctx, fd) }
@@ -188,6 +194,8 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 		return exitUsage
 	case found.setup == nil:
 		return found.group(sys, path, rest)
+	case found.manifest:
+		return found.runForManifest(ctx, sys, path, rest)
 	}
 	return found.run(ctx, sys, path, rest)
 }

@@ -33,6 +33,7 @@ type command struct {
 	absent   bool
 	program  bool
 	verbatim bool // the arguments are the command line of another program
+	manifest bool // stdout is a Kubernetes manifest
 }
 
 // action is the body of a command; the flags its setup declared are parsed by then.

@@ -20,11 +20,11 @@ import (
 func setupCommand() *command {
 	return &command{
 		name: "setup", synopsis: "Finish the recommended set-up and print the recovery kit",
-		usage: "[options]", output: plain,
+		usage: "[options]", output: plain, manifest: true,
 		help: `
-Finishes a Helm release that has recommended=true. Run it in the first pod, without a terminal:
+Finishes a Helm release that has recommended=true. Run it in the first pod:
 
-    $ kubectl exec -n vault vault-0 -- {cmd} >> recovery-kit.yaml
+    $ kubectl exec -i -n vault vault-0 -- {cmd} -check-kit >> recovery-kit.yaml < recovery-kit.yaml
 
 It initializes an empty cluster, and revokes that root token. In an existing cluster, log in first. It adds what is
 missing of secret/, Kubernetes logins, the user admin and the backup schedule, so you can run it again.
@@ -38,9 +38,14 @@ shares and password. The command ends with the report and exit code of "operator
 			f.BoolVar(&s.allowShared, "allow-shared-prefix", false, "Back up to BACKUP_URL even if another cluster does.")
 			f.BoolVar(&s.offsite, "confirm-offsite", false, "Confirm that the bucket is outside the cluster, although its address is private.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
+			f.BoolVar(&s.checkKit, "check-kit", false, "If stdin has a kit, print no other. Exit with 1 if it is outdated.")
+			f.BoolVar(&s.rewriteKit, "rewrite-kit", false, "Print a current kit with the password and shares from stdin, and no report.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if c.options.curl || c.options.policy {
 					return usagef("This command sends many requests, so it does not support -output-curl-string or -output-policy")
+				}
+				if s.checkKit && s.rewriteKit {
+					return usagef("Pass only -check-kit. If the kit is outdated, it prints the command that rewrites it")
 				}
 				s.call, s.client = c, client.WithNamespace("")
 				s.client.SetWrappingLookupFunc(func(string, string) string { return "" })
@@ -62,9 +67,18 @@ type clusterSetup struct {
 	offsite     bool
 	timeout     time.Duration
 	kit         recoveryKit
+	checkKit    bool
+	rewriteKit  bool
+	file        kitFile // from stdin
 }
 
 func (s *clusterSetup) run(ctx context.Context) error {
+	if s.checkKit || s.rewriteKit {
+		if err := s.readKitFile(ctx); err != nil {
+			return err
+		}
+	}
+
 	status, err := s.awaitServer(ctx)
 	if err != nil {
 		return err
@@ -76,6 +90,14 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	if s.kit, err = readKit(s.dir, s.env); err != nil {
 		return err
 	}
+
+	if err := s.checkKitFile(status.Initialized); err != nil {
+		return err
+	}
+	if !s.file.isBlank() {
+		return s.resumeWithKit(ctx)
+	}
+
 	setUp := s.initialize
 	if status.Initialized {
 		setUp = s.resume
@@ -83,7 +105,16 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	if err := setUp(ctx); err != nil {
 		return err
 	}
+
+	if status.Initialized && !s.checkKit {
+		s.complain(ansiYellow, "If the file already had a kit, it now has two. In that case, "+s.rewriteAdvice()+"\n")
+	}
 	return s.printReport(ctx)
+}
+
+func (s *clusterSetup) printKit() error {
+	_, err := fmt.Fprint(s.Stdout, s.kit.render())
+	return apiError("Error writing the kit", err)
 }
 
 // printReport waits for the other servers to join, and for the first rehearsal.
@@ -103,7 +134,11 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.Stderr, "\n%s\n\nPrint the recovery kit, or put it in a password manager. It also says how to log in.\n", formatReport(report))
+
+	fmt.Fprintf(s.Stderr, "\n%s\n", formatReport(report))
+	if s.file.isBlank() {
+		fmt.Fprintln(s.Stderr, "\nPrint the recovery kit, or put it in a password manager. It also says how to log in.")
+	}
 	return reportExit(report)
 }
 
@@ -155,13 +190,15 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 // initialize creates the cluster, and exchanges its root token for a login as the administrator.
 // It prints the kit as soon as the keys exist, so that no later failure loses them.
 func (s *clusterSetup) initialize(ctx context.Context) error {
-	keys, err := postInit(ctx, s.client, &initRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
+	shielded, release := s.shield(ctx) // an interrupt would leave nobody able to log in
+	defer release()
+
+	keys, err := postInit(shielded, s.client, &initRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
 	if err != nil {
 		return apiError("Error initializing", err)
 	}
 	s.kit.Shares, s.kit.Password = keys.RecoveryKeys, rand.Text() // on paper, base64 confuses l with I
 	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
-	shielded := context.WithoutCancel(ctx) // an interrupt now would leave nobody able to log in
 	s.client.SetToken(keys.RootToken)
 	if err := s.await(shielded, "Creating the user admin", func() error { return s.switchToAdmin(shielded) }); err != nil {
 		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again, and then revoke that token", err, keys.RootToken)
@@ -169,6 +206,8 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	if err := s.client.Auth().Token().RevokeTreeWithContext(shielded, keys.RootToken); err != nil {
 		return apiError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
 	}
+	release()
+
 	if lost != nil {
 		return apiError("Error writing the kit. Run this command again within an hour", lost)
 	}
@@ -229,7 +268,9 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 	if repeated { // the same pod, and so the same kit
 		s.kit.kitKeys = saved
 		const notice = "This kit has the cluster's FIRST password and shares, even if they changed."
-		s.println(s.kit.render() + "# " + notice)
+		if _, err := fmt.Fprintln(s.Stdout, s.kit.render()+"# "+notice); err != nil {
+			return apiError("Error writing the kit", err)
+		}
 		s.complain(ansiYellow, notice)
 		return s.configure(ctx)
 	}
@@ -245,8 +286,8 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 	default:
 		s.kit.Password = rand.Text()
 	}
-	if _, err := fmt.Fprint(s.Stdout, s.kit.render()); err != nil || found {
-		return apiError("Error writing the kit", err)
+	if err := s.printKit(); err != nil || found {
+		return err
 	}
 	return s.ensureAdmin(ctx)
 }

@@ -30,8 +30,8 @@ func (c *call) secretInput(ctx context.Context, what string) (string, error) {
 	return strings.TrimSpace(string(typed)), nil
 }
 
-// pipedSecret reads a secret from stdin up to its end.
-func (c *call) pipedSecret(ctx context.Context, what string) (string, error) {
+// readStdin reads at most maxTyped bytes.
+func (c *call) readStdin(ctx context.Context) ([]byte, error) {
 	var content []byte
 	done := make(chan error, 1)
 	go func() { // a read of stdin cannot be canceled, so after a signal this runs until the process exits
@@ -39,12 +39,18 @@ func (c *call) pipedSecret(ctx context.Context, what string) (string, error) {
 		content, err = io.ReadAll(io.LimitReader(c.Stdin, maxTyped))
 		done <- err
 	}()
-	var err error
+
 	select {
-	case err = <-done:
+	case err := <-done:
+		return content, err
 	case <-ctx.Done():
-		err = ctx.Err()
+		return nil, ctx.Err()
 	}
+}
+
+// pipedSecret reads a secret from stdin up to its end.
+func (c *call) pipedSecret(ctx context.Context, what string) (string, error) {
+	content, err := c.readStdin(ctx)
 	if err != nil {
 		return "", usagef("Error reading the %s from stdin: %w", strings.ToLower(what), err)
 	}

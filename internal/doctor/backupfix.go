@@ -15,7 +15,7 @@ func (f Facts) fillRecommended(template string) string {
 // rerunSetup makes the kit's schedule write where the kit restores from.
 func (f Facts) rerunSetup() string {
 	return f.fillRecommended(`kubectl exec -it -n {ns} {name}-0 -- vault login -method=userpass username=admin
-(umask 077; kubectl exec -n {ns} {name}-0 -- vault operator setup >> recovery-kit.yaml)`)
+(umask 077; kubectl exec -i -n {ns} {name}-0 -- vault operator setup -check-kit >> recovery-kit.yaml < recovery-kit.yaml)`)
 }
 
 // changeKit changes the bucket or its credentials in the kit, the Secret and the schedule.

@@ -35,7 +35,7 @@ func TestPodsGiveOneFindingPerCause(t *testing.T) {
 		{"critical pod_account_invalid", "helm upgrade", func(l *Local) { l.Pod[account].Missing = true }},
 		{"critical pod_claim_deleted", "Retain", func(l *Local) { l.Pod[claim].Missing = true }},
 		{"warning pod_values_changed", "n1, then n2, then n0", func(l *Local) { l.Pod[recovery].ChangedKeys = []string{"A"} }},
-		{"warning pod_values_changed", "setup >> recovery-kit.yaml", func(l *Local) { l.Pod[recovery].ChangedKeys = []string{"A"} }},
+		{"warning pod_values_changed", "setup -check-kit >> recovery-kit.yaml", func(l *Local) { l.Pod[recovery].ChangedKeys = []string{"A"} }},
 		{"warning pod_template_changed", "delete pod", func(l *Local) { l.Pod[set].TemplateChanged, l.ConfigChanges = true, []string{"ConfigMap"} }},
 	} {
 		f := healthyPods()

@@ -158,9 +158,11 @@ func (c commands) addRecommendedSeal() string {
 kubectl exec -it -n {ns} <POD> -- vault operator unseal  # once per key holder, in each pod that Kubernetes replaces
 kubectl exec -it -n {ns} {name}-0 -- vault login -method=userpass username=admin
 kubectl exec -it -n {ns} {name}-0 -- ` + applySeals + `
-(umask 077; kubectl exec -n {ns} {name}-0 -- vault operator setup >> new-recovery-kit.yaml)  # add the key shares and the password from the old kit`
+# Save your kit here as recovery-kit.yaml. Do not apply it until this has added the key:
+`
 
-	return strings.NewReplacer("{ns}", quote(c.namespace), "{name}", quote(c.recommended)).Replace(steps)
+	return strings.NewReplacer("{ns}", quote(c.namespace), "{name}", quote(c.recommended)).Replace(steps) +
+		RewriteKitCommand(c.namespace, c.recommended+"-0")
 }
 
 func (c commands) restorePermissions(m Member, dir string) string {

@@ -42,8 +42,9 @@ func (p *pod) followAdvice(t *testing.T, fix, password, url string) {
 			}
 		case "kubectl exec -it -n ns safe-0 -- vault login -method=userpass username=admin":
 			p.vault(t, "Success", "login", "-method=userpass", "username=admin", "password="+password)
-		case "(umask 077; kubectl exec -n ns safe-0 -- vault operator setup >> recovery-kit.yaml)":
-			p.setup(t, url, "2m")
+		case "(umask 077; kubectl exec -i -n ns safe-0 -- vault operator setup -check-kit >> recovery-kit.yaml < recovery-kit.yaml)":
+			p.shell(t, line)
+			p.vault(t, url, "operator", "raft", "snapshot", "backup", "recommended")
 		default:
 			if !strings.HasPrefix(line, "#") {
 				t.Fatalf("unknown command %q", line)

@@ -42,7 +42,7 @@ func newPod(t *testing.T, s3 s3test.Access, keyDigit string) *pod {
 		p.write(t, "recovery/"+name, value)
 		p.env = append(p.env, name+"="+value)
 	}
-	p.write(t, "config/recovery-kit.yaml", "kind: Secret\n")
+	p.write(t, "config/recovery-kit.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: vault-recovery}\n")
 	p.write(t, "config/replicas", "1")
 	p.Cluster = cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf(config, p.dir), Env: p.env})
 	return p

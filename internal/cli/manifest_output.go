@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+
+	"golang.org/x/sys/unix"
+)
+
+// messagePrefix turns a message into a YAML comment that differs from the manifest's own.
+const messagePrefix = "#| "
+
+// runForManifest runs a command whose stdout must stay valid YAML if stderr joins it.
+// It always comments the messages, because a pod cannot detect "kubectl exec ... 2>&1".
+func (c *command) runForManifest(ctx context.Context, sys IO, path string, args []string) int {
+	if sys.catchSignals != nil {
+		ctx = sys.catchSignals(ctx)
+		sys.catchSignals = nil // a second call would detach ctx from the signals
+	}
+
+	if sys.disableEcho != nil && !sys.inBackground() {
+		restore := sys.disableEcho()
+		defer restore()
+	}
+
+	stderr := sys.Stderr
+	sys.Stderr = commentWriter{stderr}
+	sys.ErrIsTerminal = false // YAML forbids colour codes, even in comments
+
+	fmt.Fprintln(stderr) // the file's last line may be unfinished
+	code := c.run(ctx, sys, path, args)
+	if code != exitOK {
+		fmt.Fprint(stderr, messagePrefix) // kubectl adds "command terminated with exit code N"
+	}
+	return code
+}
+
+// commentWriter writes whole lines as YAML comments.
+type commentWriter struct{ out io.Writer }
+
+func (w commentWriter) Write(p []byte) (int, error) {
+	var b strings.Builder
+	for line := range strings.Lines(string(p)) {
+		b.WriteString(strings.TrimSpace(messagePrefix+commentText(line)) + "\n")
+	}
+
+	if _, err := io.WriteString(w.out, b.String()); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// commentText replaces the characters that would end a YAML comment, or make it invalid.
+func commentText(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) || r == '\t' {
+			return r
+		}
+		return ' '
+	}, text)
+}
+
+// disableEcho keeps typed characters, such as ^C, out of stdout, if that is a terminal.
+func disableEcho() (restore func()) {
+	before, err := unix.IoctlGetTermios(unix.Stdout, getTermios)
+	if err != nil {
+		return func() {}
+	}
+
+	quiet := *before
+	quiet.Lflag &^= unix.ECHO
+	quiet.Lflag |= unix.NOFLSH // otherwise Ctrl-C discards output that is still queued
+	_ = unix.IoctlSetTermios(unix.Stdout, setTermios, &quiet)
+	return func() { _ = unix.IoctlSetTermios(unix.Stdout, setTermios, before) }
+}
