@@ -20,7 +20,7 @@ import (
 
 const (
 	installPath = "../../../docs/guides/install.md"
-	noProblems  = `^No problems found\.$`
+	noProblems  = `^(#\| )?No problems found\.$`
 )
 
 // TestInstall types the five commands, cuts the power, destroys the cluster, and recovers from the kit.

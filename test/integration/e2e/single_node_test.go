@@ -21,7 +21,7 @@ func TestSingleNode(t *testing.T) {
 
 	five := *shellBlocks(t, installPath, "Five commands")[0]
 	five.Text = strings.Replace(five.Text, "\n", " --set server.ha.replicas=1\n", 1)
-	g.run(t, &five, expectation{prints: []string{noProblems, `^accepted +Can I lose a node\?$`}})
+	g.run(t, &five, expectation{prints: []string{noProblems, `^#\| accepted +Can I lose a node\?$`}})
 	g.logIn(t)
 
 	put := func(value string) {
