@@ -80,9 +80,9 @@ func FuzzRewriteKit(f *testing.F) {
 		current.kitKeys = kitFile(text).keys(current)
 
 		var file strings.Builder
-		fmt.Fprint(commentWriter{&file}, text)
+		fmt.Fprint(&commentWriter{out: &file}, text)
 		file.WriteString(current.render())
-		fmt.Fprint(commentWriter{&file}, text)
+		fmt.Fprint(&commentWriter{out: &file}, text)
 
 		if problems := kitFile(file.String()).problems(current); problems != nil {
 			t.Errorf("%q in:\n%s", problems, &file)

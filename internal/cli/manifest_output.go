@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"unicode"
 
 	"golang.org/x/sys/unix"
@@ -27,10 +28,9 @@ func (c *command) runForManifest(ctx context.Context, sys IO, path string, args 
 	}
 
 	stderr := sys.Stderr
-	sys.Stderr = commentWriter{stderr}
+	sys.Stderr = &commentWriter{out: stderr}
 	sys.ErrIsTerminal = false // YAML forbids colour codes, even in comments
 
-	fmt.Fprintln(stderr) // the file's last line may be unfinished
 	code := c.run(ctx, sys, path, args)
 	if code != exitOK {
 		fmt.Fprint(stderr, messagePrefix) // kubectl adds "command terminated with exit code N"
@@ -39,10 +39,14 @@ func (c *command) runForManifest(ctx context.Context, sys IO, path string, args 
 }
 
 // commentWriter writes whole lines as YAML comments.
-type commentWriter struct{ out io.Writer }
+type commentWriter struct {
+	out   io.Writer
+	first sync.Once
+}
 
-func (w commentWriter) Write(p []byte) (int, error) {
+func (w *commentWriter) Write(p []byte) (int, error) {
 	var b strings.Builder
+	w.first.Do(func() { b.WriteString("\n") }) // the file's last line may be unfinished
 	for line := range strings.Lines(string(p)) {
 		b.WriteString(strings.TrimSpace(messagePrefix+commentText(line)) + "\n")
 	}
