@@ -115,3 +115,49 @@ dict "rules" (lines of "PATH PATH…: reason"; the widest section applies, then 
 {{ join ", " $names }}: ignored, because {{ $reason }}
 {{- end -}}
 {{- end -}}
+
+{{/* "true" if this upgrade must be compared with the live objects. A confirmation names one revision, so --reuse-values cannot carry it to the next. */}}
+{{- define "strongroom.upgrade.unconfirmed" -}}
+{{- if and .Release.IsUpgrade (ne (int .Values.defaultsRestored.given.confirmRevision) (int .Release.Revision)) }}true{{ end -}}
+{{- end -}}
+
+{{/* The last revision's status, or "" if unknown. Use it only in rare cases: with another storage driver, Helm may lack the right to read Secrets. */}}
+{{- define "strongroom.upgrade.lastStatus" -}}
+{{- $name := printf "sh.helm.release.v1.%s.v%d" .Release.Name (sub .Release.Revision 1) -}}
+{{- lookup "v1" "Secret" .Release.Namespace $name | dig "metadata" "labels" "status" "" -}}
+{{- end -}}
+
+{{/*
+"true" if the user set a value that is null in values.yaml: list $ PATH.
+
+--reuse-values also supplies the defaults of an earlier chart, which has no confirmRevision and no such nulls. They match the live objects,
+unless a failed upgrade has changed those. Only then can a default be mistaken for a request.
+*/}}
+{{- define "strongroom.upgrade.isExplicit" -}}
+{{- $root := first . -}}
+{{- $given := $root.Values.defaultsRestored.given -}}
+{{- $value := $given -}}
+{{- $default := $root.Files.Get "files/defaults.yaml" | fromYaml -}}
+{{- range splitList "." (last .) -}}
+  {{- $value = index ($value | default dict) . -}}
+  {{- $default = index $default . -}}
+{{- end -}}
+
+{{- $mayBeOldDefault := and (not (hasKey $given "confirmRevision")) (eq (toJson $value) (toJson $default)) -}}
+{{- if kindIs "invalid" $value -}}
+{{- else if not $mayBeOldDefault -}}true
+{{- else if ne (include "strongroom.upgrade.lastStatus" $root) "failed" -}}true
+{{- end -}}
+{{- end -}}
+
+{{/* Fails if there are losses: dict "losses" (one per line) "root" $. */}}
+{{- define "strongroom.upgrade.refuse" -}}
+{{- $release := .root.Release -}}
+{{- with .losses | splitList "\n" | compact | uniq -}}
+  {{- fail (join "\n" (list
+    (printf "nothing was changed, because this upgrade would:\n  - %s" (join "\n  - " .))
+    "With --set, --values or --reset-values, Helm forgets the release's values. To keep them, use --reset-then-reuse-values."
+    (printf "Helm does not reuse a failed upgrade's values, so pass those again. To see them, run: helm get values %s -n %s" $release.Name $release.Namespace)
+    (printf "To make all these changes on purpose, add --set confirmRevision=%d" $release.Revision))) -}}
+{{- end -}}
+{{- end -}}
