@@ -3,11 +3,16 @@
 # labels, null removes the key. It turns off controller.serviceAccount.create, hooks.upgradeCRDs.enabled and tests.enabled.
 
 # The recommended set-up of docs/guides/install.md. It changes the default of serverTLSSecret to vault/vault-tls.
-recommended: false
+# Default: false. Once it is true, helm upgrade turns it off only if you set false.
+recommended: null
+
+# helm upgrade refuses to drop values that the operator needs. To drop them on purpose, set the number from the error. It applies to that revision only.
+confirmRevision: 0
 
 # NAMESPACE/NAME of the servers' TLS Secret. The operator then reaches every Service in that namespace over TLS, even if a resource's address starts
 # with http://. It trusts the Secret's ca.crt, unless the resource names another CA.
-serverTLSSecret: ""
+# To remove it in an upgrade, set "".
+serverTLSSecret: null
 
 global:
   # The chart refuses an image whose name or tag looks like HashiCorp's. Set this to true if the chart refuses your copy of Strongroom's image.

@@ -9,7 +9,11 @@
 
 # The recommended set-up of docs/guides/install.md, whose keys are in the Secret NAME-recovery. It always turns on server.ha, server.tls, an audit log and
 # restarts after a configuration change. It also supplies server.resources, priorityClassName, updateStrategyType and seals, unless you set them.
-recommended: false
+# Default: false. Once it is true, helm upgrade turns it off only if you set false.
+recommended: null
+
+# helm upgrade refuses to drop values that the servers need. To drop them on purpose, set the number from the error. It applies to that revision only.
+confirmRevision: 0
 
 global:
   # If false, only the components that are explicitly set to true below are installed.
@@ -595,7 +599,8 @@ server:
   # Enables TLS with a single value. The listener gets the certificate, clients and probes use HTTPS, and the servers use the certificate to verify
   # each other.
   tls:
-    enabled: false
+    # Default: false. Once it is true, helm upgrade turns it off only if you set false.
+    enabled: null
     # generated: a Job creates a CA and a certificate in a Secret, and renews them.
     # certManager: cert-manager creates the Secret, using issuerRef or a CA that the chart sets up.
     # secret: you create the Secret, with tls.crt, tls.key and ca.crt. The certificate must be valid for vault.NAMESPACE.svc,
@@ -632,7 +637,7 @@ server:
   #   config      the block's settings (docs/reference/configuration.md); they are stored in a ConfigMap
   #   secretName  a Secret that holds the settings listed in secretKeys; each setting's name is its key in the Secret
   #   disabled    true marks the seal for removal; the seal can still unseal the cluster until the removal is applied
-  seals: []
+  seals: null
   # - type: tpm
   #   config: {pcrs: "7"}
   # - type: shamir
@@ -668,7 +673,8 @@ server:
   # The other servers unseal a restarted server, as long as one of them is unsealed. A new server still needs the key shares once, to join. Before
   # you enable this, read who can obtain the keys: docs/operations/auto-unseal.md. Peer unsealing requires server.ha.raft and server.authDelegator.
   peerUnseal:
-    enabled: false
+    # Default: false. Once it is true, helm upgrade turns it off only if you set false.
+    enabled: null
     # The audience and the lifetime of the pods' tokens.
     audience: strongroom-peer-unseal
     expirationSeconds: 600
@@ -702,7 +708,8 @@ server:
   # Several servers, of which one is active.
   ha:
     enabled: false
-    replicas: 3
+    # Default: 3. helm upgrade removes servers only if you set a number.
+    replicas: null
 
     # The address that each server advertises to clients. Default: the pod's address.
     apiAddr: null

@@ -1,6 +1,7 @@
 # Generated from values.yaml by go test -tags integration ./test/integration/charts -update. Do not edit.
 configResources:
   enabled: false
+confirmRevision: 0
 controller:
   affinity: {}
   annotations: {}

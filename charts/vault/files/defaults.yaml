@@ -1,4 +1,5 @@
 # Generated from values.yaml by go test -tags integration ./test/integration/charts -update. Do not edit.
+confirmRevision: 0
 csi:
   daemonSet:
     annotations: {}

@@ -29,6 +29,7 @@
 {{- if and $server.peerUnseal.enabled (not (include "vault.raft" .)) -}}
   {{- fail "server.peerUnseal.enabled needs peers: set server.ha.enabled=true and server.ha.raft.enabled=true" -}}
 {{- end -}}
+{{- include "vault.upgrade.checks" . -}}
 {{- end -}}
 
 {{/* Refuses source ranges that a Service outside the cluster would not enforce. */}}

@@ -1,11 +1,14 @@
 {{/*
 An empty (null) value usually means the default. Helm drops such a value together with its default, and templates cannot read values.yaml, so files/defaults.yaml
 repeats it. Every template begins with "vault.defaults", which puts the defaults back into .Values once.
+The upgrade checks must tell a dropped value from an explicit one, so defaultsRestored keeps the values as they were given.
 */}}
 {{- define "vault.defaults" -}}
 {{- if not .Values.defaultsRestored -}}
+{{- $given := toJson .Values | fromJson -}}
+{{- $_ := unset .Values "confirmRevision" -}}{{- /* The recovery kit must not repeat it. */ -}}
 {{- include "vault.defaults.restore" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml) "off" (include "vault.defaults.off" . | fromYaml) "path" "") -}}
-{{- $_ := set .Values "defaultsRestored" true -}}
+{{- $_ := set .Values "defaultsRestored" (dict "given" $given) -}}
 {{- if .Values.recommended }}{{ include "vault.recommended.apply" . }}{{ end -}}
 {{- end -}}
 {{- end -}}

@@ -68,6 +68,7 @@ func TestDryRun(t *testing.T) {
 	t.Run("install", func(t *testing.T) {
 		withEachHelm(t, func(t *testing.T, h helmBinary) { testVaultReleases(t, release{cp, "vault", h}) })
 	})
+	t.Run("dropped values", func(t *testing.T) { testDroppedValues(t, cp) })
 	t.Run("server account", func(t *testing.T) { testServerAccount(t, cp, version.GitVersion) })
 	t.Run("injector", func(t *testing.T) { testInjector(t, cp) })
 }

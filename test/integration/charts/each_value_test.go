@@ -36,7 +36,7 @@ telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts:
 func testEachValue(t *testing.T, c chart, switches string, extra map[string]string) {
 	t.Parallel()
 	defaults, outcomes := map[string]any{}, documentedValues(t, c)
-	leaves(parseValues(t, read(t, filepath.Join(c.dir(), "values.yaml"))), "", func(path string, value any) {
+	leaves(c.defaults(t), "", func(path string, value any) {
 		defaults[path] = value
 		if _, listed := outcomes[path]; !listed && !slices.Contains(testedElsewhere, path) {
 			outcomes[path] = "work"
@@ -74,7 +74,7 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 
 // testedElsewhere are the values that only switch checks on or off, and the sections whose keys are in testdata/documented.
 var testedElsewhere = []string{
-	"global.skipImageCheck", "server.takeover",
+	"global.skipImageCheck", "server.takeover", "confirmRevision",
 	"recommended",  // it refuses some of the switches; see TestVaultRecommended
 	"server.trial", // see TestVaultTrial
 	"controller.kubeRbacProxy", "controller.manager.clientCache", "controller.manager.backoffOnSecretSourceError",

@@ -200,10 +200,31 @@ func parseValues(t *testing.T, text string) (values map[string]any) {
 	return values
 }
 
+// guardedDefaults are null in values.yaml, so that an upgrade can tell a dropped value from an explicit one.
+var guardedDefaults = map[chart]map[string]any{
+	vault: {
+		"recommended":               false,
+		"server.ha.replicas":        3.0,
+		"server.peerUnseal.enabled": false,
+		"server.seals":              []any{},
+		"server.tls.enabled":        false,
+	},
+	operatorChart: {"recommended": false, "serverTLSSecret": ""},
+}
+
+// defaults returns the values that apply if the user sets none.
+func (c chart) defaults(t *testing.T) map[string]any {
+	values := parseValues(t, read(t, filepath.Join(c.dir(), "values.yaml")))
+	for path, value := range guardedDefaults[c] {
+		values = withValue(values, strings.Split(path, "."), value)
+	}
+	return values
+}
+
 // Templates restore defaults from a copy of values.yaml. Each must do so first, because Helm promises no order among them.
 func TestTemplatesRestoreDefaults(t *testing.T) {
 	for c, prefix := range map[chart]string{vault: "vault", operatorChart: "vso"} {
-		values, copied := parseValues(t, read(t, filepath.Join(c.dir(), "values.yaml"))), filepath.Join(c.dir(), "files", "defaults.yaml")
+		values, copied := c.defaults(t), filepath.Join(c.dir(), "files", "defaults.yaml")
 		if *update {
 			text, err := yaml.Marshal(values)
 			if err == nil {

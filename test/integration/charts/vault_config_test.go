@@ -157,7 +157,7 @@ func TestVaultRefusals(t *testing.T) {
 		refused("server.enabled=123", "at '/server/enabled': got number, want boolean or string"),
 		refused("ui.enabled=123", "at '/ui/enabled': got number, want boolean or string"),
 		refused("global.enabled=yes", "at '/global/enabled': got string, want boolean"),
-		refused("server.ha.replicas=three", "at '/server/ha/replicas': got string, want integer"),
+		refused("server.ha.replicas=three", "at '/server/ha/replicas': got string, want null or integer"),
 		refused("server.ha.replicas=-1", "at '/server/ha/replicas'"),
 		refused("server.ha.enabled=maybe", "at '/server/ha/enabled': got string, want boolean"),
 		refused("server.ha.raft.enabled=1", "at '/server/ha/raft/enabled': got number, want boolean"),

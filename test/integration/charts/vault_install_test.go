@@ -173,8 +173,10 @@ func testVaultInstall(t *testing.T, r release) {
 		"serviceaccount/vault", "role/vault-discovery-role", "poddisruptionbudget/vault", "clusterrolebinding/vault-server-binding").CombinedOutput(); err != nil {
 		t.Errorf("%s", out)
 	}
+	const turnOff = "server: {ha: {replicas: 3}, peerUnseal: {enabled: false}, tls: {enabled: false}}"
+	base := valuesFlags(t, turnOff)
 	for _, set := range []string{"peer-unseal", "tls-generated", "tls-cert-manager", "walkthrough"} {
-		if _, err := release("upgrade", "--no-hooks", "--values", vault.path(set, "values.yaml")); err != nil {
+		if _, err := release("upgrade", with(base, "--no-hooks", "--values", vault.path(set, "values.yaml"))...); err != nil {
 			t.Errorf("from the guide's values to those of %s: %v", set, err)
 		}
 	}

@@ -222,7 +222,8 @@ func testTakeoverRefusals(t *testing.T, cp *kubetest.ControlPlane) {
 		{"server.livenessProbe.enabled=true", keep, "the liveness probe would restart the servers", "server.liveness" + probe},
 		{raftValues + ",server.podManagementPolicy=OrderedReady", keep, "only the first server would start", "server.readiness" + probe},
 		{raftValues + ",server.service.type=LoadBalancer", keep, "-active would lose its load balancer", "server.service.active.type=LoadBalancer,server.service.standby.type=ClusterIP"},
-		{`server.standalone.config=seal "ocikms" {}`, keep, `Strongroom has no seal "ocikms"`, "server.standalone.config=null"},
+		{`server.standalone.config=seal "ocikms" {}`, keep, `Strongroom has no seal "ocikms"`, "server.standalone.config=null,confirmRevision=2"},
+		{`server.standalone.config=seal "awskms" {}`, forget, "remove the seal awskms", ""},
 		{"server.ha.enabled=true", keep, `Vault keeps its data in storage "consul"`, "none"},
 	} {
 		t.Run(c.says, func(t *testing.T) {
