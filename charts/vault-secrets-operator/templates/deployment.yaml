@@ -1,5 +1,6 @@
 {{- include "vso.defaults" . -}}
 {{- include "vso.checks" . }}
+{{- include "vso.upgrade.checks" . }}
 {{- $manager := .Values.controller.manager }}
 apiVersion: apps/v1
 kind: Deployment
@@ -11,6 +12,10 @@ metadata:
     {{- with .Values.controller.extraLabels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- if .Values.recommended }}
+  annotations:
+    strongroom/recommended: "true"
+  {{- end }}
 spec:
   replicas: {{ .Values.controller.replicas }}
   {{- with .Values.controller.strategy }}
