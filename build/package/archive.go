@@ -1,11 +1,8 @@
 package main
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -14,14 +11,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/tgz"
 )
-
-// file is an archive entry.
-type file struct {
-	name    string
-	mode    fs.FileMode
-	content []byte
-}
 
 // writeArchive writes a tarball with the binary, its licences and the shell completions.
 func (o options) writeArchive(src program.Source, p program.Program, system, arch string) error {
@@ -32,18 +23,18 @@ func (o options) writeArchive(src program.Source, p program.Program, system, arc
 	if err != nil {
 		return err
 	}
-	var files []file
+	var files []tgz.File
 	for i, path := range append(paths, completions...) {
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
-		f := file{name + "/" + filepath.Base(path), 0o644, content}
+		f := tgz.File{Name: name + "/" + filepath.Base(path), Mode: 0o644, Content: content}
 		switch {
 		case i == 0:
-			f.mode = 0o755
+			f.Mode = 0o755
 		case i > 2:
-			f.name = name + "/completion/" + filepath.Base(path)
+			f.Name = name + "/completion/" + filepath.Base(path)
 		}
 		files = append(files, f)
 	}
@@ -51,23 +42,12 @@ func (o options) writeArchive(src program.Source, p program.Program, system, arc
 }
 
 // writeTar writes a reproducible .tar.gz file.
-func writeTar(path string, files []file, at time.Time) error {
-	var buffer bytes.Buffer
-	compressed := gzip.NewWriter(&buffer)
-	archive := tar.NewWriter(compressed)
-	for _, f := range files {
-		header := &tar.Header{Typeflag: tar.TypeReg, Name: f.name, Mode: int64(f.mode), Size: int64(len(f.content)), ModTime: at}
-		if err := archive.WriteHeader(header); err != nil {
-			return err
-		}
-		if _, err := archive.Write(f.content); err != nil {
-			return err
-		}
-	}
-	if err := errors.Join(archive.Close(), compressed.Close()); err != nil {
+func writeTar(path string, files []tgz.File, at time.Time) error {
+	archive, err := tgz.Pack(files, at)
+	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, buffer.Bytes(), 0o644)
+	return os.WriteFile(path, archive, 0o644)
 }
 
 // writeSums writes SHA256SUMS for all files in dir, and prints their paths.

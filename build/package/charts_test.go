@@ -19,6 +19,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/strongroom/strongroom/build/chart"
 	"github.com/strongroom/strongroom/build/program"
 	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
@@ -42,7 +43,7 @@ func helm(t *testing.T, chart, name string, args ...string) string {
 
 // testCharts checks that each packaged chart renders like its directory, and that the manifest for K3s embeds it.
 func testCharts(t *testing.T, dist string) {
-	checkedIn := string(appVersion.FindSubmatch(readFile(t, "../../charts/vault/Chart.yaml"))[1])
+	checkedIn := string(regexp.MustCompile(`(?m)^appVersion: (.*)$`).FindSubmatch(readFile(t, "../../charts/vault/Chart.yaml"))[1])
 	for _, name := range chartNames() {
 		packed := filepath.Join(dist, name+"-"+version+".tgz")
 		got := helm(t, packed, name)
@@ -86,7 +87,7 @@ func packageCharts(t *testing.T) string {
 
 func TestChartVersion(t *testing.T) {
 	for version, want := range map[string]string{"1.2.3-dev": "1.2.3+dev", "1.2.3-dev.g1a": "1.2.3+dev.g1a", "1.2.3": "1.2.3", "1.2.3-rc.1": "1.2.3-rc.1", "1.2.3-rc-dev": "1.2.3-rc-dev"} {
-		if got := chartVersionOf(version); got != want {
+		if got := chart.Version(version); got != want {
 			t.Errorf("%s: %s, want %s", version, got, want)
 		}
 	}
@@ -140,7 +141,7 @@ func testRepository(t *testing.T, term terminal, dist string) {
 	}
 	term.run(t, script.String())
 	// Argo CD pulls an exact version.
-	term.run(t, "helm pull vault --version "+chartVersionOf(devVersion)+" --repo "+server.URL+"/some/path; tar -tf vault-*.tgz vault/Chart.yaml")
+	term.run(t, "helm pull vault --version "+chart.Version(devVersion)+" --repo "+server.URL+"/some/path; tar -tf vault-*.tgz vault/Chart.yaml")
 	term.run(t, "tar -xf vault-*.tgz; diff -r vault "+filepath.Join(dist, "helm", "vault"))
 	images := term.run(t, `kubectl get statefulset,deployment -A -o jsonpath='{range .items[*]}{.spec.replicas} {..image}, {end}'`)
 	if want := "3 strongroom:" + devVersion + ", 1 strongroom-operator:" + devVersion + ", "; images != want {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/tgz"
 )
 
 const pkcs11Plugin = "strongroom-kms-pkcs11"
@@ -43,6 +44,10 @@ func (o options) pkcs11Archive(ctx context.Context, src program.Source, p progra
 		return err
 	}
 	name := fmt.Sprintf("%s-%s-linux-%s", pkcs11Plugin, o.version, arch)
-	files := []file{{name + "/" + pkcs11Plugin, 0o755, binary}, {name + "/LICENSE", 0o644, licence}, {name + "/THIRD-PARTY", 0o644, notices}}
+	files := []tgz.File{
+		{Name: name + "/" + pkcs11Plugin, Mode: 0o755, Content: binary},
+		{Name: name + "/LICENSE", Mode: 0o644, Content: licence},
+		{Name: name + "/THIRD-PARTY", Mode: 0o644, Content: notices},
+	}
 	return writeTar(filepath.Join(o.out, name+".tar.gz"), files, src.Created)
 }
