@@ -1,6 +1,26 @@
 {{/*
-Checks of values that both charts use. Edit the file in charts/vault: go test -tags integration ./test/integration/charts -update copies it to the operator's chart.
+Templates that both charts use. Edit the file in charts/vault: go test -tags integration ./test/integration/charts -update copies it to the operator's chart.
 */}}
+
+{{/* HOST/OWNER if make publish pushed this chart, or else "". It is an annotation, because --reuse-values would replace a value. */}}
+{{- define "strongroom.registry" -}}
+{{- index .Chart.Annotations "strongroom/registry" -}}
+{{- end -}}
+
+{{/* Helm's arguments for a chart from the same source as this one: dict "name" … "version" (may be a range) "root" $. */}}
+{{- define "strongroom.chart" -}}
+{{- with include "strongroom.registry" .root -}}
+  oci://{{ . }}/charts/{{ $.name }} --version {{ squote $.version }}
+  {{- if index $.root.Chart.Annotations "strongroom/plain-http" }} --plain-http{{ end -}}
+{{- else -}}
+  ./dist/helm/{{ .name }}
+{{- end -}}
+{{- end -}}
+
+{{/* The default repository of an image: dict "name" (strongroom or strongroom-operator) "root" $. */}}
+{{- define "strongroom.repository" -}}
+{{- with include "strongroom.registry" .root }}{{ . }}/{{ end }}{{ .name -}}
+{{- end -}}
 
 {{/* An image reference: dict "repository" … "tag" …. The tag may be a digest, or end with one. */}}
 {{- define "strongroom.image" -}}
@@ -46,7 +66,8 @@ A private repository called vault may hold either product, so its tag decides. T
   {{- end -}}
 {{- end -}}
 {{- with $problems -}}
-  {{- fail (printf "%s. Remove the repository and the tag, or set them to your copy of %s:%s. If the image is Strongroom's, set global.skipImageCheck=true" (join "; " .) $.name $.root.Chart.AppVersion) -}}
+  {{- $repository := include "strongroom.repository" $ -}}
+  {{- fail (printf "%s. Remove the repository and the tag, or set them to your copy of %s:%s. If the image is Strongroom's, set global.skipImageCheck=true" (join "; " .) $repository $.root.Chart.AppVersion) -}}
 {{- end -}}
 {{- end -}}
 

@@ -17,7 +17,8 @@
 {{- $serverTag := $server.tag | default "latest" -}}
 {{- $tag := $own.tag | default (and (eq (first $path) "injector") (not (empty $own.repository)) | ternary "latest" $serverTag) -}}
 {{- $value := or $own.repository (ne $tag $serverTag) | empty | ternary "server.image" .value -}}
-{{- $inherited := eq $value "server.image" | ternary (eq $server.repository "strongroom") (eq ($own.repository | default "strongroom") "strongroom") -}}
+{{- $defaults := list "strongroom" (include "strongroom.repository" (dict "name" "strongroom" "root" .root)) -}}
+{{- $inherited := eq $value "server.image" | ternary (has $server.repository $defaults) (has ($own.repository | default "strongroom") $defaults) -}}
 {{- $since := has $value (list "server.image" "injector.agentImage") | ternary "1.0" "0.3" -}}
 {{- dict "value" $value "repository" ($own.repository | default $server.repository) "tag" $tag "inherited" $inherited "since" $since | toJson -}}
 {{- end -}}
