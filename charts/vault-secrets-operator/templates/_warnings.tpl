@@ -39,7 +39,11 @@ controller.rbac.clusterRoleAggregation.userFacingRoles.edit: editorRoles is empt
 {{/* The image that this release runs, as YAML, by the value that names it. */}}
 {{- define "vso.images" -}}
 {{- with .Values.controller.manager.image -}}
-{{- $image := dict "repository" .repository "tag" (.tag | default $.Chart.AppVersion) "inherited" (eq .repository "strongroom-operator") "since" "0.3" -}}
+{{- $default := include "strongroom.repository" (dict "name" "strongroom-operator" "root" $) -}}
+{{- $inherited := has .repository (list "strongroom-operator" $default) -}}
+{{- /* --reuse-values hands a published chart the name of an imported image, but this chart's version is in the registry. */ -}}
+{{- $repository := and $inherited (empty .tag) | ternary $default .repository -}}
+{{- $image := dict "repository" $repository "tag" (.tag | default $.Chart.AppVersion) "inherited" $inherited "since" "0.3" -}}
 {{- dict "controller.manager.image" $image | toYaml -}}
 {{- end -}}
 {{- end -}}

@@ -3,6 +3,7 @@
 {{- include "vault.takeover.checks" . -}}
 {{- include "vault.injector.checks" . -}}
 {{- include "strongroom.image.check" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
+{{- include "vault.origin.check" . -}}
 {{- include "vault.checks.sourceRanges" . -}}
 {{- include "vault.checks.switches" . -}}
 {{- $server := .Values.server -}}
