@@ -97,6 +97,8 @@ heartbeat {
 {{/* The user's values, as flags for the kit. It omits those that select a version, a trial or an older snapshot. */}}
 {{- define "vault.recommended.flags" -}}
 {{- $defaults := mergeOverwrite (.Files.Get "files/defaults.yaml" | fromYaml) (dict "server" (include "vault.recommended.values" . | fromYaml)) -}}
+{{- /* A new cluster has no imported images, so the kit must not name one. */ -}}
+{{- if include "vault.origin.imported" . }}{{ $_ := set $defaults.server.image "repository" "strongroom" }}{{ end -}}
 {{- /* A parent chart adds "enabled" and its own global values, and may rename this chart. */ -}}
 {{- $values := set (omit .Values "recommended" "defaultsRestored" "enabled") "global" dict -}}
 {{- range $name, $_ := $defaults.global }}{{ $_ := set $values.global $name (index $.Values.global $name) }}{{ end -}}
@@ -129,19 +131,19 @@ heartbeat {
 #
 # For a test, read "To try this kit" below first.
 # To recover, save this file as recovery-kit.yaml, and make sure that the old
-# servers are off. On a new Kubernetes cluster that has Strongroom's images
+# servers are off. On a new Kubernetes cluster that {{ if include "strongroom.registry" . }}can pull{{ else }}has{{ end }} Strongroom's images
 # ({{ .Chart.AppVersion }} or later), run:
 #
 #   kubectl apply -f recovery-kit.yaml
-#   helm install {{ .Release.Name }} ./dist/helm/vault -n {{ $namespace }} --set recommended=true
+#   helm install {{ .Release.Name }} {{ include "vault.origin.kitChart" (dict "name" "vault" "root" .) }} -n {{ $namespace }} --set recommended=true
 {{- include "vault.recommended.flags" . }}
-#   helm install vault-secrets-operator ./dist/helm/vault-secrets-operator \
+#   helm install vault-secrets-operator {{ include "vault.origin.kitChart" (dict "name" "vault-secrets-operator" "root" .) }} \
 #     -n vault-secrets-operator --create-namespace --set recommended=true
 {{- if ne $tls "vault/vault-tls" }} \
 #     --set serverTLSSecret={{ $tls }}
 {{- end }}
 #
-# "make package" writes ./dist/helm; a chart repository works too. Add any
+{{ include "vault.origin.kitHelp" . }} Add any
 # Helm values that are missing above. With GitOps, only apply this file.
 # The servers restore the newest backup and unseal themselves. Check them:
 #
@@ -159,7 +161,7 @@ heartbeat {
 # To try this kit while production runs, use another Kubernetes cluster. An old
 # chart would start a second production, so stop if this prints nothing:
 #
-#   helm show values ./dist/helm/vault | grep ' trial:'
+#   helm show values {{ include "vault.origin.kitChart" (dict "name" "vault" "root" .) }} | grep ' trial:'
 #
 # Do not use GitOps. Apply this file, and add --set server.trial=true to the first
 # helm install. Omit values that claim production's host names or IP addresses.
