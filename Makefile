@@ -6,7 +6,7 @@
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-release test-rest test-extra need-root \
 	test-race test-race-api test-race-sequential test-race-extra test-integration test-faults test-harnesses test-go-install fuzz e2e vet lint lint-go lint-ui generated fmt generate \
 	bench simulation chaos lifecycle soak terraform takeover compare compare-scenarios compare-capabilities compare-agent compare-clients plugins kubelogin cert-manager \
-	image package vulncheck bump need-tag release publish clean
+	image package vulncheck bump need-tag release publish draft clean
 
 # build/version explains the format. Unless you set VERSION, images also get the tag that the charts in this checkout name.
 VERSION ?= $(shell build/version)
@@ -48,7 +48,7 @@ any-of = $(subst $() ,|,$(strip $1))
 INTEGRATION := \
 	./test/integration/e2e \
 	$(addprefix ./test/integration/,lifecycle guides compat plugins chaos downgrade doctor powercut inplace snapshots) \
-	./build/package ./build/image ./operator ./test/bench ./test/helpers/kubetest ./cmd/strongroom-kms-pkcs11 \
+	./build/package ./build/image ./build/publish ./operator ./test/bench ./test/helpers/kubetest ./cmd/strongroom-kms-pkcs11 \
 	./test/integration/ui \
 	$(addprefix ./test/integration/,install gitops soak sealhealth cloudseal interrupt kvstale memory takeover terraform) \
 	./test/integration/charts \
@@ -320,7 +320,19 @@ release: need-tag ## empty dist/, and run make package for a tagged commit
 	rm -rf dist
 	@$(MAKE) --no-print-directory package
 
-publish: need-tag ## upload the files of make release to a draft release on GitHub; needs gh
+# PLAIN_HTTP=1 allows a registry without TLS. The first run checks the login, because the images take minutes to build.
+PUBLISH = go run ./build/publish -version $(VERSION) -registry '$(REGISTRY)' -plain-http=$(or $(PLAIN_HTTP),0)
+
+publish: ## build the images and charts, and push them to REGISTRY=HOST/OWNER; without REGISTRY, run make draft
+ifeq ($(origin REGISTRY),undefined)
+	@$(MAKE) --no-print-directory draft
+else
+	$(PUBLISH) -check
+	@$(MAKE) --no-print-directory image
+	$(PUBLISH)
+endif
+
+draft: need-tag ## upload the files of make release to a draft release on GitHub; needs gh
 	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read docs/operations/upgrade-notes.md before you upgrade.' $$(find dist -maxdepth 1 -type f ! -name strongroom.tar ! -name strongroom-operator.tar)
 
 clean: ## remove bin/ and dist/
