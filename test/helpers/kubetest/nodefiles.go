@@ -47,6 +47,8 @@ state = "/run/containerd"
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "$CNI"
     conf_dir = "$DISK/cni"
+  [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = "$DISK/registries"
 `
 
 // Every pod hangs on a cable of its own and everything is routed, so that each

@@ -36,7 +36,13 @@ ports: [{name: "", port: %d}]
 // connectBucket forwards bucketEndpoint to an S3 server on loopback, which is outside the cluster and outlives it.
 func (p *pods) connectBucket(t *testing.T, s3 s3test.Access) {
 	t.Helper()
-	target, err := url.Parse(s3.Endpoint)
+	p.pipe(t, fmt.Sprintf(bucketService, p.cluster.HostAddress(), p.expose(t, s3.Endpoint).Port), "create", "-f", "-")
+}
+
+// expose returns an address at which nodes and pods reach an HTTP server on this machine's loopback.
+func (p *pods) expose(t *testing.T, endpoint string) *net.TCPAddr {
+	t.Helper()
+	target, err := url.Parse(endpoint)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +53,7 @@ func (p *pods) connectBucket(t *testing.T, s3 s3test.Access) {
 	server := &http.Server{Handler: httputil.NewSingleHostReverseProxy(target), ReadHeaderTimeout: time.Minute}
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
-	p.pipe(t, fmt.Sprintf(bucketService, p.cluster.HostAddress(), listener.Addr().(*net.TCPAddr).Port), "create", "-f", "-")
+	return listener.Addr().(*net.TCPAddr)
 }
 
 // awaitBucket waits until every server reaches the bucket. A new Service takes a moment on each node.

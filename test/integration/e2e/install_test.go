@@ -88,14 +88,10 @@ func testAdoption(t *testing.T, p *pods, s3 s3test.Access) {
 
 // emptyClusterGuide starts a Kubernetes cluster that has only the images, the bucket and the application's namespace.
 func emptyClusterGuide(t *testing.T, s3 s3test.Access, page string) *guide {
-	return emptyClusterGuideOn(t, 3, s3, page)
-}
-
-func emptyClusterGuideOn(t *testing.T, nodes int, s3 s3test.Access, page string) *guide {
 	if os.Getenv(foreignKubeconfig) != "" {
 		t.Skip("it destroys the cluster")
 	}
-	p := newEmptyPods(t, func(t testing.TB, _ int) *kubetest.Cluster { return kubetest.NewCluster(t, nodes) })
+	p := newEmptyPods(t, kubetest.NewCluster)
 	p.connectBucket(t, s3)
 	p.restricted(t, secretSpace)
 	return backupGuide(t, p, s3, page)

@@ -130,8 +130,8 @@ func chartVersion(t *testing.T) string {
 	return m[1]
 }
 
-// nextVersion is the version that tests upgrade to.
-const nextVersion = "0.1.1-e2e"
+// nextVersion is the version that tests upgrade to. Helm must sort its charts above the checked-in ones.
+const nextVersion = "99.0.0-dev.ge2e"
 
 // built has a directory of images for each version, which all tests share.
 var built struct {

@@ -3,23 +3,32 @@
 package e2e_test
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/build/chart"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
-// TestSingleNode installs on one machine, upgrades, and loses first the volume and then the machine.
+// TestSingleNode installs from a registry on one machine, upgrades, and loses first the volume and then the machine.
 func TestSingleNode(t *testing.T) {
 	t.Parallel()
+	if os.Getenv(foreignKubeconfig) != "" {
+		t.Skip("it destroys the cluster")
+	}
+
+	registry := newRegistry(t)
+	registry.publish(t, chartVersion(t))
 	s3 := s3test.New(t).Access
-	g := emptyClusterGuideOn(t, 1, s3, installPath)
+	g := registry.emptyNodeGuide(t, s3)
 	p := g.pods
 
 	five := *shellBlocks(t, installPath, "Five commands")[0]
+	five.Text = registry.useCharts(five.Text)
 	five.Text = strings.Replace(five.Text, "\n", " --set server.ha.replicas=1\n", 1)
 	g.run(t, &five, expectation{prints: []string{noProblems, `^#\| accepted +Can I lose a node\?$`}})
 	g.logIn(t)
@@ -38,8 +47,9 @@ func TestSingleNode(t *testing.T) {
 	t.Log("upgrade")
 	put("installed")
 	uid := p.servers(t, "vault")["vault-0"].Metadata.UID
-	p.imports(t, buildImages(t, nextVersion), "strongroom")
-	p.helm(t, "upgrade", "vault", "./charts/vault", "-n", "vault", "--reuse-values", "--set", "server.image.tag="+nextVersion)
+	registry.publish(t, nextVersion)
+	p.helm(t, "upgrade", "vault", registry.charts()+"/vault", "--plain-http", "--version", chart.Version(p.version),
+		"-n", "vault", "--reuse-values", "--set", "server.image.tag="+nextVersion)
 	p.replaced(t, "vault", "vault-0", uid)
 	expectHealthy("installed")
 	if status := p.vault(t, "vault-0", "status"); !strings.Contains(status, nextVersion) {
@@ -70,7 +80,7 @@ func TestSingleNode(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	g = emptyClusterGuideOn(t, 1, s3, installPath)
+	g = registry.emptyNodeGuide(t, s3)
 	p = g.pods
 	p.root = token
 	write(t, filepath.Join(g.terminal.Dir, "recovery-kit.yaml"), kit)
@@ -78,4 +88,8 @@ func TestSingleNode(t *testing.T) {
 	g.does(t, g.substitute(t, &markdown.Block{Text: strings.ReplaceAll(steps, "#   ", "")}))
 	p.replaced(t, "vault", "vault-0", uid)
 	expectHealthy("restored")
+	if status := p.vault(t, "vault-0", "status"); !strings.Contains(status, nextVersion) {
+		t.Fatalf("the kit, which is from before the upgrade, installed an older server:\n%s", status)
+	}
+	p.kubectl(t, "wait", "deployment", "--all", "-n", "vault-secrets-operator", "--for=condition=Available", "--timeout=3m")
 }
