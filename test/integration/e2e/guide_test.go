@@ -37,7 +37,7 @@ func newGuide(t *testing.T, p *pods, path string, fill [][2]string) *guide {
 	if p.cluster != nil {
 		enter = p.cluster.Enter() // where port 8200 is free
 	}
-	g.terminal = terminal.Open(t, t.TempDir(), enter, p.access.Env...)
+	g.terminal = terminal.Open(t, t.TempDir(), enter, append([]string{"CHARTS=./dist/helm"}, p.access.Env...)...)
 	write(t, filepath.Join(g.terminal.Dir, "dist", "index.yaml"), "")
 	// The packaged charts differ only in their version, which build/package tests.
 	for name, source := range map[string]string{"charts": "charts", "dist/helm": "charts", "examples": "examples"} {

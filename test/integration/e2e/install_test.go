@@ -54,7 +54,7 @@ func TestInstall(t *testing.T) {
 	}
 
 	g = g.loseCluster(t, s3)
-	three := shellBlocks(t, installPath, "Recover from the kit")[0].Text
+	three := strings.ReplaceAll(shellBlocks(t, installPath, "Recover from the kit")[0].Text, "$CHARTS", "./dist/helm")
 	if n := len(markdown.Commands(three)); n > 3 || !strings.Contains(strings.ReplaceAll(g.kit(t), "\n#   ", "\n"), three) {
 		t.Errorf("the page has %d commands, and the kit must have the same", n)
 	}

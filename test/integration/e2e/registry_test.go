@@ -24,7 +24,7 @@ func (r registry) charts() string { return "oci://" + r.host + "/homelab/charts"
 
 // useCharts points a page's Helm commands at the registry.
 func (r registry) useCharts(commands string) string {
-	return regexp.MustCompile(`(?:\./dist/helm|\$CHARTS)(/\S+)`).ReplaceAllString(commands, r.charts()+"$1 --plain-http")
+	return regexp.MustCompile(`\$CHARTS(/\S+)`).ReplaceAllString(commands, r.charts()+"$1 --plain-http")
 }
 
 // publish does what make publish does, with the images that all tests share.

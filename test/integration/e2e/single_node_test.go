@@ -33,6 +33,11 @@ func TestSingleNode(t *testing.T) {
 	g.run(t, &five, expectation{prints: []string{noProblems, `^#\| accepted +Can I lose a node\?$`}})
 	g.logIn(t)
 
+	t.Log("add an application")
+	g.follow(t, applicationSection, []expectation{{prints: []string{`^secret/data/apps/shop/db$`}}})
+	deployApplication(t, p)
+	ca := p.secret(t, "vault", "vault-tls")["ca.crt"]
+
 	put := func(value string) {
 		p.vault(t, "vault-0", "kv", "put", "secret/app", "value="+value)
 	}
@@ -91,5 +96,7 @@ func TestSingleNode(t *testing.T) {
 	if status := p.vault(t, "vault-0", "status"); !strings.Contains(status, nextVersion) {
 		t.Fatalf("the kit, which is from before the upgrade, installed an older server:\n%s", status)
 	}
-	p.kubectl(t, "wait", "deployment", "--all", "-n", "vault-secrets-operator", "--for=condition=Available", "--timeout=3m")
+
+	connectTrusting(t, p, ca)
+	deployApplication(t, p)
 }

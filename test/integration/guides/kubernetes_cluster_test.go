@@ -40,7 +40,7 @@ func kubeStart(t *testing.T, s *session) {
 	check(t, err)
 	s.run(t, fmt.Sprintf(`export PATH=%s:%s:$PATH KUBE_URL=%s %s
 ln -s %s/{charts,config,examples} .
-mkdir -p dist && ln -s ../charts dist/helm
+CHARTS=./charts
 kubectl create namespace vault
 kubectl create serviceaccount vault -n vault
 install -D %[7]s %[6]s/ca.crt
