@@ -182,7 +182,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 		if status.Restore != nil && status.Restore.State == "restored" {
 			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. To recover that cluster, apply its recovery kit. For a new cluster, " + startOver)
 		}
-		return errors.New(`it is still sealed, and "vault status" says why. If you correct the Secret, delete the pods so that they read it`)
+		return errors.New(`it is still sealed, and "vault status" says why. If you correct the Secret, run this command again two minutes later`)
 	})
 	return status, apiError("The server is not ready", err)
 }

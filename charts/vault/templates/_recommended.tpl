@@ -152,7 +152,7 @@ heartbeat {
 #   {{ $exec }} operator doctor
 #
 # If they stay empty or sealed, do not initialize them. Look for a typo below,
-# apply this file again, and delete the pods. Without a working UNSEAL_KEY,
+# apply this file again, and wait two minutes. Without a working UNSEAL_KEY,
 # enter key shares in each pod with "vault operator unseal".
 # If nobody can log in, enter three shares to get a root token:
 #
