@@ -170,6 +170,7 @@ priorityClassName: {{ . }}
 {{- if eq (include "vault.mode" .) "dev" -}}
 exec /usr/local/bin/docker-entrypoint.sh vault server -dev{{ with $server.extraArgs }} {{ . }}{{ end }}
 {{- else -}}
+{{- include "vault.revision.script" . -}}
 cp /vault/config/extraconfig-from-values.hcl /tmp/storageconfig.hcl
 for name in HOST_IP POD_IP HOSTNAME API_ADDR TRANSIT_ADDR RAFT_ADDR; do
   eval "value=\${$name:-}"

@@ -7,6 +7,9 @@ metadata:
 data:
   extraconfig-from-values.hcl: |-
     {{- include "vault.config" . | nindent 4 }}
+  {{- with include "vault.revision" . }}
+  revision: {{ quote . }}
+  {{- end }}
   {{- $accepted := .Values.server.acceptedWarnings | default list }}
   {{- if eq (include "vault.replicas" .) "1" }}{{ $accepted = append $accepted "too_few_nodes" }}{{ end }}
   {{- with $accepted }}

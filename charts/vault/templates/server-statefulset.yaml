@@ -11,7 +11,7 @@ metadata:
   labels:
     {{- include "vault.selector" . | nindent 4 }}
     app.kubernetes.io/managed-by: {{ .Release.Service }}
-  {{- with include "vault.annotations" (dict "values" (list $server.statefulSet.annotations) "root" .) }}
+  {{- with include "vault.annotations" (dict "values" (list (include "vault.revision.annotation" .) $server.statefulSet.annotations) "root" .) }}
   {{- . | nindent 2 }}
   {{- end }}
 spec:
