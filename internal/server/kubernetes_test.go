@@ -85,6 +85,9 @@ func TestRealAPIServer(t *testing.T) {
 			t.Errorf("of %d replicas: %v, %v", replicas, away, err)
 		}
 	}
+	testDesiredRevision(t, pod.client, func(text string) {
+		kubectl("", "annotate", "statefulset", "vault", "-n=vault", "--overwrite", revisionAnnotation+"="+text)
+	})
 	kubectl("", "delete", "statefulset", "vault", "-n=vault", "--cascade=orphan")
 	if away, err := pod.scaledAway(t.Context()); err != nil || away {
 		t.Errorf("of a StatefulSet that was deleted: %v, %v", away, err)

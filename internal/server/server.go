@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/registration"
@@ -132,6 +133,8 @@ type running struct {
 	listening    atomic.Bool                // certs is complete
 
 	applied atomic.Pointer[Config] // a copy of config, for other goroutines
+
+	sealFailures []string // what followSealFiles last logged
 }
 
 // open starts a node and everything that serves it.
@@ -154,6 +157,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	s := &running{logger: logger, audit: nc.Session.Audit, opts: opts, config: config, logs: logs, metrics: registry, failed: make(chan error, len(config.Listeners))}
 	s.applied.Store(new(*config))
 	nc.Checkup = s.checkupOptions()
+	nc.CheckSettings = settingsCheck(config, logger)
 	s.node = node.New(nc)
 	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
 	if config.UI {
@@ -217,7 +221,7 @@ func (s *running) listen(l Listener, h http.Handler) error {
 	return nil
 }
 
-// certificatesEvery is how often the listeners' files are looked at.
+// certificatesEvery is how often the listeners' and seals' files are checked.
 const certificatesEvery = 2 * time.Second
 
 // wait serves until ctx ends or a listener fails. Certificates are read again when their files change, and at hup,
@@ -232,11 +236,16 @@ func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
 		case err := <-s.failed:
 			return err
 		case err := <-s.node.Failed():
+			if errors.Is(err, restore.ErrRestart) {
+				s.logger.Info(err.Error())
+				return nil
+			}
 			return err
 		case <-clocktick.Next(certificatesEvery):
 			for _, c := range s.certs {
 				s.reloaded(c.Follow())
 			}
+			s.followSealFiles(ctx)
 		case <-hup:
 			systemd.Reloading(s.logger)
 			for _, c := range s.certs {

@@ -44,6 +44,31 @@ func checkSources(list string) (objects []doctor.PodObject) {
 	return objects
 }
 
+// ChangedVariables returns the variables that a restart of the container would change, with their new values.
+// It omits a Secret that lacks a required key, because the container could not start with it.
+func ChangedVariables(list string) map[string]string {
+	var sources []source
+	if err := json.Unmarshal([]byte(list), &sources); err != nil {
+		return nil
+	}
+
+	variables := map[string]string{}
+	for _, s := range sources {
+		object, err := s.check()
+		if err != nil {
+			continue
+		}
+
+		for _, key := range s.Keys {
+			if key.Env != "" && slices.Contains(object.ChangedKeys, key.Name) {
+				value, _ := os.ReadFile(filepath.Join(s.Dir, key.Name)) // an optional key may have been removed
+				variables[key.Env] = string(value)
+			}
+		}
+	}
+	return variables
+}
+
 func (s source) check() (doctor.PodObject, error) {
 	object := s.PodObject
 	present, err := listKeys(s.Dir)

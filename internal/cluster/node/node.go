@@ -50,6 +50,8 @@ type Config struct {
 	History     *history.Recorder // nil: the node keeps no history
 	Logger      hclog.Logger
 
+	CheckSettings func(context.Context) restore.Change // nil: nothing would restart the server with corrected settings
+
 	StorageFault func() error // replaces Store.Fault in tests
 }
 
@@ -134,9 +136,9 @@ func New(config Config) *Node {
 	n.Membership = membership.New(n, membership.Config{Files: files, ClusterAddr: config.ClusterAddr, APIAddr: config.APIAddr, Version: config.Session.Version,
 		PodByAddress: config.Unseal.Peers != nil && config.Unseal.Peers.PodByAddress,
 		Rejoins:      len(config.Join.Targets) > 0, Seal: func(ctx context.Context) error { return n.Unsealer.Seal(ctx) }, Logger: n.logger})
-	pending := restore.NewPending(files, n.logger.Named("restore"))
+	pending := restore.NewPending(files, config.CheckSettings, n.logger.Named("restore"))
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
-		Restore: pending, Lock: lock, Logger: n.logger})
+		Restore: pending, DelaysJoin: func() bool { return n.Restorer.DelaysJoin() }, Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, ceremonyNode{n}, n.Active, n.logger)
 	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
 	n.founder = &founder{InitConfig: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
@@ -197,6 +199,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(n.Unsealer.Run)
 	if !waits {
 		n.Go(n.Restorer.Run)
+		n.Go(n.Restorer.FollowSettings)
 	}
 	if n.founder.selfInitializes() && !waits {
 		n.Go(n.founder.selfInitialize)

@@ -16,7 +16,8 @@ type restoreTarget struct{ *Node }
 func newRestorer(n *Node, pending *restore.Pending) *restore.Restorer {
 	f := n.founder
 	return restore.New(n.ctx, restore.Config{Node: restoreTarget{n}, Joiner: n.Joiner, Pending: pending, Files: f.files, Volume: f.volume, Lock: f.lock, Seals: n.Unsealer,
-		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.selfInitializes(), Trial: n.config.Session.Trial})
+		Logger: n.logger.Named("restore"), Source: f.Restore, Founder: f.Founder, SelfInitializes: f.selfInitializes(), Trial: n.config.Session.Trial,
+		CheckSettings: n.config.CheckSettings})
 }
 
 // CreateCluster implements restore.Node. It creates a new membership, and the active node replaces the snapshot's CA after

@@ -72,7 +72,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 // restoreFromBucket waits until every peer is known to be empty, and then restores.
 func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	waited := false
-	for ; r.checkPeers(ctx) != nil; waited = true {
+	for ; r.checkReady(ctx) != nil; waited = true {
 		if !wait.Pause(ctx, peerPoll, nil) || r.hasCluster() {
 			return ctx.Err()
 		}
@@ -98,9 +98,10 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	a, err := r.download(ctx, s)
 	if err == nil {
 		defer a.file.Close()
-		err = r.installSnapshot(ctx, a, fromBucket, func() error { return r.checkPeers(ctx) })
+		err = r.installSnapshot(ctx, a, fromBucket, func() error { return r.checkReady(ctx) })
 	}
-	if err != nil && ctx.Err() == nil && !r.hasCluster() && !errors.Is(err, errPeers) {
+	isReported := errors.Is(err, errPeers) || errors.Is(err, errOutdated)
+	if err != nil && ctx.Err() == nil && !r.hasCluster() && !isReported {
 		r.progress.setReason(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
 	}
 	return err

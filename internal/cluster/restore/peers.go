@@ -39,7 +39,7 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 		reason, details = "with auto_join, the restore block must set the nodes parameter", errPeers
 	case s.Empty < want:
 		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.Empty, want)
-		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))
+		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block (with Helm, server.ha.replicas). Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))
 	default:
 		return nil
 	}

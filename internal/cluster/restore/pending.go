@@ -94,11 +94,13 @@ type Pending struct {
 	files  member.Files
 	logger hclog.Logger
 	record atomic.Pointer[record] // nil: none
+
+	checkSettings func(context.Context) Change // may be nil
 }
 
 // NewPending returns the Pending of the node with these files. Restorer.Resume loads it.
-func NewPending(files member.Files, logger hclog.Logger) *Pending {
-	return &Pending{files: files, logger: logger}
+func NewPending(files member.Files, checkSettings func(context.Context) Change, logger hclog.Logger) *Pending {
+	return &Pending{files: files, checkSettings: checkSettings, logger: logger}
 }
 
 // resume loads the record of a complete restore, or removes an interrupted one.
@@ -201,6 +203,10 @@ func (p *Pending) Verify(ctx context.Context, m *member.Member, rootKey secret.B
 	if r == nil {
 		return nil
 	}
+	if err := p.checkTrial(ctx); err != nil {
+		return err
+	}
+
 	switch err := r.verify(ctx, m, rootKey); {
 	case errors.Is(err, errAltered):
 		p.log("the restored snapshot was altered after it was taken; this server stays sealed", r)

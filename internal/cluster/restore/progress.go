@@ -33,7 +33,7 @@ const (
 type progress struct {
 	founder   bool
 	logger    hclog.Logger
-	wake      chan struct{} // the bucket is no longer empty
+	wake      chan struct{} // the bucket is no longer empty, or a seal has changed
 	selecting member.Lock   // held during a selection for sys/init
 
 	mu         sync.Mutex
@@ -94,6 +94,13 @@ func (p *progress) get() (empty bool, reason string, age time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.empty, p.reason, time.Since(p.selectedAt)
+}
+
+// hasFailed reports whether the last selection failed.
+func (p *progress) hasFailed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.selectedAt.IsZero() && !p.found && !p.empty
 }
 
 // describeFailure returns a description of err that is safe for unauthenticated clients.

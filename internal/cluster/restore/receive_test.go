@@ -55,11 +55,11 @@ func TestUploadCannotFillTheDisk(t *testing.T) {
 
 func TestSecondServerLeavesARunningRestoreAlone(t *testing.T) {
 	files := member.Files{Dir: t.TempDir()}
-	unlock, err := NewPending(files, hclog.NewNullLogger()).begin(new(record))
+	unlock, err := NewPending(files, nil, hclog.NewNullLogger()).begin(new(record))
 	if err = errors.Join(err, os.Mkdir(files.RaftDir(), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	second := NewPending(files, hclog.NewNullLogger())
+	second := NewPending(files, nil, hclog.NewNullLogger())
 	if err := second.resume(); err == nil || !exists(files.RaftDir()) {
 		t.Errorf("during the restore: %v", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -38,6 +39,8 @@ type Seals interface {
 	MultiSeal() bool
 	// UnsealKey returns the unseal key of c from the first seal that opens it. It logs each seal's failure.
 	UnsealKey(ctx context.Context, c seal.Config) (seal.Key, error)
+	// Progress returns the number of key shares entered.
+	Progress() (shares int, nonce string)
 }
 
 type Config struct {
@@ -54,6 +57,8 @@ type Config struct {
 	Founder         bool    // the only node that may create the cluster automatically
 	SelfInitializes bool    // the cluster refuses sys/init
 	Trial           bool    // an empty bucket is an error, because a new cluster would look like a successful trial
+
+	CheckSettings func(context.Context) Change // may be nil
 }
 
 // Restorer restores a snapshot on a node without data. It is safe for concurrent use.
@@ -62,6 +67,9 @@ type Restorer struct {
 	ctx       context.Context // canceled when the node stops
 	uploading sync.Mutex
 	progress  *progress
+
+	changeText atomic.Value              // a string: the last result of FollowSettings
+	joinAfter  atomic.Pointer[time.Time] // see DelaysJoin
 }
 
 // New returns the Restorer of a node that runs until ctx is canceled.

@@ -72,6 +72,10 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	if !in.sealed || c.Type == "" || m != nil && u.byHand.Load() || !in.seals.HasAuto() || u.restore.NeedsKeys() {
 		return nil
 	}
+	if m == nil && u.delaysJoin() {
+		return nil
+	}
+
 	seals, migrate, err := in.seals.openers(ctx, c)
 	switch {
 	case err != nil:

@@ -69,6 +69,8 @@ type Config struct {
 	Removed func() bool // reports whether this node was removed from its cluster
 	Lock    member.Lock
 	Logger  hclog.Logger
+
+	DelaysJoin func() bool // reports whether an auto seal must not accept an invitation yet
 }
 
 // Unsealer unseals and seals one node. It is safe for concurrent use.
@@ -79,6 +81,8 @@ type Unsealer struct {
 	restore Restore
 	lock    member.Lock
 
+	delaysJoin func() bool
+
 	shares        seal.Ceremony
 	given         seal.Pool     // the same shares, plus those of failed attempts
 	byHand        atomic.Bool   // sealed on purpose, so it waits for a restart or for shares
@@ -87,7 +91,7 @@ type Unsealer struct {
 }
 
 func New(c Config) *Unsealer {
-	return &Unsealer{sealManager: newSealManager(c), peers: c.Peers, id: c.NodeID, restore: c.Restore, lock: c.Lock}
+	return &Unsealer{sealManager: newSealManager(c), peers: c.Peers, id: c.NodeID, restore: c.Restore, lock: c.Lock, delaysJoin: c.DelaysJoin}
 }
 
 // Run maintains the seals and unseals this node automatically, until ctx is done.

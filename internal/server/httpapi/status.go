@@ -53,6 +53,9 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 		out.Warnings = append(out.Warnings, text)
 	}
 	addRestoreStatus(&out, s.node.Restorer.Status())
+	if text := s.node.Restorer.SettingsWarning(); text != "" {
+		out.Warnings = append(out.Warnings, text)
+	}
 	addSealHealth(&out, s.node.Unsealer.Report())
 	if st.Recovery {
 		out.RecoverySealType = seal.Shamir

@@ -48,6 +48,16 @@ func (s *Source) NeedsRetest() bool {
 	return err != nil || hash != s.hash
 }
 
+// HasChanged is like NeedsRetest, but false while a file is unreadable.
+func (s *Source) HasChanged() bool {
+	if s == nil || len(s.Pipes) > 0 {
+		return false
+	}
+
+	hash, err := s.hashFiles()
+	return err == nil && hash != s.hash
+}
+
 func (s *Source) hashFiles() (uint64, error) {
 	var h maphash.Hash
 	h.SetSeed(s.seed)

@@ -1,0 +1,66 @@
+package server
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+)
+
+func TestOnlyAWaitingNodeFollowsSealFiles(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	keyFile := filepath.Join(t.TempDir(), "key")
+	writeKey := func(digit int) { check(os.WriteFile(keyFile, []byte(strings.Repeat(fmt.Sprint(digit), 64)), 0o600)) }
+	writeKey(1)
+
+	static := SealStanza{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": "file://" + keyFile}}
+	s, err := open(&Config{
+		Storage:   Storage{Type: "inmem", MaxEntrySize: defaultMaxEntry},
+		Listeners: []Listener{loopbackListener()},
+		Seals:     []SealStanza{static},
+	}, Options{}, hclog.NewNullLogger())
+	check(err)
+	defer s.close()
+
+	adopts := func(digit int) bool {
+		before := s.node.Unsealer.Seals().Current
+		writeKey(digit)
+		s.followSealFiles(t.Context())
+		return s.node.Unsealer.Seals().Current != before
+	}
+
+	if adopts(1) || !adopts(2) {
+		t.Error("an empty node must reopen its seal only when the key changes")
+	}
+
+	_, err = s.node.Init(t.Context(), node.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
+	check(err)
+	poll.Until(t, "the node is unsealed", func() bool { return !s.node.State().Sealed })
+	if adopts(3) {
+		t.Error("an unsealed node adopted another key")
+	}
+
+	check(s.node.Unsealer.Seal(t.Context()))
+	if adopts(4) {
+		t.Error("a node that an operator sealed adopted another key")
+	}
+}
+
+func loopbackListener() Listener {
+	l := newListener()
+	l.Address = "127.0.0.1:0"
+	l.TLS.Disable = true
+	return l
+}
