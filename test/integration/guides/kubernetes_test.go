@@ -45,7 +45,7 @@ func runReadmeExample(t *testing.T, s *session) {
 	s.run(t, `kubectl wait vaultsecret/mail -n shop --for=condition=Ready
 kubectl get secret mail -n shop -o jsonpath={.data.password} | base64 -d | grep -x correct-horse
 kubectl delete vaultsecret/mail -n shop
-vault kv metadata delete secret/shop/mail`)
+vault kv metadata delete secret/apps/shop/mail`)
 }
 
 // kubeConfigResourcesSetup installs the operator's chart for the page to upgrade. No pod can run, so the CRD job is disabled.

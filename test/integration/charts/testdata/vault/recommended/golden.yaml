@@ -135,6 +135,7 @@ data:
       optional = true
     }
     disable_mlock = true
+  revision: "{\"config\":\"d566948ffbd7d42264b3adee542d8117be14faf9261659bb83f790b9a45ee189\",\"pod\":\"64aab385638a485c959855aab1a54739afb32acda6ea12729cce74f41116f1c4\",\"trial\":false}"
   replicas: "3"
   recovery-kit.yaml: |
     # STRONGROOM RECOVERY KIT
@@ -160,7 +161,7 @@ data:
     #   kubectl exec -it -n vault vault-0 -- vault operator doctor
     #
     # If they stay empty or sealed, do not initialize them. Look for a typo below,
-    # apply this file again, and delete the pods. Without a working UNSEAL_KEY,
+    # apply this file again, and wait two minutes. Without a working UNSEAL_KEY,
     # enter key shares in each pod with "vault operator unseal".
     # If nobody can log in, enter three shares to get a root token:
     #
@@ -283,7 +284,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [vault-tls, vault-tls-ca]
+    resourceNames: [vault-tls, vault-tls-ca, vault-tls-ca-history]
     verbs: [get, update, patch]
   # A creation cannot be limited to a name.
   - apiGroups: [""]
@@ -450,6 +451,8 @@ metadata:
     app.kubernetes.io/name: vault
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    vault.hashicorp.com/settings-revision: '{"config":"d566948ffbd7d42264b3adee542d8117be14faf9261659bb83f790b9a45ee189","pod":"64aab385638a485c959855aab1a54739afb32acda6ea12729cce74f41116f1c4","trial":false}'
 spec:
   serviceName: vault-internal
   podManagementPolicy: Parallel
@@ -511,6 +514,12 @@ spec:
             secretName: vault-recovery
             defaultMode: 0440
             optional: true
+        - name: kit-ca
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: {name: vault-tls-ca, optional: true, items: [{key: TLS_CA, path: TLS_CA}]}
+              - secret: {name: vault-tls-ca-history, optional: true}
         - name: doctor-source-0
           configMap:
             name: "vault-config"
@@ -547,6 +556,8 @@ spec:
             - -ec
           args:
             - |
+              export VAULT_K8S_CONFIG_DIR=/vault/config VAULT_K8S_REVISION="$(cat /vault/config/revision)"
+              export VAULT_K8S_POD_CHECKSUM=64aab385638a485c959855aab1a54739afb32acda6ea12729cce74f41116f1c4
               cp /vault/config/extraconfig-from-values.hcl /tmp/storageconfig.hcl
               for name in HOST_IP POD_IP HOSTNAME API_ADDR TRANSIT_ADDR RAFT_ADDR; do
                 eval "value=\${$name:-}"
@@ -643,6 +654,9 @@ spec:
             - name: recovery
               readOnly: true
               mountPath: /vault/recovery
+            - name: kit-ca
+              readOnly: true
+              mountPath: /vault/kit-ca
             - name: data
               subPath: audit-log
               mountPath: /vault/audit
@@ -765,6 +779,11 @@ spec:
                 - "-ip-address=127.0.0.1"
                 - -valid=8760h
                 - -renew-before=2920h
+              env:
+                - name: VAULT_K8S_KIT
+                  value: "true"
+                - name: TLS_CA
+                  valueFrom: {secretKeyRef: {name: "vault-recovery", key: TLS_CA, optional: true}}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
@@ -874,7 +893,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [vault-tls, vault-tls-ca]
+    resourceNames: [vault-tls, vault-tls-ca, vault-tls-ca-history]
     verbs: [get, update, patch]
   # A creation cannot be limited to a name.
   - apiGroups: [""]
@@ -1050,6 +1069,11 @@ spec:
             - "-ip-address=127.0.0.1"
             - -valid=8760h
             - -renew-before=2920h
+          env:
+            - name: VAULT_K8S_KIT
+              value: "true"
+            - name: TLS_CA
+              valueFrom: {secretKeyRef: {name: "vault-recovery", key: TLS_CA, optional: true}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
