@@ -45,7 +45,7 @@ func testConfigResources(t *testing.T, p *plane) {
 			"any order": w.testAnyOrder, "drift": w.testDrift, "adoption": w.testAdoption, "deletion": w.testDeletion,
 			"blocked deletion": w.testBlockedDeletion, "conflicts": w.testConflicts, "a tenant's claims": w.testTenantClaims,
 			"secret fields": w.testSecretFields, "refusals": w.testRefusals, "dry run": w.testDryRun, "server namespace": w.testServerNamespace,
-			"rules": w.testRules, "early handover": w.testEarlyHandover, "handover to a tenant": w.testTenantHandover,
+			"rules": w.testRules, "accessors": w.testAccessors, "early handover": w.testEarlyHandover, "handover to a tenant": w.testTenantHandover,
 		} {
 			t.Run(name, func(t *testing.T) { t.Parallel(); run(t) })
 		}

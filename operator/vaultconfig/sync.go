@@ -120,6 +120,10 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 }
 
 func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
+	if err := s.resolveAccessors(ctx); err != nil {
+		return "", err
+	}
+
 	schema, err := s.server.schema(ctx)
 	if err != nil {
 		return "", err
