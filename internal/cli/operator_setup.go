@@ -35,6 +35,7 @@ shares and password. The command ends with the report and exit code of "operator
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
 			f.BoolVar(&s.platform, "platform-role", false, "Also give the service account vault-config in this namespace full control, to manage the server from Git.")
+			f.BoolVar(&s.apps, "apps-role", false, "In an existing cluster, let each Kubernetes namespace read secret/apps/NAMESPACE/. A new cluster always gets this role.")
 			f.BoolVar(&s.allowShared, "allow-shared-prefix", false, "Back up to BACKUP_URL even if another cluster does.")
 			f.BoolVar(&s.offsite, "confirm-offsite", false, "Confirm that the bucket is outside the cluster, although its address is private.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
@@ -63,6 +64,7 @@ type clusterSetup struct {
 	client      *api.Client
 	dir         string
 	platform    bool
+	apps        bool
 	allowShared bool
 	offsite     bool
 	timeout     time.Duration
@@ -201,7 +203,7 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
 	s.client.SetToken(keys.RootToken)
 	if err := s.await(shielded, "Creating the user admin", func() error { return s.switchToAdmin(shielded) }); err != nil {
-		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again, and then revoke that token", err, keys.RootToken)
+		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again with -apps-role, and then revoke that token", err, keys.RootToken)
 	}
 	if err := s.client.Auth().Token().RevokeTreeWithContext(shielded, keys.RootToken); err != nil {
 		return apiError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
@@ -215,6 +217,10 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 }
 
 func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
+	// Once admin can log in, the cluster is no longer new. So this comes first, and no later run repeats it.
+	if err := s.ensureAppsRole(ctx); err != nil {
+		return err
+	}
 	if err := s.ensureAdmin(ctx); err != nil {
 		return err
 	}

@@ -33,6 +33,13 @@ func adminPolicyObject() serverObject {
 	}}
 }
 
+func mountObjects() []serverObject {
+	return []serverObject{
+		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
+		{"sys/auth/kubernetes", map[string]any{"type": "kubernetes"}},
+	}
+}
+
 func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
 	return s.createMissing(ctx, adminPolicyObject(),
 		serverObject{"sys/auth/userpass", map[string]any{"type": "userpass"}},
@@ -43,11 +50,7 @@ func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
 // The schedule gets its endpoint and credentials from the servers' environment, and a snapshot tests them.
 func (s *clusterSetup) configure(ctx context.Context) error {
 	fmt.Fprintln(s.Stderr, "Setting up secret/, Kubernetes logins and backups...")
-	objects := []serverObject{
-		{"sys/mounts/secret", map[string]any{"type": "kv-v2"}},
-		{"sys/auth/kubernetes", map[string]any{"type": "kubernetes"}},
-		{"auth/kubernetes/config", map[string]any{"kubernetes_host": "https://kubernetes.default.svc"}},
-	}
+	objects := append(mountObjects(), serverObject{"auth/kubernetes/config", map[string]any{"kubernetes_host": "https://kubernetes.default.svc"}})
 	if s.platform {
 		objects = append(objects, adminPolicyObject(), serverObject{"auth/kubernetes/role/platform", map[string]any{
 			"bound_service_account_names": "vault-config", "bound_service_account_namespaces": s.env("VAULT_K8S_NAMESPACE"),
@@ -62,7 +65,7 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 	if err != nil {
 		return answerf("%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. After a change to the Secret, restart the pods first", err)
 	}
-	return nil
+	return s.configureApps(ctx)
 }
 
 func (s *clusterSetup) configureBackups(ctx context.Context) error {
