@@ -83,6 +83,8 @@ type Options struct {
 	ConfigResources     bool // serve VaultPolicy, VaultAuthRole and VaultConfig
 	// ServerTLS is a Secret with the CA of the servers in its namespace, which are then always reached over TLS.
 	ServerTLS types.NamespacedName
+	// AppsRole lets a VaultSecret or VaultStaticSecret without a login use the role apps. It needs ServerTLS.
+	AppsRole bool
 
 	Concurrency int                  // reconciliations at a time of each kind, apart from other namespaces' slow ones; 0: 16
 	QPS         float64              // requests a second to the API server in the long run; 0: 500
@@ -180,6 +182,7 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 	connections := vaultconnection.Resolver{Cache: kube, Live: live, ServerTLS: options.ServerTLS}
 	auths := vaultauth.Resolver{
 		Former:      new(vaultauth.Former),
+		AppsRole:    options.AppsRole,
 		Connections: connections, Namespaces: options.Namespaces,
 		OperatorNamespace: options.OperatorNamespace, AllowDefaultGlobals: options.AllowDefaultGlobals,
 	}

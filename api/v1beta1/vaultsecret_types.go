@@ -7,14 +7,14 @@ import (
 
 // VaultSecretSpec specifies what to read, how to log in, and which Secret to write to.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.vault) != has(self.vaultAuthRef)",message="set exactly one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
+// +kubebuilder:validation:XValidation:rule="!has(self.vault) || !has(self.vaultAuthRef)",message="set at most one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
 // +kubebuilder:validation:XValidation:rule="has(self.source) != has(self.sources)",message="set exactly one of spec.source and spec.sources"
 type VaultSecretSpec struct {
 	// Vault specifies the server and the login settings inline, as an alternative to vaultAuthRef.
 	// +optional
 	Vault *VaultSecretServer `json:"vault,omitempty"`
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace.
+	// must allow this namespace. Default: the operator's default VaultAuth, or else the role apps with recommended=true.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317

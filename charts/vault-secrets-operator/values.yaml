@@ -3,6 +3,8 @@
 # labels, null removes the key. It turns off controller.serviceAccount.create, hooks.upgradeCRDs.enabled and tests.enabled.
 
 # The recommended set-up of docs/guides/install.md. It changes the default of serverTLSSecret to vault/vault-tls.
+# A VaultSecret or VaultStaticSecret without a login then uses the role apps, at the Service that this Secret's certificate names.
+# If that Service's port is not 8200, set defaultVaultConnection.
 # Default: false. Once it is true, helm upgrade turns it off only if you set false.
 recommended: null
 

@@ -600,7 +600,7 @@ spec:
               vaultAuthRef:
                 description: |-
                   VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-                  must allow this namespace.
+                  must allow this namespace. Default: the operator's default VaultAuth, or else the role apps with recommended=true.
                 maxLength: 317
                 minLength: 1
                 type: string
@@ -608,9 +608,9 @@ spec:
             - target
             type: object
             x-kubernetes-validations:
-            - message: set exactly one of spec.vault (server and login inline) and
+            - message: set at most one of spec.vault (server and login inline) and
                 spec.vaultAuthRef (the name of a VaultAuth)
-              rule: has(self.vault) != has(self.vaultAuthRef)
+              rule: '!has(self.vault) || !has(self.vaultAuthRef)'
             - message: set exactly one of spec.source and spec.sources
               rule: has(self.source) != has(self.sources)
           status:

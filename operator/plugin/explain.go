@@ -248,6 +248,10 @@ func (c *call) account(ctx context.Context, object *unstructured.Unstructured) (
 	if name == "" {
 		at.auth = "the VaultAuth named default in the operator's namespace"
 		at.server = "defined by that VaultAuth"
+		if kind := object.GetKind(); kind == "VaultSecret" || kind == "VaultStaticSecret" {
+			at.auth += ", or else the role apps with recommended=true"
+			at.server = "the operator's default"
+		}
 		return at, nil
 	}
 	if other, rest, ok := strings.Cut(name, "/"); ok {

@@ -95,7 +95,7 @@ func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault
 		return nil, nil, err
 	}
 	if at.serviceAccount == "" || at.role == "" || at.method != "kubernetes" && at.method != "jwt" {
-		return nil, nil, errors.New("this command can only test logins that use a service account")
+		return nil, nil, errors.New("this command can only test logins that use a service account, and that the resource itself names")
 	}
 	wish := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "metadata": map[string]any{"name": at.serviceAccount},

@@ -228,6 +228,11 @@ func refusal(login vaultclient.Login, at mount, path, name string, answer *vault
 
 // Denied says that the login may not do what path asks, and which policy would let it.
 func Denied(login vaultclient.Login, capability, path string, refused *vaultclient.Refused) *condition.Problem {
+	if login.UsesAppsRole() {
+		message := appsDenial(login.ServiceAccount.Namespace, capability, path)
+		return &condition.Problem{Reason: v1beta1.ReasonPermissionDenied, Cause: refused, Message: message}
+	}
+
 	return &condition.Problem{
 		Reason: v1beta1.ReasonPermissionDenied, Cause: refused,
 		Message: fmt.Sprintf("role %q (auth/%s, service account %s/%s) has no capability %q on %s: "+

@@ -36,6 +36,7 @@ type Resolver struct {
 	// AllowDefaultGlobals lets VaultAuths inherit from a VaultAuthGlobal that they do not name.
 	AllowDefaultGlobals bool
 	Former              *Former // nil: no login is remembered
+	AppsRole            bool    // see LoginToReadKV; needs Connections.ServerTLS
 }
 
 // Ref gives the resource that one of namespace refers to as ref: NAME, or NAMESPACE/NAME.
@@ -242,6 +243,9 @@ func (r Resolver) login(ctx context.Context, auth *v1beta1.VaultAuth, namespace,
 	if login.Server, err = r.Connections.Server(ctx, connection); err != nil {
 		return vaultclient.Login{}, err
 	}
+	if err := r.checkAppsAudience(ctx, login, connection.Namespace); err != nil {
+		return vaultclient.Login{}, err
+	}
 	if err := r.checkDestination(ctx, auth, all, login.Server); err != nil {
 		return vaultclient.Login{}, err
 	}
@@ -337,11 +341,17 @@ func plain(field, name string) error {
 func (r Resolver) Inline(ctx context.Context, namespace string, spec *v1beta1.VaultSecretServer, account string) (vaultclient.Login, error) {
 	kubernetes := spec.Auth.Kubernetes
 	tenant, err := r.tenant(ctx, namespace)
-	server := vaultclient.Server{Address: strings.TrimSuffix(spec.Address, "/"), SkipTLSVerify: spec.SkipTLSVerify, CACert: spec.CACert}
-	if err == nil {
-		server, err = r.Connections.WithServerTLS(ctx, server)
+	if err != nil {
+		return vaultclient.Login{}, err
 	}
-	return vaultclient.Login{
+
+	server := vaultclient.Server{Address: strings.TrimSuffix(spec.Address, "/"), SkipTLSVerify: spec.SkipTLSVerify, CACert: spec.CACert}
+	server, err = r.Connections.WithServerTLS(ctx, server)
+	if err != nil {
+		return vaultclient.Login{}, err
+	}
+
+	login := vaultclient.Login{
 		Tenant:    tenant,
 		Server:    server,
 		Method:    v1beta1.MethodKubernetes,
@@ -352,7 +362,11 @@ func (r Resolver) Inline(ctx context.Context, namespace string, spec *v1beta1.Va
 			Namespace: namespace, Name: cmp.Or(account, kubernetes.ServiceAccount, defaultAccount),
 		},
 		Audiences: kubernetes.Audiences,
-	}, err
+	}
+	if err := r.checkAppsAudience(ctx, login, namespace); err != nil {
+		return vaultclient.Login{}, err
+	}
+	return login, nil
 }
 
 // CheckGlobal finds what is wrong with global by itself: a default method that is not supported, or a VaultConnection

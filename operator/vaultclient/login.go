@@ -179,6 +179,11 @@ func loginProblem(login Login, mount string, err error) error {
 	}
 	account := login.ServiceAccount
 	switch {
+	case login.UsesAppsRole():
+		return condition.Problemf(v1beta1.ReasonLoginFailed,
+			"service account %s cannot log in with role %q at auth/%s: %s; "+
+				"create or check the role with `vault operator setup -apps-role` in a server's pod, or set spec.vaultAuthRef",
+			account, login.Role, mount, refused)
 	case login.Method == v1beta1.MethodAppRole:
 		return condition.Problemf(v1beta1.ReasonLoginFailed,
 			"the AppRole %q cannot log in at auth/%s with %s: %s; check that the role ID and secret ID are correct and that the secret ID has uses left",

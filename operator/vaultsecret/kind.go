@@ -95,14 +95,10 @@ func (k *Kind) Read(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.He
 }
 
 func (k *Kind) login(ctx context.Context, vs *v1beta1.VaultSecret) (vaultclient.Login, error) {
-	switch spec := vs.Spec; {
-	case spec.VaultAuthRef != "":
-		return k.Auths.Login(ctx, vs.Namespace, spec.VaultAuthRef, spec.ServiceAccount)
-	case spec.Vault != nil:
-		return k.Auths.Inline(ctx, vs.Namespace, spec.Vault, spec.ServiceAccount)
+	if vs.Spec.Vault != nil && vs.Spec.VaultAuthRef == "" {
+		return k.Auths.Inline(ctx, vs.Namespace, vs.Spec.Vault, vs.Spec.ServiceAccount)
 	}
-	return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"specify how to log in: set address and auth in spec.vault, or name a VaultAuth in spec.vaultAuthRef")
+	return k.Auths.LoginToReadKV(ctx, vs.Namespace, vs.Spec.VaultAuthRef, vs.Spec.ServiceAccount)
 }
 
 // gathered is what was read, of one place or several. It must not be logged.

@@ -46,7 +46,7 @@ func (k *Kind) Spec(vss *v1beta1.VaultStaticSecret) (syncer.Spec, error) {
 // Read reads the secret, and makes the destination's data of it.
 func (k *Kind) Read(ctx context.Context, vss *v1beta1.VaultStaticSecret, held syncer.Held) (*syncer.Content, error) {
 	vss.Status.LastGeneration = vss.Generation
-	login, err := k.Auths.Login(ctx, vss.Namespace, vss.Spec.VaultAuthRef, "")
+	login, err := k.Auths.LoginToReadKV(ctx, vss.Namespace, vss.Spec.VaultAuthRef, "")
 	if err != nil {
 		return nil, err
 	}

@@ -112,6 +112,9 @@ spec:
             {{- end }}
             - --server-tls-secret={{ . }}
             {{- end }}
+            {{- if .Values.recommended }}
+            - --apps-role
+            {{- end }}
             {{- with $manager.reportAs }}
             - {{ printf "--report-as=%s" . | quote }}
             {{- end }}

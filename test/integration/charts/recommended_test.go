@@ -61,6 +61,7 @@ func TestVaultTrial(t *testing.T) {
 func TestOperatorRecommended(t *testing.T) {
 	testBehaviours(t, operatorChart, []behaviour{
 		{name: "the CA", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--server-tls-secret=vault/vault-tls*"}},
+		{name: "the role apps", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--apps-role*"}},
 		{name: "no access to the CA", set: []string{"recommended=true", "watchNamespaces={shop}"}, file: "deployment.yaml", fails: "Add vault to watchNamespaces"},
 	})
 }

@@ -1,0 +1,20 @@
+package source
+
+import (
+	"fmt"
+	"strings"
+)
+
+// appsDenial explains why the role apps refused a request of a Kubernetes namespace.
+func appsDenial(namespace, capability, path string) string {
+	denied := fmt.Sprintf("role \"apps\" gives namespace %s no capability %q on %s: ", namespace, capability, path)
+	folder := "apps/" + namespace + "/"
+
+	switch {
+	case capability != "read" && capability != "list", strings.HasPrefix(path, "sys/"):
+		return denied + "it only reads secrets, so set spec.vaultAuthRef to a VaultAuth with another role"
+	case strings.HasPrefix(path, "secret/data/"+folder), strings.HasPrefix(path, "secret/metadata/"+folder):
+		return denied + "check the role and its policy with `vault operator setup -apps-role` in a server's pod"
+	}
+	return denied + "use a KV version 2 secret below secret/" + folder + ", or set spec.vaultAuthRef to a VaultAuth with another role"
+}
