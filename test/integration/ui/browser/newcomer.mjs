@@ -122,6 +122,7 @@ export async function firstApplication() {
     for (const object of ['namespace shop', 'namespace vault', 'namespace 123', 'serviceaccount web -n shop']) await kube.run(`create ${object}`)
     await connect(page, kube)
     await connectFromGit(page, kube)
+    await oneManifest(page, kube)
   } finally {
     kube.stop()
   }
@@ -200,3 +201,43 @@ export const noWiderAccess = inWorld(async () => {
   await limited.getByText('would read this path as a pattern').waitFor()
   equal(await limited.getByRole('group', { name: 'Policy', exact: true }).count(), 0, 'policies with a wildcard')
 }, ['apps'])
+
+/** A secret below secret/apps/NAMESPACE/ needs one manifest, but only while the role apps lets that namespace read it. */
+async function oneManifest(page, kube) {
+  const admin = (await api('POST', 'auth/userpass/login/mira', { password }, '', node)).auth.client_token
+  const post = (path, body) => api('POST', path, body, admin, node)
+  const shows = async (text) => {
+    await page.goto(`${node}/ui/secrets/secret%2F/show/apps/shop/db?tab=use`)
+    await page.getByText(text).waitFor()
+  }
+  await post('sys/mounts/secret', { type: 'kv-v2' })
+  await post('secret/data/apps/shop/db', { data: { password: 'one' } })
+  await shows('The role apps does not exist')
+  await page.getByLabel('Role', { exact: true }).waitFor()
+
+  const rule = (accessor) => `path "secret/data/apps/{{identity.entity.aliases.${accessor}.metadata.service_account_namespace}}/*" { capabilities = ["read"] }\n`
+  const policy = rule((await api('GET', 'sys/auth/kubernetes', undefined, admin, node)).data.accessor)
+  const grant = async (policy, change) => {
+    await post('sys/policies/acl/strongroom-apps', { policy })
+    await post('auth/kubernetes/role/apps', { bound_service_account_names: '*', bound_service_account_namespaces: '*', audience: 'strongroom-apps', token_policies: 'strongroom-apps', ...change })
+  }
+  for (const broken of [[rule('auth_kubernetes_gone')], [policy, { audience: 'other' }], [policy, { bound_service_account_namespaces: 'shop-2' }]]) {
+    await grant(...broken)
+    await shows('does not let shop/default read')
+  }
+
+  await grant(policy)
+  await shows('everything in the Kubernetes namespace shop')
+  await look(page, 'newcomer-one-manifest')
+  const { spec } = JSON.parse(await kube.run('apply --dry-run=server -o json -f -', await snippet(page, 'VaultSecret manifest')))
+  equal([Object.keys(spec), spec.source.kv.path, spec.target.name], [['source', 'target'], 'secret/apps/shop/db', 'db'], 'the one manifest')
+  await click(page, 'button', 'Use another role')
+  await page.getByLabel('Role', { exact: true }).selectOption({ label: 'apps' })
+  await fill(page, { 'Kubernetes namespace': 'shop-2', 'Service account': 'default' })
+  await page.getByText('does not admit this service account').waitFor()
+
+  await post('sys/policies/acl/reader', { policy: 'path "secret/*" { capabilities = ["read"] }' })
+  const reader = await open(page.url())
+  await signIn(reader, (await post('auth/token/create', { policies: ['reader'] })).auth.client_token)
+  await reader.getByText('which could not be checked').waitFor()
+}

@@ -1,18 +1,18 @@
 import './connect.css'
 import { useNamespace } from '../../api/queries'
 import { Card, Snippet } from '../../kit/parts'
-import type { Source } from './application'
+import { appsNamespace, type Source } from './application'
 import { Connect } from './Connect'
 import { cli, curl } from './manifests'
+import { OneManifest } from './OneManifest'
 
 /** The tab "Use it" of a KV secret. */
 export default function Use(secret: Omit<Source, 'namespace'>) {
   const source = { ...secret, namespace: useNamespace() }
+  const namespace = appsNamespace(source)
   return (
     <div className="stack">
-      <Card title="Connect an application">
-        <Connect source={source} />
-      </Card>
+      <Card title="Connect an application">{namespace ? <OneManifest source={source} namespace={namespace} /> : <Connect source={source} />}</Card>
       <Card title="From a terminal">
         <Snippet title="Command line" text={cli(source)} />
         <Snippet title="HTTP API" text={curl(source, location.origin)} />

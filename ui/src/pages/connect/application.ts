@@ -56,9 +56,18 @@ export function validate(app: Application, isNew: boolean): Problems {
 /** Whether a policy would read the secret's path as a wildcard or a template. Policies cannot escape those. */
 export const isPattern = ({ kv, path }: Source) => /\*$|\+\*|(^|\/)\+(\/|$)|\{\{/.test(at.data(kv, path))
 
-/** Whether a role's subject, such as "team-*", can include the service account. A selector or an abbreviated list can include any. */
-export const mayAdmit = (subject: string, app: Application) =>
-  /[^\w./*-]/.test(subject) || new RegExp(`^${subject.replaceAll('.', '\\.').replace(/\*+/g, '.*')}$`).test(`${app.namespace}/${app.serviceAccount}`)
+/** The Kubernetes namespace of a secret below secret/apps/NAMESPACE/. */
+export function appsNamespace({ kv, path, namespace }: Source) {
+  const [, name = ''] = /^apps\/([^/]+)\/./.exec(path) ?? []
+  return kv.mount === 'secret/' && kv.v2 && !namespace && isLabel(name) ? name : undefined
+}
+
+/** Whether a role's subject is a selector or an abbreviated list, which can include any service account. */
+export const isOpenEnded = (subject: string) => /[^\w./*-]/.test(subject)
+
+/** Whether a role's subject, such as "team-*", can include the service account. */
+export const mayAdmit = (subject: string, app: Pick<Application, 'namespace' | 'serviceAccount'>) =>
+  isOpenEnded(subject) || new RegExp(`^${subject.replaceAll('.', '\\.').replace(/\*+/g, '.*')}$`).test(`${app.namespace}/${app.serviceAccount}`)
 
 export const rolePath = (app: Pick<Application, 'mount' | 'role'>) => `auth/${app.mount}/role/${app.role}`
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Application, isPattern, kubeName, type Source, validate } from './application'
+import { type Application, appsNamespace, isPattern, kubeName, type Source, validate } from './application'
 import { cli, curl, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
 
 const source: Source = { kv: { mount: 'secret/', v2: true }, path: 'a', keys: [], namespace: '' }
@@ -40,4 +40,12 @@ test('a role admits one service account', () => {
 test('paths that a policy cannot name', () => {
   const paths = ['a*', '+', 'a/+/b', '{{identity.entity.name}}', 'c++', 'a*b']
   expect(paths.filter((path) => isPattern({ ...source, path }))).toEqual(paths.slice(0, 4))
+})
+
+test('paths that the role apps covers', () => {
+  const own = { ...source, path: 'apps/shop/eu/db' }
+  expect(appsNamespace(own)).toBe('shop')
+  for (const path of ['apps/shop', 'apps/Shop/db', 'my/apps/shop/db']) expect(appsNamespace({ ...own, path })).toBeUndefined()
+  for (const change of [{ namespace: 'team' }, { kv: { mount: 'kv/', v2: true } }, { kv: { mount: 'secret/', v2: false } }])
+    expect(appsNamespace({ ...own, ...change })).toBeUndefined()
 })

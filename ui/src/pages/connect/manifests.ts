@@ -70,6 +70,10 @@ export const vaultSecret = ({ kv, path, keys, namespace }: Source, app: Applicat
     ...template(keys),
   ])
 
+/** It names no login, so the operator uses the role apps. */
+export const appsVaultSecret = ({ kv, path, keys }: Source, namespace: string, name: string) =>
+  resource('VaultSecret', name, namespace, ['source:', '  kv:', `    path: ${yaml(kv.mount + path)}`, 'target:', `  name: ${yaml(name)}`, ...template(keys)])
+
 function configResource(kind: string, source: Source, app: Application, spec: string[]) {
   const [namespace = '', vaultAuth = ''] = app.vaultAuth.split('/')
   return resource(kind, app.role, namespace, [`vaultAuthRef: ${yaml(vaultAuth)}`, source.namespace && `namespace: ${yaml(source.namespace)}`, ...spec])

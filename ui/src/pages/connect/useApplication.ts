@@ -9,27 +9,32 @@ import { type Application, kubeName, rolePath, type Source, validate } from './a
 const whoPath = 'sys/access/who'
 
 /** The Kubernetes auth methods, and those of their roles that can read the secret. */
-function useRoles({ kv, path, namespace }: Source) {
+export function useRoles({ kv, path, namespace }: Source) {
   const granted = useQuery(capabilities([whoPath]))
   const report = useQuery({
     ...whoHasAccess({ path: at.data(kv, path), capability: 'read', path_type: 'api' }, 1000),
     enabled: allows(granted.data?.[whoPath], 'read', 'sudo'),
   })
-  const methods = Object.entries(useQuery(mounts).data?.auth ?? {}).flatMap(([mount, { type }]) => (type === 'kubernetes' ? mount.slice(0, -1) : []))
+  const mounted = useQuery(mounts)
+  const auth = mounted.data?.auth ?? {}
+  const namespaceTemplate = (mount: string) => `identity.entity.aliases.${auth[`${mount}/`]?.accessor}.metadata.service_account_namespace`
+  const methods = Object.entries(auth).flatMap(([mount, { type }]) => (type === 'kubernetes' ? mount.slice(0, -1) : []))
   const grants = report.data?.data.grants.filter((grant) => grant.kind === 'role' && (grant.namespace ?? '').replace(/\/$/, '') === namespace) ?? []
   const roles = methods.flatMap((mount) =>
     grants
       .filter((grant) => grant.path === rolePath({ mount, role: grant.name }))
-      .map(({ name, subjects = [], rules }) => ({
+      .map(({ name, subjects = [], rules, if: conditions = {}, restrictions = [] }) => ({
         mount,
         role: name,
         subjects,
+        hasOtherConditions: restrictions.length > 0 || Object.keys(conditions).some((template) => template !== namespaceTemplate(mount)),
         rule: rules[0]?.path ?? '',
         capabilities: [...new Set(rules.flatMap((rule) => rule.capabilities))],
       })),
   )
   roles.sort((a, b) => b.rule.length - a.rule.length) // the narrowest first
-  return { methods, roles, loading: granted.isPending || report.isLoading, error: report.error }
+  const complete = methods.length > 0 && report.isSuccess && report.data.data.total <= report.data.data.grants.length
+  return { methods, roles, complete, loading: granted.isPending || mounted.isPending || report.isLoading, error: report.error }
 }
 
 /** The state of the form. Fields that the user has not edited follow the chosen role. */
