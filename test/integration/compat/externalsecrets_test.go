@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
@@ -23,6 +25,20 @@ const (
 	esoModule  = "github.com/external-secrets/external-secrets"
 	esoVersion = "v0.16.2"
 )
+
+// ownStore has a role of its own, which may also write.
+const ownStore = `apiVersion: external-secrets.io/v1
+kind: SecretStore
+metadata: {name: vault}
+spec:
+  provider:
+    vault:
+      server: %s
+      caProvider: {type: ConfigMap, name: vault-ca, key: ca.crt}
+      path: secret
+      auth:
+        kubernetes: {role: app, serviceAccountRef: {name: app}}
+`
 
 // buildESO returns a directory with the binary of the External Secrets Operator, and its CRDs in bundle.yaml.
 // This is not the released binary, which links dozens of clouds' SDKs. Two files of imports are replaced, so that
@@ -85,7 +101,7 @@ func (e eso) kubectl(t *testing.T, stdin string, args ...string) string {
 	return string(out)
 }
 
-// apply applies an ExternalSecret or PushSecret that uses the guide's store. spec has its other fields.
+// apply applies an ExternalSecret or PushSecret that uses ownStore. spec has its other fields.
 func (e eso) apply(t *testing.T, kind, name, spec string) {
 	t.Helper()
 	version, store := "v1", "secretStoreRef: {name: vault}"
@@ -145,11 +161,15 @@ func startESO(t *testing.T) eso {
 		"create serviceaccount reviewer",
 		"create clusterrolebinding reviewer --clusterrole=system:auth-delegator --serviceaccount=myapp:reviewer",
 		"create configmap vault-ca --from-file=ca.crt=" + e.caFile,
+		"create namespace vault",
+		"create secret generic vault-tls --namespace=vault --from-file=ca.crt=" + e.caFile,
 	} {
 		e.kubectl(t, "", strings.Fields(command)...)
 	}
 	e.vault(t, fmt.Sprintf("vault auth enable kubernetes\nvault write auth/kubernetes/config kubernetes_host=%s kubernetes_ca_cert=@%q token_reviewer_jwt=%s",
 		e.kube.URL, e.kube.CAFile, e.kubectl(t, "", "create", "token", "reviewer")))
+
+	e.createAppsRole(t)
 
 	page := must[[]byte](t)(os.ReadFile("../../../docs/guides/workloads.md"))
 	for _, b := range must[[]*markdown.Block](t)(markdown.Parse(string(page))) {
@@ -159,6 +179,8 @@ func startESO(t *testing.T) eso {
 			e.kubectl(t, strings.Replace(b.Text, "https://vault.vault.svc:8200", e.server.addr, 1), "apply", "-f", "-")
 		}
 	}
+	e.kubectl(t, fmt.Sprintf(ownStore, e.server.addr), "apply", "-f", "-")
+
 	cmd := exec.Command(filepath.Join(dir, "external-secrets"), "--metrics-addr=0")
 	cmd.Env = slices.Concat(nometadata.Env(), []string{"KUBECONFIG=" + e.kube.Kubeconfig})
 	run(t, cmd)
@@ -176,6 +198,7 @@ path "secret/data/pushed/*"     { capabilities = ["create", "read", "update", "d
 path "secret/metadata/pushed/*" { capabilities = ["create", "read", "update", "delete"] }
 EOF
 vault write auth/kubernetes/role/app policies=app,more`)
+	t.Run("the role apps", e.testAppsRole)
 	t.Run("ExternalSecret", e.testExternalSecret)
 	t.Run("find", e.testFind)
 	t.Run("PushSecret", e.testPushSecret)
@@ -183,6 +206,37 @@ vault write auth/kubernetes/role/app policies=app,more`)
 	// The operator logs in for each sync, so tokens would pile up if it could not revoke them.
 	e.kubectl(t, "", "delete", "externalsecrets,pushsecrets", "--all", "--timeout=1m")
 	e.awaitOutput(t, `echo "tokens: $(vault list -format=yaml auth/token/accessors | wc -l)."`, "tokens: 1.")
+}
+
+func (e eso) createAppsRole(t *testing.T) {
+	var example struct{ Spec struct{ HCL string } }
+	if err := yaml.Unmarshal(must[[]byte](t)(os.ReadFile("../../../examples/apps-role.yaml")), &example); err != nil {
+		t.Fatal(err)
+	}
+
+	policy := strings.ReplaceAll(example.Spec.HCL, "{{accessor:kubernetes}}", e.vault(t, "vault read -field=accessor sys/auth/kubernetes"))
+	e.vault(t, "vault policy write strongroom-apps - <<EOF\n"+policy+`EOF
+vault write auth/kubernetes/role/apps bound_service_account_names='*' bound_service_account_namespaces='*' audience=strongroom-apps policies=strongroom-apps
+vault kv put secret/apps/myapp/db password=correct-horse
+vault kv put secret/apps/myapp-2/db password=another`)
+}
+
+// The guide's ClusterSecretStore gives each namespace its own identity.
+func (e eso) testAppsRole(t *testing.T) {
+	request := func(namespace, name, from string) {
+		const manifest = "apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {name: %s}\n" +
+			"spec: {secretStoreRef: {kind: ClusterSecretStore, name: vault}, dataFrom: [{%s}]}"
+		e.kubectl(t, fmt.Sprintf(manifest, name, from), "apply", "--namespace="+namespace, "-f", "-")
+	}
+
+	e.kubectl(t, "", "create", "namespace", "myapp-2")
+	request("myapp-2", "own", "extract: {key: apps/myapp-2/db}")
+	e.kubectl(t, "", "wait", "--namespace=myapp-2", "--for=condition=Ready", "--timeout=1m", "externalsecret/own")
+
+	request("myapp", "neighbour", "extract: {key: apps/myapp-2/db}")
+	e.awaitEvent(t, "neighbour", "permission denied")
+	request("myapp", "found", "find: {path: apps/myapp, name: {regexp: db}}")
+	e.awaitSecret(t, "found", map[string]string{"apps_myapp_db": `{"password":"correct-horse"}`})
 }
 
 func (e eso) testExternalSecret(t *testing.T) {
