@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
@@ -55,6 +56,34 @@ func TestOnlyAWaitingNodeFollowsSealFiles(t *testing.T) {
 	check(s.node.Unsealer.Seal(t.Context()))
 	if adopts(4) {
 		t.Error("a node that an operator sealed adopted another key")
+	}
+}
+
+func TestMigrationTargetIgnoresSealFiles(t *testing.T) {
+	s, err := open(&Config{
+		Storage:   Storage{Type: "inmem", MaxEntrySize: defaultMaxEntry},
+		Listeners: []Listener{loopbackListener()},
+	}, Options{}, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+
+	if _, err := s.node.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if !s.node.Unsealer.AcceptsNewFiles() {
+		t.Fatal("the node does not wait to be unsealed")
+	}
+
+	target, err := openSeal(SealStanza{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": strings.Repeat("1", 64)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s.node.Unsealer.Reconfigure(unseal.Options{Seal: target})
+	if s.node.Unsealer.AcceptsNewFiles() {
+		t.Error("a changed file can replace the key that the cluster migrates to")
 	}
 }
 

@@ -8,12 +8,11 @@ import (
 )
 
 // AcceptsNewFiles reports whether a seal may switch to its changed files without a restart or a reload.
-// An unsealed node keeps its keys, or whoever can write a key file could have the unseal key wrapped with it.
+// An unsealed or migrating node keeps its keys, or whoever can write a key file could have the unseal key wrapped with it.
 func (u *Unsealer) AcceptsNewFiles() bool {
 	in := u.currentInput()
-	shares, _ := u.Progress()
-	isApprovingMigration := shares > 0 && in.seals.Migrating(in.stored)
-	return in.sealed && !u.byHand.Load() && !isApprovingMigration
+	isMigrating := in.stored.Type != "" && in.seals.Migrating(in.stored)
+	return in.sealed && !u.byHand.Load() && !isMigrating
 }
 
 // ReplaceSeal replaces the i-th configured seal if AcceptsNewFiles, and otherwise closes next.
