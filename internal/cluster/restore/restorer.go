@@ -70,6 +70,7 @@ type Restorer struct {
 
 	changeText atomic.Value              // a string: the last result of FollowSettings
 	joinAfter  atomic.Pointer[time.Time] // see DelaysJoin
+	sawData    bool                      // a peer has had data; only FollowSettings uses it
 }
 
 // New returns the Restorer of a node that runs until ctx is canceled.

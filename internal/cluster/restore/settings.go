@@ -39,6 +39,7 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 		} else if r.mayFound() && !r.config.Joiner.PeerHasData() {
 			r.config.Joiner.Survey(ctx) // restart must know of that cluster even after its invitation has expired
 		}
+		r.sawData = r.sawData || r.config.Joiner.PeerHasData()
 
 		change := r.config.CheckSettings(ctx)
 		if change.Restart {
@@ -99,7 +100,9 @@ func (r *Restorer) restart(ctx context.Context) (obstacle string) {
 
 	// With fewer replicas, the next process would not ask the peer that has the newest data.
 	if r.mayFound() {
-		if peers := c.Joiner.Survey(ctx); peers.DataSeen || r.hasCluster() {
+		peers := c.Joiner.Survey(ctx)
+		peerIsGone := r.sawData && c.Source != nil && peers.Empty < c.Source.Nodes // auto_join does not list a deleted pod
+		if peers.DataSeen || peerIsGone || r.hasCluster() {
 			return "This server does not restart itself, because another node has data that may be newer than the backup. To apply the change anyway, delete this pod."
 		}
 	}

@@ -1,12 +1,18 @@
 package restore
 
 import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -38,6 +44,46 @@ func TestJoinDelay(t *testing.T) {
 			if got := time.Since(start); got != c.want {
 				t.Errorf("%v for %v: the delay is %v, want %v", c.selection, c.waited, got, c.want)
 			}
+		}
+	})
+}
+
+type exitingNode struct {
+	emptyNode
+	exit context.CancelCauseFunc
+}
+
+func (n exitingNode) Fail(err error) { n.exit(err) }
+
+type noShares struct{ Seals }
+
+func (noShares) Progress() (int, string) { return 0, "" }
+
+func TestNoRestartAfterAutoJoinLosesAPeerWithData(t *testing.T) {
+	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"initialized":true}`)
+	}))
+	defer peer.Close()
+
+	pods := []join.Target{{LeaderAPIAddr: peer.URL}}
+	autoJoin := join.Target{Resolve: func(context.Context) ([]join.Target, error) { return pods, nil }}
+	joiner := join.New(nil, member.NewLock(), join.Config{Options: join.Options{Targets: []join.Target{autoJoin}}})
+	joiner.Survey(t.Context())
+	pods = nil // scaled down
+
+	synctest.Test(t, func(t *testing.T) {
+		ctx, exit := context.WithCancelCause(t.Context())
+		defer exit(nil)
+		r := New(ctx, Config{
+			Node: exitingNode{exit: exit}, Joiner: joiner, Seals: noShares{}, Lock: member.NewLock(), Logger: hclog.NewNullLogger(),
+			Source: &Source{Nodes: 2}, Founder: true,
+			CheckSettings: func(context.Context) Change { return Change{Restart: true} },
+		})
+
+		go r.FollowSettings(ctx)
+		time.Sleep(time.Minute)
+		if got := r.SettingsWarning(); !strings.Contains(got, "another node has data") {
+			t.Errorf("warning %q, exit: %v", got, context.Cause(ctx))
 		}
 	})
 }
