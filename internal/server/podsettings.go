@@ -85,7 +85,8 @@ func (p *podSettings) check(ctx context.Context) restore.Change {
 	mounted := parseRevision(string(text))
 	desired, err := p.desiredRevision(ctx, mounted)
 
-	deletePod := fmt.Sprintf(`Run "kubectl delete pod -n %s %s", and do the same for the other servers that wait for the restore.`, p.namespace, p.name)
+	// In another order, a rolling update recreates the pod from the old template.
+	deletePod := fmt.Sprintf(`Delete the pods that wait for the restore, highest number first. For this one, run "kubectl delete pod -n %s %s".`, p.namespace, p.name)
 	wantsTrial := desired.Trial || mounted.Trial
 	switch {
 	case wantsTrial && !p.started.Trial:
