@@ -187,6 +187,8 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		}
 		if err == nil {
 			err = s.checkNextStart(ctx, n, opened, isKey)
+		} else if !in.sealed {
+			err = s.explainCorrected(ctx, n, copies[0], isKey, err)
 		}
 		r.opened, r.copyErr = opened.Sealed, explainUnreachable(ctx, n, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
 const (
@@ -102,6 +103,18 @@ func (s *sealManager) checkReopened(ctx context.Context, n seal.Named, stored se
 
 	seal.SetMemberCheck(auto, s.isMember)
 	return seal.CheckNextStart(ctx, auto)
+}
+
+// explainCorrected replaces err if n has the wrong key, but its files now have the right one.
+func (s *sealManager) explainCorrected(ctx context.Context, n seal.Named, stored seal.Copy, isKey keyCheck, err error) error {
+	if !errors.Is(err, secret.ErrOpen) || !n.Source.HasChanged() {
+		return err
+	}
+
+	if reopenErr := s.checkReopened(ctx, n, stored, isKey); reopenErr != nil {
+		return err
+	}
+	return fmt.Errorf("the seal's files now have the right key, but an unsealed node does not reread them; restart this node: %w", secret.ErrOpen)
 }
 
 // explainUnreachable replaces err if the transit server that seems sealed is a node of this cluster.

@@ -147,6 +147,11 @@ func TestSetup(t *testing.T) {
 	if kit := p.setup(t, "No kit was written", "0s"); kit != "" {
 		t.Errorf("it printed a kit whose key decrypts nothing:\n%s", kit)
 	}
+
+	p.write(t, "recovery/UNSEAL_KEY", strings.Repeat("1", 64))
+	poll.Until(t, "the advice to restart", func() bool {
+		return strings.Contains(p.vault(t, "", "operator", "seals", "status"), "now have the right key")
+	})
 }
 
 // wantNotStored searches an export, and the keys in the pod's home directory.
