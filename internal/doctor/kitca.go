@@ -18,9 +18,16 @@ func (f Facts) checkKitCA(c *Check) {
 		c.add(Warning, "kit_ca_differs", f.commands().restoreKitCA(active),
 			"Clients with the old ca.crt cannot connect, because a new CA was created before the recovery kit was applied")
 	case "outdated":
-		c.add(Warning, "kit_ca_differs", f.rerunSetup()+"\n"+apply,
+		c.add(Warning, "kit_ca_differs", f.rewriteKit()+" &&\n"+apply,
 			"The recovery kit lacks the newest TLS CA, so clients may need another ca.crt after a recovery")
 	}
+}
+
+func (f Facts) rewriteKit() string {
+	const prepare = `# Save your kit here as recovery-kit.yaml. Then:
+kubectl exec -it -n {ns} {name}-0 -- vault login -method=userpass username=admin
+`
+	return f.fillRecommended(prepare) + RewriteKitCommand(f.Namespace, f.Recommended+"-0")
 }
 
 func (c commands) restoreKitCA(m Member) string {

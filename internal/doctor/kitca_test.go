@@ -9,7 +9,7 @@ func TestKitCA(t *testing.T) {
 	for state, fix := range map[string]string{
 		"mistyped": "Correct TLS_CA",
 		"unused":   "delete secret -n vault vault-tls-ca\n",
-		"outdated": "operator setup",
+		"outdated": "operator setup -rewrite-kit",
 	} {
 		f := healthyPods()
 		for _, m := range f.Members {
