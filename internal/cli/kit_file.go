@@ -107,6 +107,8 @@ func (f kitFile) problems(current recoveryKit) []string {
 			problems = append(problems, "It lacks "+name+".")
 		case !inCluster:
 			problems = append(problems, "It has "+name+", which the cluster lacks.")
+		case value != want && name == kitCAKey:
+			problems = append(problems, "Its TLS_CA differs from the cluster's, and a rewrite drops it. If clients still need that CA, follow the doctor's fix instead.")
 		case value != want:
 			problems = append(problems, "Its "+name+" differs from the cluster's.")
 		}

@@ -67,6 +67,11 @@ func TestKitProblems(t *testing.T) {
 			t.Errorf("got %s, want %q for:\n%s", got, want, text)
 		}
 	}
+
+	current.secret[kitCAKey] = "new"
+	if got := fmt.Sprint(kitFile(kit + "  TLS_CA: old").problems(current)); !strings.Contains(got, "a rewrite drops it") {
+		t.Errorf("a kit with another CA: %s", got)
+	}
 }
 
 // Whatever the old file and the messages contain, the rewritten kit is current and has the same keys.

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 )
 
+const kitCAKey = "TLS_CA"
+
 // addCA puts the CA that the chart generated into the kit, so that clients still trust the servers after a recovery.
 func (k recoveryKit) addCA(dir string) error {
-	const key = "TLS_CA"
-
-	ca, err := os.ReadFile(filepath.Join(dir, "kit-ca", key))
+	ca, err := os.ReadFile(filepath.Join(dir, "kit-ca", kitCAKey))
 	if errors.Is(err, fs.ErrNotExist) { // the certificate has another source
 		return nil
 	}
@@ -19,6 +19,6 @@ func (k recoveryKit) addCA(dir string) error {
 		return usagef("Error reading the TLS CA for the kit: %w", err)
 	}
 
-	k.secret[key] = string(ca)
+	k.secret[kitCAKey] = string(ca)
 	return nil
 }
