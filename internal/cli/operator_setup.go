@@ -93,10 +93,22 @@ func (s *clusterSetup) run(ctx context.Context) error {
 		return err
 	}
 
+	lock, err := s.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+
+	status, err = s.reloadTokenAndStatus(ctx)
+	if err != nil {
+		return err
+	}
+
 	if err := s.checkKitFile(status.Initialized); err != nil {
 		return err
 	}
 	if !s.file.isBlank() {
+		_ = lock.Close()
 		return s.resumeWithKit(ctx)
 	}
 
@@ -107,6 +119,7 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	if err := setUp(ctx); err != nil {
 		return err
 	}
+	_ = lock.Close() // the report can take minutes
 
 	if status.Initialized && !s.checkKit {
 		s.complain(ansiYellow, "If the file already had a kit, it now has two. In that case, "+s.rewriteAdvice()+"\n")

@@ -176,6 +176,15 @@ func TestAbandonedSetupKeepsTheKeys(t *testing.T) {
 	p.shell(t, "vault login -method=userpass username=admin password="+p.oneKit(t)[0], "Success")
 }
 
+// Killing kubectl leaves its command running in the pod.
+func TestOverlappingRunsPrintTheSameKeys(t *testing.T) {
+	t.Parallel()
+	p := newPod(t, s3test.New(t).Access, "1")
+
+	p.shell(t, "vault operator setup -dir=. > other & "+fifth+"; wait")
+	p.shell(t, "cat other", p.oneKit(t)...)
+}
+
 func TestAbandonedCommandsSaveTheKeys(t *testing.T) {
 	t.Parallel()
 	p := newPod(t, s3test.New(t).Access, "1")
