@@ -89,7 +89,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
 	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server, using this `name` for the Kubernetes cluster. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values. By default, no reports are sent")
 	flags.Func("server-tls-secret", "`NAMESPACE/NAME` of a Secret. Services in that namespace are always reached over TLS, and verified with its ca.crt by default", s.setServerTLS)
-	flags.BoolVar(&s.AppsRole, "apps-role", false, "use the role apps for a VaultSecret or VaultStaticSecret that has no other login")
+	flags.BoolVar(&s.AppsRole, "apps-role", os.Getenv("STRONGROOM_APPS_ROLE") == "true", "use the role apps for a VaultSecret or VaultStaticSecret without a login (also STRONGROOM_APPS_ROLE=true)")
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "limit on average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")

@@ -112,9 +112,6 @@ spec:
             {{- end }}
             - --server-tls-secret={{ . }}
             {{- end }}
-            {{- if .Values.recommended }}
-            - --apps-role
-            {{- end }}
             {{- with $manager.reportAs }}
             - {{ printf "--report-as=%s" . | quote }}
             {{- end }}
@@ -130,9 +127,16 @@ spec:
             {{- with $manager.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- with $manager.extraEnv }}
+          {{- if or .Values.recommended $manager.extraEnv }}
           env:
+            {{- if .Values.recommended }}
+            {{- /* An older image ignores a new variable, but exits on a new flag. */}}
+            - name: STRONGROOM_APPS_ROLE
+              value: "true"
+            {{- end }}
+            {{- with $manager.extraEnv }}
             {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- end }}
           {{- with $manager.volumeMounts }}
           volumeMounts:

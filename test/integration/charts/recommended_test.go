@@ -61,7 +61,10 @@ func TestVaultTrial(t *testing.T) {
 func TestOperatorRecommended(t *testing.T) {
 	testBehaviours(t, operatorChart, []behaviour{
 		{name: "the CA", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--server-tls-secret=vault/vault-tls*"}},
-		{name: "the role apps", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--apps-role*"}},
+		{name: "the role apps", set: []string{"recommended=true", "controller.manager.extraEnv[0].name=OWN"}, file: "deployment.yaml", want: map[string]string{
+			container + ".env[?(@.name=='STRONGROOM_APPS_ROLE')].value": "true", container + ".env[1].name": "OWN",
+			container + ".args[-1]": "--server-tls-secret=vault/vault-tls", // released images exit on a newer flag
+		}},
 		{name: "no access to the CA", set: []string{"recommended=true", "watchNamespaces={shop}"}, file: "deployment.yaml", fails: "Add vault to watchNamespaces"},
 	})
 }
