@@ -24,7 +24,9 @@ func kubernetesFixtures() map[string]fixture {
 }
 
 func kubeOperatorSetup(t *testing.T, s *session) {
-	kubeStartOperator(t, s)
+	t.Setenv("STRONGROOM_APPS_ROLE", "true")
+	kubeStartOperator(t, s, "--operator-namespace=default", "--server-tls-secret=unused/unused") // the proxy has no TLS
+
 	// kubectl wait cannot compare with a value that contains "=".
 	const inSync = `want=$(vault kv get -field=password secret/shop/db | base64)
 timeout 30 sh -c "until kubectl get secret db -n shop -o jsonpath={.data.password} | grep -qxF ${want:?}; do :; done"`
@@ -35,8 +37,24 @@ timeout 30 sh -c "until kubectl get secret db -n shop -o jsonpath={.data.passwor
 	kubeAfterPage(t, s, kubeValidate(t, s, "guides/operator"))
 }
 
-// runReadmeExample runs the README's first two blocks, which need the role of the operator's guide.
+// kubeCreateAppsRole creates the rule of "operator setup", and points the operator at the proxy.
+const kubeCreateAppsRole = `accessor=$(vault read -field=accessor sys/auth/kubernetes)
+kubectl create --dry-run=client -f examples/apps-role.yaml -o jsonpath={.spec.hcl} |
+  sed "s/{{accessor:kubernetes}}/${accessor:?}/" | vault policy write strongroom-apps -
+vault write auth/kubernetes/role/apps bound_service_account_names='*' bound_service_account_namespaces='*' \
+  audience=strongroom-apps token_policies=strongroom-apps
+kubectl apply -f - <<EOF
+apiVersion: secrets.hashicorp.com/v1beta1
+kind: VaultConnection
+metadata: {name: default, namespace: default}
+spec: {address: "http://vault.vault:8200"}
+EOF
+kubectl wait vaultconnection/default -n default --for=condition=Ready`
+
+// runReadmeExample runs the README's first two blocks.
 func runReadmeExample(t *testing.T, s *session) {
+	s.run(t, kubeCreateAppsRole)
+
 	blocks := readPage(t, "../README")
 	commands, manifest := blocks[0].Text, blocks[1].Text
 
