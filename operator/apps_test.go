@@ -185,6 +185,15 @@ func (w appsWorld) testAudience(t *testing.T) {
 	w.apply(t, resource("VaultAuth", "store-2", "default", "{vaultConnectionRef: default, allowedNamespaces: ['*'], "+role+"}"))
 	w.request(t, "store", "shared", "store", "vaultAuthRef: store-2/default")
 	w.secretStatus(t, "store", "shared", "InvalidSpec", "audience strongroom-apps")
+
+	// A mount sends the token on to its kubernetes_host, which the mount's owner chooses.
+	w.apply(t, resource("VaultConnection", "store-2", "safe", "{address: 'https://safe.servers:8200'}"))
+	for field, status := range map[string]string{"method: kubernetes": "Valid", "mount: team": "InvalidSpec", "namespace: team": "InvalidSpec"} {
+		name, _, _ := strings.Cut(field, ":")
+		w.apply(t, resource("VaultAuth", "store-2", name, "{vaultConnectionRef: safe, allowedNamespaces: ['*'], "+field+", "+role+"}"))
+		w.request(t, "store", name, "store", "vaultAuthRef: store-2/"+name)
+		w.secretStatus(t, "store", name, status)
+	}
 }
 
 func (w appsWorld) testDefaults(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/url"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -75,13 +76,24 @@ func (r Resolver) appsServer(ctx context.Context, namespace string) (vaultclient
 	return r.Connections.Server(ctx, connection)
 }
 
-// checkAppsAudience refuses to send a token for the role apps to a server that a tenant chose. With that token, the
-// owner of a shared VaultAuth or VaultConnection could read its users' secrets. chooser is the namespace that set the address.
-func (r Resolver) checkAppsAudience(ctx context.Context, login vaultclient.Login, chooser string) error {
-	if !r.AppsRole || chooser == r.OperatorNamespace || !slices.Contains(login.Audiences, vaultclient.AppsAudience) {
+// checkAppsAudience refuses to send a token for the role apps to a server or mount that a tenant chose. With that token, the
+// owner of a shared VaultAuth or VaultConnection could read its users' secrets. The owners are Kubernetes namespaces.
+func (r Resolver) checkAppsAudience(ctx context.Context, login vaultclient.Login, authOwner, connectionOwner string) error {
+	if !r.AppsRole || !slices.Contains(login.Audiences, vaultclient.AppsAudience) {
 		return nil
 	}
 
+	// Another mount would send the token on to its own kubernetes_host.
+	isAppsMount := login.Namespace == "" && strings.Trim(login.Mount, "/") == v1beta1.MethodKubernetes
+	if !isAppsMount && authOwner != r.OperatorNamespace {
+		return condition.Problemf(v1beta1.ReasonInvalidSpec,
+			"the audience %s is only for auth/kubernetes in the root namespace: remove the login's mount and namespace, or use another audience",
+			vaultclient.AppsAudience)
+	}
+
+	if connectionOwner == r.OperatorNamespace {
+		return nil
+	}
 	if address, err := url.Parse(login.Address); err == nil && r.Connections.IsServerHost(address.Hostname()) {
 		trusted, err := r.Connections.WithServerTLS(ctx, vaultclient.Server{Address: "https://" + address.Host})
 		if err != nil {

@@ -243,7 +243,7 @@ func (r Resolver) login(ctx context.Context, auth *v1beta1.VaultAuth, namespace,
 	if login.Server, err = r.Connections.Server(ctx, connection); err != nil {
 		return vaultclient.Login{}, err
 	}
-	if err := r.checkAppsAudience(ctx, login, connection.Namespace); err != nil {
+	if err := r.checkAppsAudience(ctx, login, auth.Namespace, connection.Namespace); err != nil {
 		return vaultclient.Login{}, err
 	}
 	if err := r.checkDestination(ctx, auth, all, login.Server); err != nil {
@@ -363,7 +363,7 @@ func (r Resolver) Inline(ctx context.Context, namespace string, spec *v1beta1.Va
 		},
 		Audiences: kubernetes.Audiences,
 	}
-	if err := r.checkAppsAudience(ctx, login, namespace); err != nil {
+	if err := r.checkAppsAudience(ctx, login, namespace, namespace); err != nil {
 		return vaultclient.Login{}, err
 	}
 	return login, nil
