@@ -24,6 +24,9 @@ import (
 // tokenSeconds is how long the token lives with which a command logs in: the API server's least.
 const tokenSeconds = 600
 
+// appsAudience is vaultclient.AppsAudience. Importing that package would link controller-runtime.
+const appsAudience = "strongroom-apps"
+
 // A request that a sealed server refused is repeated on new connections, which may reach an unsealed one.
 const (
 	sealedRetries = 4
@@ -83,8 +86,27 @@ func isUnavailable(_ context.Context, response *http.Response, err error) (bool,
 	return err == nil && response.StatusCode == http.StatusServiceUnavailable, nil
 }
 
+// checkLogin refuses a login that this command cannot test, or that would give a token for the role apps to a VaultAuth's author.
+func (c *call) checkLogin(at *account) error {
+	switch {
+	case at.serviceAccount == "", at.role == "", at.method != "kubernetes" && at.method != "jwt":
+		return errors.New("this command can only test logins that use a service account, and that the resource itself names")
+	case !slices.Contains(at.audiences, appsAudience):
+		return nil
+	case at.mount != "kubernetes", at.serverNamespace != "":
+		return fmt.Errorf("this command uses the audience %s only at auth/kubernetes in the root namespace", appsAudience)
+	case c.address == "":
+		return fmt.Errorf("a token with the audience %s goes only to a server that you name: pass --address", appsAudience)
+	}
+	return nil
+}
+
 // enter logs in as a resource of namespace does. The caller ends the login.
 func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault.Client, *vault.SecretAuth, error) {
+	if err := c.checkLogin(at); err != nil {
+		return nil, nil, err
+	}
+
 	if c.address != "" && len(at.ca) == 0 { // with the operator's --server-tls-secret, resources name no CA
 		if err := c.useOwnCA(at); err != nil {
 			return nil, nil, err
@@ -94,9 +116,7 @@ func (c *call) enter(ctx context.Context, at *account, namespace string) (*vault
 	if err != nil {
 		return nil, nil, err
 	}
-	if at.serviceAccount == "" || at.role == "" || at.method != "kubernetes" && at.method != "jwt" {
-		return nil, nil, errors.New("this command can only test logins that use a service account, and that the resource itself names")
-	}
+
 	wish := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "metadata": map[string]any{"name": at.serviceAccount},
 		"spec": map[string]any{"expirationSeconds": int64(tokenSeconds)},
