@@ -14,7 +14,7 @@ func appsDenial(namespace, capability, path string) string {
 	case capability != "read" && capability != "list", strings.HasPrefix(path, "sys/"):
 		return denied + "it only reads secrets, so set spec.vaultAuthRef to a VaultAuth with another role"
 	case strings.HasPrefix(path, "secret/data/"+folder), strings.HasPrefix(path, "secret/metadata/"+folder):
-		return denied + "check the role and its policy with `vault operator setup -apps-role` in a server's pod"
+		return denied + "to check the role and its policy, repeat the installation's setup command with -apps-role"
 	}
 	return denied + "use a KV version 2 secret below secret/" + folder + ", or set spec.vaultAuthRef to a VaultAuth with another role"
 }

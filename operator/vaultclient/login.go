@@ -182,7 +182,7 @@ func loginProblem(login Login, mount string, err error) error {
 	case login.UsesAppsRole():
 		return condition.Problemf(v1beta1.ReasonLoginFailed,
 			"service account %s cannot log in with role %q at auth/%s: %s; "+
-				"create or check the role with `vault operator setup -apps-role` in a server's pod, or set spec.vaultAuthRef",
+				"set spec.vaultAuthRef, or repeat the installation's setup command with -apps-role to create or check the role",
 			account, login.Role, mount, refused)
 	case login.Method == v1beta1.MethodAppRole:
 		return condition.Problemf(v1beta1.ReasonLoginFailed,

@@ -91,6 +91,7 @@ func TestRerunLeavesOneKit(t *testing.T) {
 		}
 	}
 	step(fifth, "is current")
+	step("r=auth/kubernetes/role/apps; vault delete $r; "+fifth+" -apps-role; vault read $r", "Success", "is current", "strongroom-apps")
 	step("sed -i '/#   3:/,$d' "+kitFile+"; "+fifth+"; "+rewrite, "lacks the password or key shares")
 
 	// After another login, only the file has the keys.

@@ -144,6 +144,8 @@ func TestSetup(t *testing.T) {
 	}
 	p.vault(t, "Success", login...)
 	p.vault(t, "kept", "kv", "get", "secret/app")
+	accessor := p.vault(t, "auth_", "read", "-field=accessor", "sys/auth/kubernetes")
+	p.vault(t, strings.TrimSpace(accessor), "policy", "read", "strongroom-apps")
 	if kit := p.setup(t, "No kit was written", "0s"); kit != "" {
 		t.Errorf("it printed a kit whose key decrypts nothing:\n%s", kit)
 	}
