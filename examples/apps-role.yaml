@@ -14,6 +14,11 @@ spec:
     path "secret/metadata/apps/{{identity.entity.aliases.{{accessor:kubernetes}}.metadata.service_account_namespace}}/*" {
       capabilities = ["read", "list"]
     }
+
+    path "auth/token/lookup-self" { capabilities = ["read"] }
+    path "auth/token/renew-self" { capabilities = ["update"] }
+    path "auth/token/revoke-self" { capabilities = ["update"] }
+    path "sys/capabilities-self" { capabilities = ["update"] }
 ---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultAuthRole
@@ -25,4 +30,4 @@ spec:
   serviceAccountNamespaces: ["*"]
   policies: [strongroom-apps]
   ttl: 1h
-  data: {audience: strongroom-apps}
+  data: {audience: strongroom-apps, token_no_default_policy: true}

@@ -22,6 +22,11 @@ const (
 path "secret/metadata/apps/{{identity.entity.aliases.%[1]s.metadata.service_account_namespace}}/*" {
   capabilities = ["read", "list"]
 }
+
+path "auth/token/lookup-self" { capabilities = ["read"] }
+path "auth/token/renew-self" { capabilities = ["update"] }
+path "auth/token/revoke-self" { capabilities = ["update"] }
+path "sys/capabilities-self" { capabilities = ["update"] }
 `
 )
 
@@ -32,6 +37,7 @@ func appsRoleFields() map[string]any {
 		"audience":                         appsAudience,
 		"alias_name_source":                "serviceaccount_uid",
 		"token_policies":                   []string{appsPolicy},
+		"token_no_default_policy":          true, // it would let any pod fill a cubbyhole, and sign in to OIDC clients
 		"token_ttl":                        3600,
 		"token_type":                       "default",
 	}

@@ -216,7 +216,8 @@ func (e eso) createAppsRole(t *testing.T) {
 
 	policy := strings.ReplaceAll(example.Spec.HCL, "{{accessor:kubernetes}}", e.vault(t, "vault read -field=accessor sys/auth/kubernetes"))
 	e.vault(t, "vault policy write strongroom-apps - <<EOF\n"+policy+`EOF
-vault write auth/kubernetes/role/apps bound_service_account_names='*' bound_service_account_namespaces='*' audience=strongroom-apps policies=strongroom-apps
+vault write auth/kubernetes/role/apps bound_service_account_names='*' bound_service_account_namespaces='*' \
+  audience=strongroom-apps policies=strongroom-apps token_no_default_policy=true
 vault kv put secret/apps/myapp/db password=correct-horse
 vault kv put secret/apps/myapp-2/db password=another`)
 }

@@ -28,6 +28,7 @@ func TestAppsRole(t *testing.T) {
 	readOnly.Release()
 	p.setup(t, done, "0s")
 	vault("strongroom-apps", "read -field=audience "+role)
+	vault("true", "read -field=token_no_default_policy "+role)
 	vault(done, withFlag)
 
 	// The operator's tests prove what the example allows.

@@ -18,8 +18,8 @@ export function OneManifest({ source, namespace }: { source: Source; namespace: 
     return (
       <>
         <Note kind="warn">
-          The role apps {role === 'missing' ? 'does not exist' : `does not let ${namespace}/default read this secret`}. In the recommended set-up, run{' '}
-          <code>vault operator setup -apps-role</code> in a server’s pod. Or use another role below.
+          The role apps {role === 'missing' ? 'does not exist' : `does not let ${namespace}/default read this secret`}. Repeat the installation’s setup command with{' '}
+          <code>-apps-role</code>, or use another role below.
         </Note>
         <Connect source={source} />
       </>
