@@ -58,12 +58,17 @@ func (u *upgrader) allows(args ...string) {
 
 func (u *upgrader) refuses(loss string, args ...string) {
 	u.t.Helper()
+	u.refusesAll([]string{loss}, args...)
+}
+
+func (u *upgrader) refusesAll(losses []string, args ...string) {
+	u.t.Helper()
 	_, err := u.upgrade(args...)
 	if err == nil {
-		u.t.Fatalf("helm upgrade %q succeeded, want a refusal with %q", args, loss)
+		u.t.Fatalf("helm upgrade %q succeeded, want a refusal with %q", args, losses)
 	}
 
-	for _, want := range []string{loss, keepValues, "confirmRevision="} {
+	for _, want := range with(losses, keepValues, "confirmRevision=") {
 		if !strings.Contains(helmMessage(err), want) {
 			u.t.Errorf("the refusal lacks %q: %v", want, err)
 		}
@@ -163,9 +168,7 @@ func dropQuorum(u *upgrader) {
 	u.install(vault.released(u.t, releases[0]), ha, five, "--set=server.tls.enabled=true,server.peerUnseal.enabled=true")
 	u.refuses("one standalone server", five)
 	u.refuses("development server", "--set=server.dev.enabled=true")
-	u.refuses("5 servers to 3", ha)
-	u.refuses("turn off TLS", ha, five)
-	u.refuses("turn off peer unseal", ha, five)
+	u.refusesAll([]string{"5 servers to 3", "turn off TLS", "turn off peer unseal"}, ha)
 	u.applies(ha, "--set=server.ha.replicas=0,server.tls.enabled=false,server.peerUnseal.enabled=false")
 
 	u.refuses("from raft to file", otherValue)
@@ -220,12 +223,9 @@ server:
     - {type: transit}
     - {type: static, config: {current_key: "file:///vault/userconfig/key/a", previous_key: "env://OLD_KEY"}}`)...)
 
-	u.refuses("end the trial", otherValue)
-	u.refuses("turn off TLS", otherValue)
-	u.refuses("-config file", otherValue)
-	u.refuses("variable VAULT_TOKEN", keepValues, "--set-json=server.extraSecretEnvironmentVars=[]")
-	u.refuses("variable OLD_KEY", keepValues, "--set=server.extraEnvironmentVars.OLD_KEY=null")
-	u.refuses("volume userconfig-key", keepValues, "--set-json=server.extraVolumes=[]")
+	u.refusesAll([]string{"end the trial", "turn off TLS", "-config file"}, otherValue)
+	u.refusesAll([]string{"variable VAULT_TOKEN", "variable OLD_KEY", "volume userconfig-key"}, keepValues,
+		"--set-json=server.extraSecretEnvironmentVars=[],server.extraVolumes=[]", "--set=server.extraEnvironmentVars.OLD_KEY=null")
 	u.applies(keepValues, "--set=server.extraEnvironmentVars.UNUSED=null", `--set-json=server.extraVolumes=[{"type":"secret","name":"key"}]`)
 }
 
