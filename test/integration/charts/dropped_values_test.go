@@ -124,7 +124,7 @@ func dropRecommended(u *upgrader) {
 	u.allows(reuse, "--set=recommended=false")
 	u.applies(reuse, "--set=server.ha.replicas=1")
 
-	u.applies(keepValues, "--set=confirmRevision=3")
+	u.applies(keepValues, "--set=confirmRevision=3,server.restore=null") // install.md sets this null, and --reuse-values must accept it
 	u.refuses("drop recommended", keepValues, "--set=recommended=null")
 	if config := u.kubectl(u.t, "get", "configmap", "-o=yaml"); strings.Contains(config, "confirmRevision") {
 		u.t.Error("the kit or a warning names confirmRevision")
