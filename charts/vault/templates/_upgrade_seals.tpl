@@ -21,10 +21,23 @@
   {{- end -}}
 {{- end -}}
 
-{{- range .env -}}
-  {{- if and (eq .name "VAULT_SEAL_TYPE") (not $seals) }}{{ $seals = list (dict "type" (.value | default .name)) }}{{ end -}}
+{{- $enabled := list -}}
+{{- range $seals -}}
+  {{- $_ := set . "disabled" (has (toString .disabled | lower) (list "true" "t" "1")) -}}
+  {{- if not .disabled }}{{ $enabled = append $enabled .type }}{{ end -}}
 {{- end -}}
-{{- toJson ($seals | default (list (dict "type" "shamir"))) -}}
+
+{{- /* As in the server, the variable adds a seal unless an enabled block has its type. */ -}}
+{{- range .env -}}
+  {{- if and (eq .name "VAULT_SEAL_TYPE") (not (has .value $enabled)) -}}
+    {{- $seals = append $seals (dict "type" (.value | default .name)) -}}
+  {{- end -}}
+{{- end -}}
+
+{{- $usesDefault := true -}}
+{{- range $seals }}{{ if ne .type "peer" }}{{ $usesDefault = false }}{{ end }}{{ end -}}
+{{- if $usesDefault }}{{ $seals = append $seals (dict "type" "shamir") }}{{ end -}}
+{{- toJson $seals -}}
 {{- end -}}
 
 {{/* A seal may go once its live block is disabled, which is the last step of every migration. */}}
@@ -43,7 +56,7 @@
   {{- end -}}
   {{- if and $successor (ne .type "peer") }}{{ $keepsOne = true }}{{ end -}}
 
-  {{- if has (toString .disabled | lower) (list "true" "t" "1") -}}
+  {{- if .disabled -}}
   {{- else if $successor -}}
     {{- include "vault.upgrade.sealSettings" (dict "old" $seal "new" $successor "root" $root) -}}
   {{- else if eq .type "peer" -}}

@@ -189,6 +189,7 @@ func dropSeals(u *upgrader) {
 	u.refuses("remove current_key", seals(`{"type":"static"}`, shamir))
 	u.refuses("replace the key", recommended)
 	u.allows(reuse, seals()) // the doctor's advice for a seal that was not approved
+	u.allows(reuse, seals(), "--set=server.peerUnseal.enabled=true,"+raftValues)
 
 	u.applies(reuse, seals(kms, `{"disabled":true,`+static[1:]))
 	u.applies(reuse, seals(kms))
@@ -204,7 +205,7 @@ func dropSealBlocks(u *upgrader) {
 	u.applies(config + `{"seal": [{"transit": [{"disabled": "true"}]}, {"awskms": {}}]}`)
 	u.refuses("remove the seal awskms", otherValue)
 	u.applies(config + `{"seal": {"awskms": {}}}`)
-	u.applies("--set=server.extraEnvironmentVars.VAULT_SEAL_TYPE=awskms")
+	u.applies("--set=server.extraEnvironmentVars.VAULT_SEAL_TYPE=awskms", config+`seal "transit" { disabled = "true" }`)
 	u.refuses("remove the seal awskms", otherValue)
 	u.applies(config + `seal "awskms" { disabled = "true" }`)
 	u.applies(otherValue)
