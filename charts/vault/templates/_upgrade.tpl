@@ -36,6 +36,7 @@ A forbidden lookup fails the upgrade, so an ordinary upgrade reads only objects 
   {{- $files := (lookup "v1" "ConfigMap" $namespace (printf "%s-config" $name)).data | default dict -}}
   {{- $config := include "vault.upgrade.withoutComments" (get $files "extraconfig-from-values.hcl") -}}
   {{- $live := dict "replicas" (dig "spec" "replicas" 0 $statefulSet) "container" $container "script" $script "config" $config -}}
+  {{- $_ := set $live "volumes" (dig "spec" "template" "spec" "volumes" list $statefulSet) -}}
   {{- $with := dict "live" $live "config" (include "vault.upgrade.withoutComments" (include "vault.config" .)) "root" . -}}
 
   {{- $wasRecommended := hasKey $files "recovery-kit.yaml" -}}
@@ -55,6 +56,7 @@ remove all servers (if intended, set server.enabled=false)
 replace the servers with an empty development server
   {{- else -}}
     {{- include "vault.upgrade.quorum" $with -}}
+    {{- include "vault.upgrade.dataVolume" $with -}}
     {{- include "vault.upgrade.tls" $with -}}
     {{- include "vault.upgrade.seals" $with -}}
     {{- include "vault.upgrade.inputs" $with -}}
@@ -101,6 +103,21 @@ change the storage from raft to {{ $storage }}
 replace {{ .live.replicas }} servers with one standalone server
   {{- else if not (include "strongroom.upgrade.isExplicit" (list .root "server.ha.replicas")) }}
 scale from {{ .live.replicas }} servers to {{ $replicas }} (if intended, set server.ha.replicas={{ $replicas }})
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Kubernetes protects the chart's claims, but not a data volume from server.volumes. */}}
+{{- define "vault.upgrade.dataVolume" -}}
+{{- $path := "" -}}
+{{- range include "vault.scratch" .root | fromYamlArray }}{{ if eq .name "data" }}{{ $path = clean .mountPath }}{{ end }}{{ end -}}
+
+{{- $name := "" -}}
+{{- range .live.container.volumeMounts }}{{ if eq (clean .mountPath) $path }}{{ $name = .name }}{{ end }}{{ end -}}
+
+{{- range .live.volumes -}}
+  {{- if and (eq .name $name) (not (hasKey . "emptyDir")) }}
+replace the data volume {{ $name }} with an emptyDir (check server.volumes and server.volumeMounts)
   {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -216,6 +216,9 @@ func dropSealInputs(u *upgrader) {
 global: {tlsDisable: false}
 server:
   trial: true
+  dataStorage: {enabled: false}
+  volumes: [{name: own, persistentVolumeClaim: {claimName: own}}]
+  volumeMounts: [{name: own, mountPath: /vault/data}]
   extraArgs: -config=/own.hcl
   extraEnvironmentVars: {OLD_KEY: a, UNUSED: b}
   extraSecretEnvironmentVars: [{envName: VAULT_TOKEN, secretName: a, secretKey: b}]
@@ -224,7 +227,7 @@ server:
     - {type: transit}
     - {type: static, config: {current_key: "file:///vault/userconfig/key/a", previous_key: "env://OLD_KEY"}}`)...)
 
-	u.refusesAll([]string{"end the trial", "turn off TLS", "-config file"}, otherValue)
+	u.refusesAll([]string{"end the trial", "turn off TLS", "-config file", "data volume own"}, "--set=server.dataStorage.enabled=false")
 	u.refusesAll([]string{"variable VAULT_TOKEN", "variable OLD_KEY", "volume userconfig-key"}, keepValues,
 		"--set-json=server.extraSecretEnvironmentVars=[],server.extraVolumes=[]", "--set=server.extraEnvironmentVars.OLD_KEY=null")
 	u.applies(keepValues, "--set=server.extraEnvironmentVars.UNUSED=null", `--set-json=server.extraVolumes=[{"type":"secret","name":"key"}]`)
