@@ -174,11 +174,15 @@ unless a failed upgrade has changed those. Only then can a default be mistaken f
 {{/* Fails if there are losses: dict "losses" (one per line) "root" $. */}}
 {{- define "strongroom.upgrade.refuse" -}}
 {{- $release := .root.Release -}}
-{{- with .losses | splitList "\n" | compact | uniq -}}
+{{- /* A subchart's values are under its name: parent/charts/vault/templates gives "vault.". */ -}}
+{{- $prefix := regexReplaceAll "^[^/]+|/templates$" .root.Template.BasePath "" -}}
+{{- $prefix = regexReplaceAll "/charts/([^/]+)" $prefix "${1}." -}}
+
+{{- with .losses | replace ", set " (print ", set " $prefix) | splitList "\n" | compact | uniq -}}
   {{- fail (join "\n" (list
     (printf "nothing was changed, because this upgrade would:\n  - %s" (join "\n  - " .))
     "With --set, --values or --reset-values, Helm forgets the release's values. To keep them, use --reset-then-reuse-values."
     (printf "Helm does not reuse a failed upgrade's values, so pass those again. To see them, run: helm get values %s -n %s" $release.Name $release.Namespace)
-    (printf "To make all these changes on purpose, add --set confirmRevision=%d" $release.Revision))) -}}
+    (printf "To make all these changes on purpose, add --set %sconfirmRevision=%d" $prefix $release.Revision))) -}}
 {{- end -}}
 {{- end -}}

@@ -3,6 +3,8 @@
 package charts
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -112,6 +114,7 @@ func testDroppedValues(t *testing.T, cp *kubetest.ControlPlane) {
 		"names":    dropNames,
 		"rights":   upgradeWithFewRights,
 		"external": upgradeWithoutServers,
+		"subchart": addAsSubchart,
 	} {
 		run(t, helmBinary(helm), vault, name, test)
 	}
@@ -255,4 +258,21 @@ func upgradeWithoutServers(u *upgrader) {
 	u.refuses("start new servers", otherValue)
 	u.limitRights("serviceaccounts")
 	u.applies(reuse, otherValue)
+}
+
+func addAsSubchart(u *upgrader) {
+	parent := u.t.TempDir()
+	if err := os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte("{apiVersion: v2, name: parent, version: 1.0.0}"), 0o600); err != nil {
+		u.t.Fatal(err)
+	}
+	u.install(parent)
+
+	if err := os.CopyFS(filepath.Join(parent, "charts", "vault"), os.DirFS(vault.dir())); err != nil {
+		u.t.Fatal(err)
+	}
+	const advice = "--set vault.confirmRevision=2"
+	if _, err := u.helm(u.t, "upgrade", parent); err == nil || !strings.Contains(helmMessage(err), advice) {
+		u.t.Fatalf("want a refusal with %q, got: %v", advice, err)
+	}
+	u.mustHelm(u.t, "upgrade", with(strings.Fields(advice), parent, "--dry-run=server", "--disable-openapi-validation")...)
 }
