@@ -38,11 +38,14 @@ func makeWithoutApt(t *testing.T, target string) (string, error) {
 func TestMakeWithoutApt(t *testing.T) {
 	for _, target := range []string{"image", "package"} {
 		out, err := makeWithoutApt(t, target)
-		if err == nil || strings.Contains(out, "go run") {
+		if err == nil || strings.Contains("\n"+out, "\ngo run") {
 			t.Errorf("make %s did not fail at once: %v\n%s", target, err, out)
 		}
 
-		for _, want := range []string{"docker run", "make package ARCH=arm64 SYSTEMS=linux VERSION=1.2.3", "make package-without-images"} {
+		for _, want := range []string{
+			"docker run", "make package ARCH=arm64 SYSTEMS=linux VERSION=1.2.3", "make package-without-images",
+			"go run ./build/publish -version 1.2.3 -registry",
+		} {
 			if !strings.Contains(out, want) {
 				t.Errorf("make %s does not suggest %s:\n%s", target, want, out)
 			}
