@@ -11,6 +11,7 @@ import (
 // ui/dist/modules.json is committed.
 func TestListIsCurrent(t *testing.T) {
 	t.Setenv("GOOS", "darwin") // the list must not depend on the machine that builds
+
 	if err := gobuild.TrackSources(); err != nil { // go list reads them
 		t.Fatal(err)
 	}
