@@ -333,7 +333,7 @@ else
 endif
 
 draft: need-tag ## upload the files of make release to a draft release on GitHub; needs gh
-	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read docs/operations/upgrade-notes.md before you upgrade.' $$(find dist -maxdepth 1 -type f ! -name strongroom.tar ! -name strongroom-operator.tar)
+	gh release create v$(VERSION) --draft --verify-tag --title $(VERSION) --notes 'Read docs/operations/upgrade-notes.md before you upgrade.' $$(find dist -maxdepth 1 -type f)
 
 clean: ## remove bin/ and dist/
 	rm -rf bin dist
