@@ -134,6 +134,17 @@ turn off TLS (check global.tlsDisable and the listener)
 turn off TLS (if intended, set server.tls.enabled=false)
   {{- end -}}
 {{- end -}}
+
+{{- $tls := .root.Values.server.tls -}}
+{{- if and $tls.enabled (not $tls.secretName) (contains "/vault/tls/tls.crt" .live.config) -}}
+  {{- $default := include "vault.tls.secretName" .root -}}
+  {{- range .live.volumes -}}
+    {{- $secret := dig "secret" "secretName" $default . -}}
+    {{- if and (eq .name "tls") (ne $secret $default) }}
+stop serving the certificate in the Secret {{ $secret }} (if intended, set server.tls.secretName={{ $default }})
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "vault.upgrade.trial" -}}

@@ -168,7 +168,8 @@ func dropOperatorValues(u *upgrader) {
 
 func dropQuorum(u *upgrader) {
 	const ha, five = "--set=" + raftValues, "--set=server.ha.replicas=5"
-	u.install(vault.released(u.t, releases[0]), ha, five, "--set=server.tls.enabled=true,server.peerUnseal.enabled=true")
+	u.install(vault.released(u.t, releases[0]), ha, five, "--set=server.tls.enabled=true,server.tls.secretName=own,server.peerUnseal.enabled=true")
+	u.refuses("certificate in the Secret own", ha, "--set=server.tls.enabled=true")
 	u.refuses("one standalone server", five)
 	u.refuses("development server", "--set=server.dev.enabled=true")
 	u.refusesAll([]string{"5 servers to 3", "turn off TLS", "turn off peer unseal"}, ha)
