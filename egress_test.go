@@ -30,6 +30,7 @@ var directEgress = map[string]string{
 	"internal/server/checkuppod.go":    "returns no client in a trial",
 	"internal/server/diagnose":         "is a separate command",
 	"internal/server/dryrun.go":        "is a separate command",
+	"internal/server/podsettings.go":   "creates no client in a trial",
 	"internal/server/peer.go":          "the configuration asks for it",
 	"internal/server/registration.go":  "the configuration asks for it",
 	"internal/storage/awsauth":         "gets credentials for seals, and to read the bucket",

@@ -41,7 +41,7 @@ type podSettings struct {
 	namespace, name string
 	configDir       string
 	sources         string
-	client          *kube.Client // nil outside Kubernetes
+	client          *kube.Client // nil outside Kubernetes, and in a trial
 	logger          hclog.Logger
 
 	started     revision
@@ -71,7 +71,10 @@ func settingsCheck(c *Config, logger hclog.Logger) func(context.Context) restore
 			Trial:  c.isTrial(),
 		},
 	}
-	p.client, _ = kube.InCluster(kube.InPod()) // without a client, only the volumes are checked
+	if !c.isTrial() {
+		p.client, _ = kube.InCluster(kube.InPod()) // without a client, only the volumes are checked
+	}
+
 	p.overridden = checkup.ChangedVariables(p.sources)
 	p.canValidate = p.loadConfig() == nil
 	return p.check
