@@ -182,7 +182,8 @@ func loginProblem(login Login, mount string, err error) error {
 	case login.UsesAppsRole():
 		return condition.Problemf(v1beta1.ReasonLoginFailed,
 			"service account %s cannot log in with role %q at auth/%s: %s; "+
-				"set spec.vaultAuthRef, or repeat the installation's setup command with -apps-role to create or check the role",
+				"set spec.vaultAuthRef, or repeat the installation's setup command with -apps-role "+
+				"to let each namespace read secret/apps/NAMESPACE/",
 			account, login.Role, mount, refused)
 	case login.Method == v1beta1.MethodAppRole:
 		return condition.Problemf(v1beta1.ReasonLoginFailed,

@@ -42,7 +42,7 @@ const kubeCreateAppsRole = `accessor=$(vault read -field=accessor sys/auth/kuber
 kubectl create --dry-run=client -f examples/apps-role.yaml -o jsonpath={.spec.hcl} |
   sed "s/{{accessor:kubernetes}}/${accessor:?}/" | vault policy write strongroom-apps -
 vault write auth/kubernetes/role/apps bound_service_account_names='*' bound_service_account_namespaces='*' \
-  audience=strongroom-apps token_policies=strongroom-apps
+  audience=strongroom-apps token_policies=strongroom-apps token_no_default_policy=true
 kubectl apply -f - <<EOF
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConnection
