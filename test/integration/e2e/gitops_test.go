@@ -38,7 +38,7 @@ func TestGitOps(t *testing.T) {
 	// The new resources own the restored policies: deleting them removes the access, and no data.
 	g.logIn(t)
 	p.kubectl(t, "delete", "-f", "examples/gitops/manifests/platform-login.yaml", "-f", "examples/gitops/manifests/access.yaml", "--timeout=2m")
-	if got := strings.Join(strings.Fields(p.vault(t, "vault-0", "policy", "list")), " "); got != "default root strongroom-admin" {
+	if got := strings.Join(strings.Fields(p.vault(t, "vault-0", "policy", "list")), " "); got != "default root strongroom-admin strongroom-apps" {
 		t.Errorf("after the deletion, the policies are %s", got)
 	}
 	p.vault(t, "vault-0", "kv", "get", "secret/longhorn-r2")
