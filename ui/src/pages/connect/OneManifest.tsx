@@ -18,9 +18,9 @@ export function OneManifest({ source, namespace }: { source: Source; namespace: 
     return (
       <>
         <Note kind="warn">
-          The role apps {role === 'missing' ? 'does not exist' : `does not let ${namespace}/default read this secret`}. In the recommended set-up, repeat
-          the setup command with <code>-apps-role</code>. That lets each namespace read secret/apps/NAMESPACE/, so check those secrets first.
-          Or use another role below.
+          The role apps {role === 'missing' ? 'does not exist' : `does not let ${namespace}/default read this secret`}. In the recommended set-up, repeat the
+          setup command with <code>-apps-role</code>. That lets each namespace read secret/apps/NAMESPACE/, so check those secrets first. Or use another role
+          below.
         </Note>
         <Connect source={source} />
       </>
