@@ -74,7 +74,7 @@ func TestKitProblems(t *testing.T) {
 	}
 }
 
-// Whatever the old file and the messages contain, the rewritten kit is current and has the same keys.
+// A rewritten kit must be current, and keep the old file's keys.
 func FuzzRewriteKit(f *testing.F) {
 	f.Add(releasedKit("# Password of the user admin: a b\n# Key shares: " + strings.Repeat("a", 66)))
 	f.Add("\x1b[31m\r---\u2028a\u0085b\xff")
