@@ -1,6 +1,6 @@
 // Who comes in, where they may go, and how a session ends.
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { api, both, check, enter, equal, eventually, holding, keys, nodes, open, setting, signIn, until, vault } from './lib.mjs'
 
@@ -300,13 +300,28 @@ export async function storage() {
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
 }
 
+/** Searches all files below directory. A running browser renames and deletes its files, so the search restarts if one vanishes. */
+function containsText(directory, text) {
+  const encodings = ['utf8', 'utf16le'].map((encoding) => Buffer.from(text, encoding))
+
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return readdirSync(directory, { recursive: true, withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map((file) => readFileSync(join(file.parentPath, file.name)))
+        .some((content) => encodings.some((encoded) => content.includes(encoded)))
+    } catch (error) {
+      if (error.code !== 'ENOENT' || attempt === 100) throw error
+    }
+  }
+}
+
 /** What docs/guides/web-ui.md says about the disk: a browser's profile holds the token, unless its user chose "Only this tab". */
 export async function disk() {
   for (const only of [false, true]) {
     const token = (await api('POST', 'auth/token/create', { policies: ['default'] })).auth.client_token
     const home = mkdtempSync(join(process.env.HOME, 'browser-'))
-    const holders = () => readdirSync(home, { recursive: true, withFileTypes: true }).filter((f) => f.isFile()).map((f) => join(f.parentPath, f.name))
-    const onDisk = (text) => holders().some((file) => existsSync(file) && ['utf8', 'utf16le'].some((encoding) => readFileSync(file).includes(Buffer.from(text, encoding))))
+    const onDisk = (text) => containsText(home, text)
     await holding(home, nodes[0] + '/ui/secrets', async (page) => {
       if (only) await page.getByLabel('Only this tab').check()
       await signIn(page, token)
