@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/filelock"
-	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // release is its commit.
@@ -26,18 +25,7 @@ func Program(t testing.TB) string {
 func Release(t testing.TB, commit string) string {
 	t.Helper()
 	return keep(t, commit, "strongroom", func() string {
-		root, err := gobuild.Root()
-		if err != nil {
-			t.Fatal(err)
-		}
-		look := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "cat-file", "-e", commit+"^{commit}")
-		look.Dir = root
-		if look.Run() != nil {
-			t.Fatal("this test builds the former release from the history: git fetch --unshallow")
-		}
-		sources := t.TempDir()
-		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", commit, sources)
-		useCurrentRaft(t, root, sources)
+		sources := Sources(t, commit)
 		made := filepath.Join(sources, "former")
 		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", made, "./cmd/strongroom")
 		return made
