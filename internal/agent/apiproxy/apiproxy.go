@@ -259,7 +259,7 @@ func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err er
 // handleMetrics serves metrics in the same formats as the server's sys/metrics.
 func (s *Server) handleMetrics(w http.ResponseWriter, r *http.Request) {
 	contentType, write := "application/json", s.Metrics.JSON
-	if r.FormValue("format") == "prometheus" {
+	if metrics.Format(r.FormValue("format"), r.Header) == "prometheus" {
 		contentType, write = "text/plain; version=0.0.4; charset=utf-8", s.Metrics.Prometheus
 	}
 	body, err := write()

@@ -14,9 +14,9 @@ import (
 func metricsRoutes(r *metrics.Registry) []engine.Route {
 	return []engine.Route{{
 		Path: "metrics", Help: "Read the metrics of this node.", AnyNode: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: metrics.Report{}}},
-		Fields: []engine.Field{{Name: "format", Type: engine.String, Help: `"prometheus", or "" for JSON.`}},
+		Fields: []engine.Field{{Name: "format", Type: engine.String, Help: `"prometheus", or "" for JSON. Prometheus' Accept header also selects its format.`}},
 		Read: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
-			return Metrics(r, req.Data.String("format"))
+			return Metrics(r, metrics.Format(req.Data.String("format"), req.Header))
 		},
 	}}
 }

@@ -24,7 +24,7 @@ type inspection struct {
 func (i inspection) add(local map[string]http.HandlerFunc) {
 	if i.config.Public.Metrics {
 		local["sys/metrics"] = i.publicHandler(func(r *http.Request) (*engine.Response, error) {
-			return sys.Metrics(i.config.Metrics, r.URL.Query().Get("format"))
+			return sys.Metrics(i.config.Metrics, metrics.Format(r.URL.Query().Get("format"), r.Header))
 		})
 	}
 	if i.config.Public.InFlight {
