@@ -23,8 +23,8 @@ func auditEnableCommand() *command {
 		usage: "[options] TYPE [CONFIG K=V...]", min: 1, max: -1, output: plain,
 		help: `
 Enables an audit device. The default path is the name of the device's type; -path sets a different path.
-By default, the server accepts only file devices in its audit_directories, without log_raw. Declare other devices in
-the server's configuration.
+By default, the server accepts only file devices that write to stdout or its audit_directories, without log_raw.
+Declare other devices in the server's configuration.
 
     $ {cmd} file file_path=/var/log/strongroom/audit.log`,
 		setup: func(f *flag.FlagSet) action {

@@ -114,8 +114,8 @@ func (l *Log) try(s Spec) error {
 	return err
 }
 
-// permits refuses what the API may not have the servers do: without AllowAPI, anything but to write hashed records into the folders that
-// are for it.
+// permits checks a device that the API enables. Without AllowAPI, it may only write hashed records, to the server's output
+// or into Folders. "discard" stays refused: it accepts every record, so requests would pass while the real log fails.
 func (o *Options) permits(s Spec) error {
 	if o.AllowAPI {
 		return nil
@@ -129,8 +129,10 @@ func (o *Options) permits(s Spec) error {
 	case s.Type != "file" || len(o.Folders) == 0 || raw || err != nil && s.Options["log_raw"] != "":
 		return invalidf("cannot enable audit device via API: by default, the API allows only file devices and refuses log_raw. The server setting unsafe_allow_api_audit_creation = true lifts these limits. Declare this device in the configuration: audit %q %q { … }",
 			s.Type, strings.TrimSuffix(s.Path, "/"))
+	case path == "stdout", path == "/dev/stdout", path == "/dev/stderr":
+		return nil
 	case o.folderOf(path) == "":
-		return invalidf("cannot enable audit device via API: file_path must be in %s, as set by audit_directories in the server's configuration; choose a file there, or change that setting", strings.Join(o.Folders, " or "))
+		return invalidf("cannot enable audit device via API: file_path must be stdout or a file in %s, as set by audit_directories in the server's configuration; choose a file there, or change that setting", strings.Join(o.Folders, " or "))
 	}
 	return nil
 }

@@ -461,7 +461,7 @@ func TestLessonAuditDevicesAreDeclaredInTheConfiguration(t *testing.T) {
 		t.Errorf("enabling is not allowed: %v", err)
 	}
 	elsewhere, _ := journal(t, Options{Folders: []string{filepath.Join(dir, "logs")}})
-	if err := elsewhere.Enable(t.Context(), tx, file("b", "logs/../2")); err == nil || !strings.Contains(err.Error(), "file_path must be in "+filepath.Join(dir, "logs")) {
+	if err := elsewhere.Enable(t.Context(), tx, file("b", "logs/../2")); err == nil || !strings.Contains(err.Error(), "a file in "+filepath.Join(dir, "logs")) {
 		t.Errorf("enabling outside the folders: %v", err)
 	}
 	if err := j.Disable(t.Context(), tx, "a"); err == nil || !strings.Contains(err.Error(), "declared in the server's configuration") {
