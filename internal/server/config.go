@@ -3,6 +3,7 @@
 package server
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math"
@@ -107,6 +108,7 @@ type Listener struct {
 	HTTP           HTTPTimeouts
 	XForwardedFor  XForwardedFor
 	Proxy          ProxyProtocol
+	Headers        httpapi.CustomHeaders
 
 	MaxRequestSize     int64 // bytes; math.MaxInt64 for no limit
 	MaxRequestDuration time.Duration
@@ -134,6 +136,7 @@ type ListenerTLS struct {
 	CertFile, KeyFile       string
 	MinVersion, MaxVersion  uint16 // MaxVersion 0: the newest
 	CipherSuites            []uint16
+	KeyExchanges            []tls.CurveID
 	ClientCAFile            string
 	RequireClientCert       bool // and verify it against ClientCAFile
 	DisableClientCertPrompt bool // do not ask for a client certificate at all

@@ -61,7 +61,6 @@ func TestConfigErrors(t *testing.T) {
 		{"guard", tcp("tls_disable = true\nchroot_namespace = \"a\""), "v.hcl:4:1: chroot_namespace: not supported in this release, so the listener cannot be restricted to a namespace"},
 		{"metrics only", tcp("tls_disable = true\ntelemetry { metrics_only = true }"), "metrics_only: not supported"},
 		{"no metrics", tcp("tls_disable = true\ntelemetry { disallow_metrics = true }"), "disallow_metrics: not supported"},
-		{"key exchanges", tcp(`tls_key_exchange_preferences = ["X25519MLKEM768"]`), "tls_key_exchange_preferences: not supported"},
 		{"nobody may unseal", tcp("tls_disable = true\ndisable_unseal_endpoints = true"), "v.hcl:2:1: every listener has disable_unseal_endpoints"},
 		{"nobody may unseal with shares", tcp("tls_disable = true\ndisable_unseal_endpoints = true") + "\nenable_multiseal = true", "every listener has disable_unseal_endpoints"},
 		{"network", tcp("x_forwarded_for_authorized_addrs = \"proxy\""), `"proxy" is neither an IP address nor a range`},

@@ -164,6 +164,7 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 		"max_json_object_entry_count":              settings.Count(&l.JSON.Entries, 0, math.MaxInt32),
 		"max_json_array_element_count":             settings.Count(&l.JSON.Elements, 0, math.MaxInt32),
 		"max_json_token":                           settings.Count(&l.JSON.Values, 0, math.MaxInt32),
+		"custom_response_headers":                  d.customHeaders(&l),
 		"require_request_header":                   settings.Boolean(&l.RequireRequestHeader),
 		"disable_unseal_endpoints":                 settings.Boolean(&l.DisableUnseal),
 		"disable_unauthed_rekey_endpoints":         l.requireToken(rekeyAccess, &l.UnauthenticatedRekey),
@@ -177,16 +178,33 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 	d.proxyProtocol(known, &l.Proxy)
 	// Protection that is asked for and not given is worse than a server that does not start.
 	known["chroot_namespace"] = settings.Refused("not supported in this release, so the listener cannot be restricted to a namespace: remove the setting")
-	known["tls_key_exchange_preferences"] = settings.Refused("not supported, so the listener would accept other key exchanges too: remove the setting")
-	d.Ignore(known, notYet, "custom_response_headers", "cors", "redact_addresses", "redact_cluster_name",
+
+	var keyExchanges settings.Field // decoded last, because it depends on the other TLS settings
+	known["tls_key_exchange_preferences"] = func(f settings.Field) error {
+		keyExchanges = f
+		return nil
+	}
+
+	d.Ignore(known, notYet, "cors", "redact_addresses", "redact_cluster_name",
 		"redact_version", "disable_replication_status_endpoints", "disable_request_limiter", "agent_api")
 	d.Ignore(known, nothing, "tls_prefer_server_cipher_suites")
 	if kind == "unix" {
 		d.unixSettings(known, &l)
 	}
-	err := d.Decode(body, known)
+	if err := d.Decode(body, known); err != nil {
+		return err
+	}
+
+	if !l.TLS.Disable {
+		allowed, err := d.KeyExchanges(keyExchanges, l.TLS.MaxVersion)
+		if err != nil {
+			return err
+		}
+		l.TLS.KeyExchanges = allowed
+	}
+
 	c.Listeners = append(c.Listeners, l)
-	return err
+	return nil
 }
 
 // newListener is a listener with the documented defaults.

@@ -110,12 +110,13 @@ func ServerTLS(t ListenerTLS) (*tls.Config, error) {
 		return nil, fmt.Errorf("tls_cert_file %s with tls_key_file %s: %w", t.CertFile, t.KeyFile, err)
 	}
 	config := &tls.Config{
-		Certificates: []tls.Certificate{pair},
-		MinVersion:   t.MinVersion,
-		MaxVersion:   t.MaxVersion,
-		CipherSuites: t.CipherSuites,
-		NextProtos:   []string{"h2", "http/1.1"},
-		ClientAuth:   tls.RequestClientCert, // as Vault: asked for, so that certificate logins can use it, and not required
+		Certificates:     []tls.Certificate{pair},
+		MinVersion:       t.MinVersion,
+		MaxVersion:       t.MaxVersion,
+		CipherSuites:     t.CipherSuites,
+		CurvePreferences: t.KeyExchanges,
+		NextProtos:       []string{"h2", "http/1.1"},
+		ClientAuth:       tls.RequestClientCert, // as Vault: asked for, so that certificate logins can use it, and not required
 	}
 	if t.ClientCAFile != "" {
 		pem, err := usertext.ReadPEM(t.ClientCAFile)

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
@@ -10,8 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 )
 
-// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, log level, heartbeat, accepted warnings and,
-// with enable_multiseal, the seals. It logs the other changes, which need a restart. An invalid configuration changes nothing.
+// reconfigure reloads the configuration on SIGHUP. It applies the audit devices, log level, heartbeat, accepted warnings,
+// response headers and, with enable_multiseal, the seals. It logs the other changes, which need a restart.
+// An invalid configuration changes nothing.
 func (s *running) reconfigure() {
 	next, warnings, err := s.opts.Config()
 	if err != nil {
@@ -33,6 +35,7 @@ func (s *running) reconfigure() {
 		s.logger.Info("changed the log level", "level", next.Log.Level)
 	}
 	s.reloadSeals(next.Seals)
+	s.reloadHeaders(next.Listeners)
 	if other := s.config.differs(next); len(other) > 0 {
 		s.logger.Warn("the configuration has changes that take effect when this server is restarted", "settings", other)
 	}
@@ -75,12 +78,20 @@ func sameSeals(a, b []SealStanza) bool {
 	})
 }
 
+// sameListener compares all settings, including those that Sanitized omits.
+func sameListener(a, b Listener) bool {
+	a.at = b.at
+	a.explicit = b.explicit
+	return reflect.DeepEqual(a, b)
+}
+
 // differs returns the settings in which c and next differ, except for audit devices and the log level.
 func (c *Config) differs(next *Config) []string {
 	old, now := c.Sanitized(), next.Sanitized()
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
 	old["trial"], now["trial"] = c.isTrial(), next.isTrial()
 	old["seals"], now["seals"] = true, sameSeals(c.Seals, next.Seals)
+	old["listeners"], now["listeners"] = true, slices.EqualFunc(c.Listeners, next.Listeners, sameListener)
 	maps.DeleteFunc(old, func(name string, value any) bool {
 		return name == "audit" || name == "suggested_audit_file" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys
 	})

@@ -175,8 +175,9 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 		s.audit.Close()
 		return nil, err
 	}
-	for _, l := range config.Listeners {
-		if err := s.listen(l, api(l)); err != nil {
+	for i, l := range config.Listeners {
+		handler := s.withCustomHeaders(i, l.XForwardedFor.Handler(api(l)))
+		if err := s.listen(l, handler); err != nil {
 			s.close()
 			return nil, err
 		}
@@ -210,7 +211,7 @@ func (s *running) listen(l Listener, h http.Handler) error {
 	if certs != nil {
 		s.certs = append(s.certs, certs)
 	}
-	srv := &http.Server{Handler: l.XForwardedFor.Handler(h), IdleTimeout: l.HTTP.Idle, ReadHeaderTimeout: l.HTTP.ReadHeader, ReadTimeout: l.HTTP.Read, WriteTimeout: l.HTTP.Write,
+	srv := &http.Server{Handler: h, IdleTimeout: l.HTTP.Idle, ReadHeaderTimeout: l.HTTP.ReadHeader, ReadTimeout: l.HTTP.Read, WriteTimeout: l.HTTP.Write,
 		MaxHeaderBytes: 64 << 10, ErrorLog: httplog.New(s.logger.Named("http"))}
 	s.servers = append(s.servers, srv)
 	s.done.Go(func() {

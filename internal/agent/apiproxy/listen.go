@@ -37,7 +37,14 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	if _, err := pair.get(nil); err != nil {
 		return nil, err
 	}
-	c := &tls.Config{MinVersion: l.MinVersion, MaxVersion: l.MaxVersion, CipherSuites: l.CipherSuites, GetCertificate: pair.get, NextProtos: []string{"http/1.1"}}
+	c := &tls.Config{
+		MinVersion:       l.MinVersion,
+		MaxVersion:       l.MaxVersion,
+		CipherSuites:     l.CipherSuites,
+		CurvePreferences: l.KeyExchanges,
+		GetCertificate:   pair.get,
+		NextProtos:       []string{"http/1.1"},
+	}
 	if l.RequireClientCert {
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/tls"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -232,11 +233,16 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-func TestKeyExchangePreferencesAreRefused(t *testing.T) {
-	_, _, err := load(t, `api_proxy {}
-listener "tcp" { tls_disable = true tls_key_exchange_preferences = ["X25519MLKEM768"] }`, nil)
-	if err == nil || !strings.Contains(err.Error(), "tls_key_exchange_preferences") {
-		t.Errorf("got %v", err)
+func TestKeyExchangePreferences(t *testing.T) {
+	c, _, err := load(t, `api_proxy {}
+listener "tcp" { address = "127.0.0.1:8100" tls_disable = true tls_key_exchange_preferences = ["unknown"] }
+listener "tcp" { address = "127.0.0.1:8101" tls_cert_file = "c" tls_key_file = "k" tls_key_exchange_preferences = ["X25519MLKEM768"] }`, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if got := c.Listeners[1].KeyExchanges; !reflect.DeepEqual(got, []tls.CurveID{tls.X25519MLKEM768}) {
+		t.Errorf("got %v", got)
 	}
 }
 

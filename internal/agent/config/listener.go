@@ -19,6 +19,7 @@ type Listener struct {
 	CertFile, KeyFile      string // both are empty if TLS is disabled
 	MinVersion, MaxVersion uint16
 	CipherSuites           []uint16
+	KeyExchanges           []tls.CurveID
 	ClientCAFile           string // if empty, the system's CAs are used
 	RequireClientCert      bool
 	Socket                 socket.Access // permissions of a unix listener
@@ -49,7 +50,13 @@ func (d *decoder) decodeListener(f settings.Field) error {
 	}
 	setters["tls_max_version"], setters["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
 	setters["tls_client_ca_file"], setters["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
-	setters["tls_key_exchange_preferences"] = settings.Refused("not supported, so the listener would accept other key exchanges too: remove the setting")
+
+	var keyExchanges settings.Field // decoded last, because it depends on the other TLS settings
+	setters["tls_key_exchange_preferences"] = func(f settings.Field) error {
+		keyExchanges = f
+		return nil
+	}
+
 	maps.Copy(setters, l.Socket.Settings(&d.Decoder))
 	if err := d.Decode(body, setters); err != nil {
 		return err
@@ -73,6 +80,12 @@ func (d *decoder) decodeListener(f settings.Field) error {
 		l.CertFile, l.KeyFile = "", ""
 	} else if l.CertFile == "" || l.KeyFile == "" {
 		return f.Errorf("tls_cert_file and tls_key_file are required; for plain HTTP, which is safe only on localhost, set tls_disable = true")
+	}
+	if !tlsDisabled {
+		l.KeyExchanges, err = d.KeyExchanges(keyExchanges, l.MaxVersion)
+		if err != nil {
+			return err
+		}
 	}
 	if kind == "tcp" {
 		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {

@@ -24,7 +24,7 @@ func (b *browsers) pages(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "/ui/", http.StatusTemporaryRedirect)
 			return
 		case strings.HasPrefix(r.URL.Path, "/ui/"):
-			b.ui.ServeHTTP(b.custom(w, r), r)
+			CustomHeaders{"default": b.settings(r).UI}.Serve(b.ui, w, r)
 			return
 		}
 	}
@@ -94,38 +94,3 @@ func (b *browsers) cors(w http.ResponseWriter, r *http.Request) (answered bool) 
 	w.WriteHeader(http.StatusNoContent)
 	return true
 }
-
-// custom is w with the operator's headers for the UI's pages in the place of the
-// server's own.
-func (b *browsers) custom(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
-	if set := b.settings(r).UI; len(set) > 0 {
-		return &customized{ResponseWriter: w, headers: set}
-	}
-	return w
-}
-
-type customized struct {
-	http.ResponseWriter
-	headers map[string][]string
-	wrote   bool
-}
-
-func (c *customized) WriteHeader(code int) {
-	if !c.wrote {
-		c.wrote = true
-		for name, values := range c.headers {
-			c.Header()[name] = values
-		}
-	}
-	c.ResponseWriter.WriteHeader(code)
-}
-
-func (c *customized) Write(b []byte) (int, error) {
-	if !c.wrote {
-		c.WriteHeader(http.StatusOK)
-	}
-	return c.ResponseWriter.Write(b)
-}
-
-// Unwrap is for http.ResponseController.
-func (c *customized) Unwrap() http.ResponseWriter { return c.ResponseWriter }
