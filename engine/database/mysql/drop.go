@@ -13,7 +13,7 @@ import (
 // If the connection may neither lock nor list accounts, Drop trusts a procedure in the statements to drop them.
 func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
 	err = s.withSession(ctx, dbms.Values{Name: name}, func(c *session) error {
-		r := newRevocation(c, s.accounts, statements)
+		r := newRevocation(c, *s.accounts, statements)
 		defer func() { found = r.found || c.dropped }()
 		// The user being dropped could hold the lock itself, so remove its accounts before waiting for the lock.
 		lockErr := c.lock(ctx, 0)

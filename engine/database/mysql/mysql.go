@@ -18,7 +18,7 @@ import (
 // Server is a pool of connections. Safe for concurrent use.
 type Server struct {
 	db       *sql.DB
-	accounts Accounts
+	accounts *Accounts // a pointer keeps Server comparable
 }
 
 // Open validates the settings and returns their pool. It does not connect.
@@ -32,11 +32,11 @@ func Open(s dbms.Settings) (*Server, error) {
 	db.SetMaxIdleConns(s.MaxIdle)
 	db.SetConnMaxLifetime(s.MaxLifetime)
 	db.SetConnMaxIdleTime(waitTimeout / 2)
-	return &Server{db, Accounts{Inferred: true}}, nil
+	return &Server{db, &Accounts{Inferred: true}}, nil
 }
 
 // WithAccounts returns a Server that shares the pool of s, and whose Create and Drop apply to a user with these accounts.
-func (s *Server) WithAccounts(a Accounts) *Server { return &Server{s.db, a} }
+func (s *Server) WithAccounts(a Accounts) *Server { return &Server{s.db, &a} }
 
 // Close closes idle connections now, and the others when they are released.
 func (s *Server) Close() { s.db.Close() }
