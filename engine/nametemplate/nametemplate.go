@@ -100,7 +100,7 @@ func functions() template.FuncMap {
 		},
 		"timestamp": func(layout string) string { return time.Now().UTC().Format(layout) },
 		"uuid":      uuid.NewString,
-	}, nil)
+	})
 }
 
 func randomBytes(n int) []byte {

@@ -19,29 +19,28 @@ const (
 // Funcs wraps functions, and the text/template built-ins that create strings, so that each fails if its arguments or result are too
 // large. That bounds any function whose result is at most a constant multiple of its arguments. Other functions must also check before
 // they allocate, as Replace does.
-//
-// If charge is not nil, it receives each result, and can replace it or fail the call.
-func (l Limit) Funcs(functions template.FuncMap, charge func(result any) (any, error)) template.FuncMap {
+func (l Limit) Funcs(functions template.FuncMap) template.FuncMap {
 	all := template.FuncMap{
 		"print": fmt.Sprint, "println": fmt.Sprintln, "printf": l.Printf,
 		"html": template.HTMLEscaper, "js": template.JSEscaper, "urlquery": template.URLQueryEscaper,
 	}
 	maps.Copy(all, functions)
 	for name, function := range all {
-		all[name] = Wrap(function, l.checkArguments, func(result any) (any, error) {
-			if s, ok := result.(string); ok && len(s) > int(l) {
-				return nil, l.exceeded()
-			}
-			if charge == nil {
-				return result, nil
-			}
-			return charge(result)
+		all[name] = Wrap(function, l.CheckArguments, func(_ []reflect.Value, result any) (any, error) {
+			return result, l.CheckResult(result)
 		})
 	}
 	return all
 }
 
-func (l Limit) checkArguments(arguments []reflect.Value) error {
+// CheckResult fails if a function's result is a string that exceeds the limit.
+func (l Limit) CheckResult(result any) error {
+	s, _ := result.(string)
+	return l.Check(len(s))
+}
+
+// CheckArguments fails if the arguments of one call are too large in total.
+func (l Limit) CheckArguments(arguments []reflect.Value) error {
 	var total Size
 	for _, argument := range arguments {
 		total.add(argument, 0)
@@ -54,7 +53,7 @@ func (l Limit) checkArguments(arguments []reflect.Value) error {
 
 // Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil, or may replace
 // the result.
-func Wrap(function any, before func(arguments []reflect.Value) error, after func(result any) (any, error)) any {
+func Wrap(function any, before func(arguments []reflect.Value) error, after func(arguments []reflect.Value, result any) (any, error)) any {
 	value, errorType := reflect.ValueOf(function), reflect.TypeFor[error]()
 	signature, call := value.Type(), value.Call
 	if signature.IsVariadic() {
@@ -77,7 +76,7 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 			results = append(results, reflect.Zero(errorType))
 		}
 		if after != nil && results[1].IsNil() {
-			result, err := after(results[0].Interface())
+			result, err := after(arguments, results[0].Interface())
 			if err != nil {
 				return fail(err)
 			}

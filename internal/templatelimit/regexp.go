@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"regexp/syntax"
 	"strings"
-	"time"
 	"unicode/utf8"
 )
 
@@ -85,42 +84,43 @@ func instructions(tree *syntax.Regexp) int {
 	return n
 }
 
-// CheckSearch fails unless searching s for the first match, or for all matches, finishes before the deadline. Package regexp cannot
+// CheckSearch fails unless searching s for the first match, or for all matches, finishes before checkTime fails. Package regexp cannot
 // interrupt a string search, and finding all matches can take quadratic time. A search that might be slow is therefore first tried on a
-// reader that returns EOF at the deadline.
-func CheckSearch(re *regexp.Regexp, s string, all bool, deadline time.Time) error {
+// reader that then returns EOF.
+func CheckSearch(re *regexp.Regexp, s string, all bool, checkTime func() error) error {
 	tree, err := syntax.Parse(re.String(), syntax.Perl)
 	if err != nil {
 		return err
 	}
 	steps := float64(instructions(tree)) * float64(len(s))
-	if all {
-		steps *= float64(len(s))
+	// Each match starts with the prefix, and its search may read the rest of s. The search for a literal stops at its match.
+	if prefix, isLiteral := re.LiteralPrefix(); all && !isLiteral {
+		steps *= float64(strings.Count(s, prefix) + 1)
 	}
 	if steps > quickSteps {
-		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s), deadline: deadline})
+		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s), checkTime: checkTime})
 		if all && match != nil {
-			if err := searchRest(tree, s, match[1], deadline); err != nil {
+			if err := searchRest(tree, s, match[1], checkTime); err != nil {
 				return err
 			}
 		}
 	}
-	if time.Now().After(deadline) {
+	if checkTime() != nil {
 		return errSlowSearch
 	}
 	return nil
 }
 
 // searchRest finds the matches after position. Each search starts one rune early, so that ^ and \b see their context.
-func searchRest(tree *syntax.Regexp, s string, position int, deadline time.Time) error {
+func searchRest(tree *syntax.Regexp, s string, position int, checkTime func() error) error {
 	re, err := regexp.Compile(`(?s:.)(?:` + tree.String() + `)`)
 	if err != nil {
 		return err
 	}
-	for time.Now().Before(deadline) {
+	for checkTime() == nil {
 		_, width := utf8.DecodeLastRuneInString(s[:position])
 		start := position - width
-		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s[start:]), deadline: deadline})
+		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s[start:]), checkTime: checkTime})
 		if match == nil || position == len(s) {
 			break
 		}
@@ -132,27 +132,29 @@ func searchRest(tree *syntax.Regexp, s string, position int, deadline time.Time)
 
 type deadlineReader struct {
 	*strings.Reader
-	deadline time.Time
+	checkTime func() error
 }
 
 func (r *deadlineReader) ReadRune() (rune, int, error) {
-	if r.Len()%32 < utf8.UTFMax && time.Now().After(r.deadline) {
+	if r.Len()%32 < utf8.UTFMax && r.checkTime() != nil {
 		return 0, 0, io.EOF
 	}
 	return r.Reader.ReadRune()
 }
 
 // ReplaceRegexp is re.ReplaceAllString, with a limit on the length and the time.
-func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, deadline time.Time) (string, error) {
-	if err := CheckSearch(re, s, true, deadline); err != nil {
+func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, checkTime func() error) (string, error) {
+	if err := CheckSearch(re, s, true, checkTime); err != nil {
 		return "", err
 	}
 	// Each match may become the replacement, with the whole match for each reference to a group.
 	length, references := 0, strings.Count(replacement, "$")
-	re.ReplaceAllStringFunc(s, func(match string) string {
-		length += len(replacement) + references*len(match)
-		return ""
-	})
+	if worst := (len(s)+1)*len(replacement) + references*len(s); worst > argumentFactor*int(l) {
+		re.ReplaceAllStringFunc(s, func(match string) string {
+			length += len(replacement) + references*len(match)
+			return ""
+		})
+	}
 	if length > argumentFactor*int(l) {
 		return "", l.exceeded()
 	}

@@ -40,10 +40,18 @@ func (s *Size) add(v reflect.Value, depth int) {
 			s.Bytes += v.Len()
 			return
 		}
+		if list, ok := valueAs[[]string](v); ok {
+			s.addStrings(list, depth+1)
+			return
+		}
 		for i := 0; i < v.Len() && s.Nodes <= maxNodes; i++ {
 			s.add(v.Index(i), depth+1)
 		}
 	case reflect.Map:
+		if m, ok := valueAs[map[string]any](v); ok {
+			s.addEntries(m, depth+1)
+			return
+		}
 		for entry := v.MapRange(); entry.Next() && s.Nodes <= maxNodes; {
 			s.add(entry.Key(), depth+1)
 			s.add(entry.Value(), depth+1)
@@ -52,5 +60,31 @@ func (s *Size) add(v reflect.Value, depth int) {
 		for i := range v.NumField() {
 			s.add(v.Field(i), depth+1)
 		}
+	}
+}
+
+// valueAs lets add walk the common collections without reflection, which would cost more than most template functions.
+func valueAs[T any](v reflect.Value) (value T, ok bool) {
+	if !v.CanInterface() {
+		return value, false
+	}
+	return reflect.TypeAssert[T](v)
+}
+
+func (s *Size) addStrings(list []string, depth int) {
+	for i := 0; i < len(list) && s.Nodes <= maxNodes; i++ {
+		s.Nodes += 1 + depth
+		s.Bytes += len(list[i])
+	}
+}
+
+func (s *Size) addEntries(m map[string]any, depth int) {
+	for key, value := range m {
+		if s.Nodes > maxNodes {
+			return
+		}
+		s.Nodes += 1 + depth
+		s.Bytes += len(key)
+		s.add(reflect.ValueOf(value), depth)
 	}
 }

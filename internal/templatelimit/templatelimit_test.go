@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/templatelimit"
 )
@@ -71,9 +70,19 @@ func TestReplaceRegexp(t *testing.T) {
 	text := strings.Repeat("aä b\n", 500) // long enough to be tried on a reader first
 	for _, pattern := range []string{`\s+`, `^a`, `(?m)^a`, `\b`, `x*`, `$`, `(ä)`, `\Qb`, `nothing`} {
 		re := regexp.MustCompile(pattern)
-		if got, err := limit.ReplaceRegexp(re, text, "<$1>", time.Now().Add(time.Hour)); err != nil || got != re.ReplaceAllString(text, "<$1>") {
+		if got, err := limit.ReplaceRegexp(re, text, "<$1>", func() error { return nil }); err != nil || got != re.ReplaceAllString(text, "<$1>") {
 			t.Errorf("%s: %v", pattern, err)
 		}
+	}
+}
+
+func failAfter(checks int) func() error {
+	return func() error {
+		checks--
+		if checks < 0 {
+			return errors.New("no time is left")
+		}
+		return nil
 	}
 }
 
@@ -81,7 +90,7 @@ func TestReplaceRegexp(t *testing.T) {
 func TestSlowSearchesEnd(t *testing.T) {
 	text := strings.Repeat("a", 4<<20)
 	for pattern, all := range map[string]bool{`a*b|a`: true, `^a|\Ba*b|a`: true, strings.Repeat(`(a?)`, 50) + strings.Repeat(`[ab]{1000}`, 4) + "c": false} {
-		if err := templatelimit.CheckSearch(regexp.MustCompile(pattern), text, all, time.Now().Add(50*time.Millisecond)); err == nil {
+		if err := templatelimit.CheckSearch(regexp.MustCompile(pattern), text, all, failAfter(100)); err == nil {
 			t.Errorf("%.40s is accepted", pattern)
 		}
 	}

@@ -8,10 +8,15 @@ import (
 )
 
 const (
-	maxTurns = 10_000          // iterations of all loops
-	maxTime  = 2 * time.Second // per Render; checked before each action, function call and iteration
-	maxMade  = 8 << 20         // bytes of all lists and maps that the templates copy
-	maxCalls = 2000            // calls of other templates
+	// maxTime is the CPU time of one Render. It is checked before each action, function call and iteration.
+	// Releases allowed 2 seconds of wall time. The rest pays for the memory checks that the first ones lacked.
+	maxTime = 4 * time.Second
+	// maxQuickTime is the CPU time after which a Render waits for its namespace's turn. A tenant's slow templates then share one core.
+	maxQuickTime = 250 * time.Millisecond
+
+	maxTurns = 10_000  // iterations of all loops
+	maxMade  = 8 << 20 // bytes of all lists and maps that the templates copy
+	maxCalls = 2000    // calls of other templates
 	// maxNesting bounds the stack. It counts the blocks around an action, in its template and in the callers.
 	maxNesting = 12_000
 	// rangeNesting is a loop's weight in maxNesting. After an error, nested loops take quadratic time to unwind.
@@ -25,40 +30,55 @@ const (
 
 var errTooDeep = errors.New("blocks and calls of templates are nested too deeply")
 
+var errTooSlow = fmt.Errorf("rendering takes longer than %s of CPU time: simplify the templates, or split them across resources", maxTime)
+
+type stopwatch interface {
+	Exceeds(limit time.Duration) bool
+}
+
 // budget tracks the resource limits of one Render.
 type budget struct {
-	deadline time.Time
-	turns    int
-	calls    int
-	nesting  int
-	written  int
-	made     int
-	memory   memoryAccount
+	cpu     stopwatch
+	turns   int
+	calls   int
+	nesting int
+	written int
+	made    int
+	memory  memoryAccount
 
 	slot      chan struct{} // largeRender
 	holdsSlot bool
+	holdsTurn bool // in namespaceTurns
 	namespace string
 }
 
-func (b *budget) checkDeadline() (string, error) {
-	if time.Now().After(b.deadline) {
-		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
+// chargeTime fails if no CPU time is left. It may wait for the namespace's turn.
+func (b *budget) chargeTime() error {
+	if !b.holdsTurn && !b.cpu.Exceeds(maxQuickTime) {
+		return nil
 	}
-	return "", nil
+	if b.cpu.Exceeds(maxTime) {
+		return errTooSlow
+	}
+
+	b.acquireTurn()
+	return nil
 }
+
+func (b *budget) chargeStep() (string, error) { return "", b.chargeTime() }
 
 func (b *budget) chargeIteration() (string, error) {
 	if b.turns++; b.turns > maxTurns {
 		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
 	}
-	return b.checkDeadline()
+	return b.chargeStep()
 }
 
 func (b *budget) chargeCall() (string, error) {
 	if b.calls++; b.calls > maxCalls {
 		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
 	}
-	return b.checkDeadline()
+	return b.chargeStep()
 }
 
 func (b *budget) chargeNesting(levels int) (string, error) {

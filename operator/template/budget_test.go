@@ -16,16 +16,16 @@ func TestTheDeadlineHoldsEverywhere(t *testing.T) {
 		`{{ spend | upper }}`, `{{ cat (spend) (list .A) }}`, `{{ print (spend) (b64enc .A) }}`,
 	} {
 		for _, enough := range []bool{true, false} {
-			budget := &budget{deadline: time.Now().Add(time.Hour)}
+			budget := untimed()
 			base := texttemplate.New("").Funcs(functions(budget, &hasher{})).Funcs(texttemplate.FuncMap{"spend": func() string {
 				if !enough {
-					budget.deadline = time.Now().Add(-time.Second)
+					budget.cpu = usedCPU(maxTime + time.Second)
 				}
 				return ""
 			}})
 			texttemplate.Must(base.Parse(`{{ define "plain" }}y{{ end }}{{ define "spends" }}{{ spend }}{{ .A }}{{ end }}`))
 			_, err := render(base, "key", text, map[string]any{"A": "a", "L": []any{}}, budget)
-			late := err != nil && strings.Contains(err.Error(), "takes longer than 2s")
+			late := err != nil && strings.Contains(err.Error(), "takes longer than 4s")
 			if late == enough || enough && err != nil {
 				t.Errorf("%s with time enough (%v): %v", text, enough, err)
 			}

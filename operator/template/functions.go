@@ -42,6 +42,8 @@ func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 		"join":       join,
 		"indent":     func(spaces int, v any) (string, error) { return indent(spaces, textOf(v)) },
 		"nindent":    func(spaces int, v any) (string, error) { return nindent(spaces, textOf(v)) },
+		"print":      fmt.Sprint,
+		"println":    fmt.Sprintln,
 		"printf":     printf,
 		"html":       func(v any) string { return html.EscapeString(textOf(v)) },
 		"js":         func(v any) string { return texttemplate.JSEscapeString(textOf(v)) },
@@ -51,12 +53,36 @@ func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 	maps.Copy(all, texts(budget))
 	maps.Copy(all, keystores(budget))
 	maps.Copy(all, hasher.functions())
-	all = limit.Funcs(all, budget.chargeResult)
-	maps.Copy(all, accessors(budget))
-	for name, function := range all { // one action may call thousands of functions
-		all[name] = templatelimit.Wrap(function, func([]reflect.Value) error { _, err := budget.checkDeadline(); return err }, nil)
+	for name, function := range all {
+		all[name] = budget.measured(name, function)
+	}
+
+	chargeTime := func([]reflect.Value) error { return budget.chargeTime() }
+	for name, function := range accessors(budget) {
+		all[name] = templatelimit.Wrap(function, chargeTime, nil)
 	}
 	return all
+}
+
+// measured wraps a function to check its arguments and charge for its result. It checks the time too, because one action may call
+// thousands of functions.
+func (b *budget) measured(name string, function any) any {
+	before := func(arguments []reflect.Value) error {
+		if err := b.chargeTime(); err != nil {
+			return err
+		}
+		return limit.CheckArguments(arguments)
+	}
+
+	after := func(arguments []reflect.Value, result any) (any, error) {
+		if err := limit.CheckResult(result); err != nil {
+			return nil, err
+		}
+
+		result = b.memory.add(name, arguments, result)
+		return result, b.checkMemory()
+	}
+	return templatelimit.Wrap(function, before, after)
 }
 
 // textOf is how a value stands in a Secret: text as it is, anything else as JSON.
@@ -135,7 +161,7 @@ func join(separator string, v any) (string, error) {
 	if err := limit.Check(size); err != nil {
 		return "", err
 	}
-	return strings.Join(texts, separator), nil
+	return joinCopy(texts, separator), nil
 }
 
 func fallback(instead, v any) any {

@@ -9,15 +9,23 @@ import (
 	texttemplate "text/template"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/templatelimit"
 	"github.com/strongroom/strongroom/internal/templatelimit/templatelimittest"
 )
 
-// untimed returns a budget whose deadline does not depend on the machine's load.
-func untimed() *budget { return &budget{deadline: time.Now().Add(time.Hour)} }
+// usedCPU is a stopwatch that stands still.
+type usedCPU time.Duration
+
+func (u usedCPU) Exceeds(limit time.Duration) bool { return time.Duration(u) > limit }
+
+// untimed returns a budget that does not depend on the machine's speed.
+func untimed() *budget { return &budget{cpu: usedCPU(0)} }
 
 func TestExhaustiveFunctionsAreBounded(t *testing.T) {
 	templatelimittest.Walk(t, limit, func() texttemplate.FuncMap {
-		return functions(&budget{deadline: time.Now().Add(maxTime)}, &hasher{})
+		cpu := templatelimit.StartStopwatch()
+		t.Cleanup(func() { cpu.Stop() })
+		return functions(&budget{cpu: cpu, holdsTurn: true}, &hasher{})
 	})
 }
 
@@ -33,6 +41,9 @@ func TestMemoryIsBounded(t *testing.T) {
 		{big + strings.Repeat(`{{ $b := upper $a }}`, 500), "exceed 64 MiB"},
 		{big + strings.Repeat(`{{ $b := slice (upper $a) 0 1 }}`, 500), "exceed 64 MiB"},
 		{big + strings.Repeat(`{{ $b := last (split "," (print $a ",y")) }}`, 500), "exceed 64 MiB"},
+		{big + `{{ $l := list $a }}` + strings.Repeat(`{{ $b := split "," $l }}`, 500), "exceed 64 MiB"},
+		{big + strings.Repeat(`{{ $b := cat $a }}`, 500), "exceed 64 MiB"},
+		{big + strings.Repeat(`{{ $b := trim (print $a " ") }}`, 500), "exceed 64 MiB"},
 		{`{{ $a := repeat 1000000 "x" }}{{ template "key" }}`, "exceed 64 MiB"},
 		{`{{ print (repeat 9000 "[") (repeat 9000 "]") | fromJson | toPrettyJson }}`, "nested too deeply"},
 		{nested("{{if 1}}", 100, `{{ template "key" }}`), "nested too deeply"},
@@ -112,7 +123,7 @@ func TestRedactionDoesNotGrow(t *testing.T) {
 }
 
 func TestOnlyLargeRendersTakeTheSlot(t *testing.T) {
-	const large = `{{ $a := repeat 1000000 "x" }}{{ $b := toString $a }}{{ $c := toString $a }}`
+	const large = `{{ $a := repeat 1000000 "x" }}{{ $b := print $a }}{{ $c := print $a }}`
 	for text, want := range map[string]int{"": 0, large: 1} {
 		taken := -1
 		set := Set{Keys: map[string]string{"key": text + `{{ bcrypt "x" }}{{ first 1 }}`}, SaltKey: func() []byte {
@@ -130,7 +141,9 @@ func TestWaitingForTheSlotTakesNoBudget(t *testing.T) {
 		start, slot := time.Now(), make(chan struct{}, 1)
 		slot <- struct{}{}
 		time.AfterFunc(time.Minute, func() { <-slot })
-		budget := &budget{deadline: start.Add(maxTime), slot: slot}
+		cpu := templatelimit.StartStopwatch()
+		defer cpu.Stop()
+		budget := &budget{cpu: cpu, slot: slot}
 		defer budget.release()
 		_, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", `{{ range 4 }}{{ $_ := repeat 1000000 "x" }}{{ end }}`, nil, budget)
 		if err != nil || time.Since(start) != time.Minute {
@@ -143,9 +156,9 @@ func TestNamespacesTakeTurnsAtTheSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slot := make(chan struct{}, 1)
 		renderLarge := func(namespace string) {
-			b := &budget{slot: slot, namespace: namespace, memory: memoryAccount{used: maxShared}}
+			b := &budget{slot: slot, namespace: namespace, memory: memoryAccount{used: maxShared + 1}}
 			defer b.release()
-			_, _ = b.chargeResult("x")
+			_ = b.checkMemory()
 			time.Sleep(maxTime)
 		}
 

@@ -55,14 +55,14 @@ func TestUnsafePasswordsAreRefused(t *testing.T) {
 
 // The deadline passes during the first hash, so no second one may start.
 func TestHashingStopsAtTheDeadline(t *testing.T) {
-	budget, h, hashes := &budget{deadline: time.Now().Add(time.Hour)}, newTestHasher(""), 0
+	budget, h, hashes := untimed(), newTestHasher(""), 0
 	h.saltKey = func() []byte {
 		hashes++
-		budget.deadline = time.Time{}
+		budget.cpu = usedCPU(maxTime + time.Second)
 		return nil
 	}
 	_, err := render(texttemplate.New("").Funcs(functions(budget, h)), "users", `{{ bcrypt "p" | bcrypt | htpasswd "anna" }}`, nil, budget)
-	if err == nil || !strings.Contains(err.Error(), "takes longer than 2s") || hashes != 1 {
+	if err == nil || !strings.Contains(err.Error(), "takes longer than 4s") || hashes != 1 {
 		t.Errorf("after %d hashes: %v", hashes, err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	texttemplate "text/template"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/templatelimit"
 )
@@ -45,7 +44,7 @@ type Set struct {
 	// SaltKey returns the secret key from which bcrypt and htpasswd derive their salts. It is called only if a template uses
 	// them. If it is nil, they fail.
 	SaltKey func() []byte
-	// Namespace is the Kubernetes namespace of the resource. Namespaces take turns at renders that need much memory.
+	// Namespace is the Kubernetes namespace of the resource. Namespaces take turns at renders that need much memory or CPU time.
 	Namespace string
 }
 
@@ -73,8 +72,11 @@ func Printable(secrets map[string]any) map[string]any {
 // Render executes the templates over input. Values of secrets, which input holds in some form, never stand in an error.
 // Errors and results are as the function Render's.
 func (s Set) Render(input, secrets map[string]any) (map[string][]byte, error) {
-	budget := &budget{deadline: time.Now().Add(maxTime), slot: largeRender, namespace: s.Namespace}
+	cpu := templatelimit.StartStopwatch()
+	defer cpu.Stop()
+	budget := &budget{cpu: cpu, slot: largeRender, namespace: s.Namespace}
 	defer budget.release()
+
 	hasher := &hasher{saltKey: s.SaltKey, calls: map[string]int{}}
 	rendered := make(map[string][]byte, len(s.Keys))
 	size := 0
@@ -135,7 +137,7 @@ func render(base *texttemplate.Template, key, text string, data map[string]any, 
 	}
 	budget.nesting = 0 // an earlier key may have failed inside a call
 	// These are added after parsing, so that a template cannot call them itself.
-	parsed.Funcs(texttemplate.FuncMap{tickName: budget.chargeIteration, callName: budget.chargeCall, stepName: budget.checkDeadline, nestName: budget.chargeNesting})
+	parsed.Funcs(texttemplate.FuncMap{tickName: budget.chargeIteration, callName: budget.chargeCall, stepName: budget.chargeStep, nestName: budget.chargeNesting})
 	out := &output{budget: budget, bytes: []byte{}}
 	if err := parsed.Execute(out, data); err != nil {
 		return nil, err

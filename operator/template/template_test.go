@@ -151,7 +151,7 @@ func TestCollectionsCannotGrowWithoutEnd(t *testing.T) {
 		`{{ $m := dict }}{{ $l := list $m $m $m $m $m $m $m $m $m $m }}{{ $_ := set $m "k" (repeat 1000000 "x") }}{{ $l = list $l $l $l $l $l $l $l $l $l $l $m $m $m $m $m $m $m $m $m $m }}{{ len (toJson $l) }}`,
 	} {
 		out, err := template.Render(map[string]string{"K": text}, nil)
-		if err == nil || !strings.Contains(err.Error(), "lists and maps") && !strings.Contains(err.Error(), "takes longer than") { // a busy machine ends it by time
+		if err == nil || !strings.Contains(err.Error(), "lists and maps") {
 			t.Errorf("%s: %d bytes, %v", text, len(out["K"]), err)
 		}
 	}

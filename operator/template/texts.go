@@ -33,7 +33,7 @@ func texts(budget *budget) texttemplate.FuncMap {
 		if err != nil {
 			return "", err
 		}
-		return limit.ReplaceRegexp(expression, textOf(v), replacement, budget.deadline)
+		return limit.ReplaceRegexp(expression, textOf(v), replacement, budget.chargeTime)
 	}
 	return texttemplate.FuncMap{
 		"b32enc": func(v any) string { return base32.StdEncoding.EncodeToString([]byte(textOf(v))) },
@@ -71,13 +71,13 @@ func compiled(pattern string) (*regexp.Regexp, error) {
 	return expression, err
 }
 
-// searchable compiles a pattern whose first match in text can be found before the deadline.
+// searchable compiles a pattern whose first match in text can be found within the budget.
 func searchable(pattern, text string, budget *budget) (*regexp.Regexp, error) {
 	expression, err := compiled(pattern)
 	if err != nil {
 		return nil, err
 	}
-	return expression, templatelimit.CheckSearch(expression, text, false, budget.deadline)
+	return expression, templatelimit.CheckSearch(expression, text, false, budget.chargeTime)
 }
 
 // trimAll is strings.Trim in linear time, even if cut is long.

@@ -16,21 +16,28 @@ const (
 	maxQuickKey                        = 253 // bytes; matching a longer key may need to be interrupted
 )
 
-// Budget limits the memory and time of all patterns of one resource, during one sync. The zero value is ready to use.
+// Budget limits the memory and CPU time of all patterns of one resource, during one sync. The zero value is ready to use.
 type Budget struct {
 	regexps templatelimit.RegexpBudget
 	spent   time.Duration
 }
 
-// run charges the duration of work to the budget. It fails if no time is left.
-func (b *Budget) run(work func(deadline time.Time) error) error {
-	if b.spent > maxPatternTime {
-		return condition.Problemf(v1beta1.ReasonInvalidSpec, "includes, excludes and rewrite take longer than %s: use fewer or simpler patterns", maxPatternTime)
+// run charges the CPU time of work to the budget. It fails if no time is left.
+func (b *Budget) run(work func(checkTime func() error) error) error {
+	watch := templatelimit.StartStopwatch()
+	defer func() { b.spent += watch.Stop() }()
+
+	checkTime := func() error {
+		if watch.Exceeds(maxPatternTime - b.spent) {
+			return condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"includes, excludes and rewrite take longer than %s of CPU time: use fewer or simpler patterns", maxPatternTime)
+		}
+		return nil
 	}
-	start := time.Now()
-	err := work(start.Add(maxPatternTime - b.spent))
-	b.spent += time.Since(start)
-	return err
+	if err := checkTime(); err != nil {
+		return err
+	}
+	return work(checkTime)
 }
 
 // KeyMapper selects and renames keys. The zero value keeps all keys as they are.
@@ -61,7 +68,7 @@ func (b *Budget) Compile(includes, excludes []string, rewrite []v1beta1.KeyRewri
 func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp, error) {
 	compiled := make([]*regexp.Regexp, len(patterns))
 	for i, pattern := range patterns {
-		err := b.run(func(time.Time) (err error) {
+		err := b.run(func(func() error) (err error) {
 			if compiled[i], err = b.regexps.Compile(pattern); err != nil {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec, "%.200q in %s is not a valid regular expression, or is too large: %.300v", pattern, field, err)
 			}
@@ -96,10 +103,10 @@ func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool
 	if len(patterns) == 0 {
 		return false, nil
 	}
-	err = m.budget.run(func(deadline time.Time) error {
+	err = m.budget.run(func(checkTime func() error) error {
 		for _, pattern := range patterns {
 			if len(key) > maxQuickKey {
-				if err := templatelimit.CheckSearch(pattern, key, false, deadline); err != nil {
+				if err := templatelimit.CheckSearch(pattern, key, false, checkTime); err != nil {
 					return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot match %.200q against the key %.253q: %v", pattern, key, err)
 				}
 			}
@@ -116,8 +123,8 @@ func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool
 func (m KeyMapper) Rename(key string, check func(name string) error) (string, error) {
 	name := key
 	for i, pattern := range m.rewrites {
-		err := m.budget.run(func(deadline time.Time) (err error) {
-			if name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], deadline); err != nil {
+		err := m.budget.run(func(checkTime func() error) (err error) {
+			if name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], checkTime); err != nil {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot apply rewrite.pattern %.200q to the key %.253q: %v", pattern, key, err)
 			}
 			return check(name)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestEveryListFilterFunctionIsBounded(t *testing.T) {
-	templatelimittest.Walk(t, maxFilterPath, func() template.FuncMap { return maxFilterPath.Funcs(listFilterFunctions(), nil) })
+	templatelimittest.Walk(t, maxFilterPath, func() template.FuncMap { return maxFilterPath.Funcs(listFilterFunctions()) })
 	repeated := `{{ $a := replace "" "xxxxxxxxxxxxxxxxxxxx" "xxxxxxxxxxxxxxxxxxxx" | replace "x" "xxxxxxxxxxxxxxxxxxxx" }}{{ $a }}{{ $a }}{{ .key }}`
 	if _, err := parseListFilter(repeated); err == nil || !strings.Contains(err.Error(), "16 KiB") {
 		t.Errorf("a filter that repeats a long variable: %v", err)

@@ -40,7 +40,7 @@ func parseListFilter(text string) (ListFilter, error) {
 		return ListFilter{}, errors.New("conditions, loops and nested templates are not supported")
 	}
 	f := ListFilter{text: text}
-	if f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions, nil)).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
+	if f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions)).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
 		return ListFilter{}, err
 	}
 	first, err := f.Path("folder/", "first")
