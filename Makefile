@@ -89,7 +89,7 @@ RACE_EXTRA := \
 	./operator ./cmd/... ./internal/cli ./engine/database/... ./auth/kubernetes ./auth/ldap ./auth/ldapconn \
 	$(addprefix ./engine/,pki transit ssh kv ldap totp) \
 	$(addprefix ./operator/,consumers fairqueue instant shard source syncer template vaultclient vaultpushsecret vaulttest) \
-	$(addprefix ./internal/,request/identityapi request/mfaapi server/diagnose storage/offsite storage/seal/tpm)
+	$(addprefix ./internal/,request/identityapi request/mfaapi server/diagnose storage/offsite storage/seal/tpm templatelimit)
 
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
 UNRACED := golang.org/x/crypto/blowfish $(addprefix crypto/internal/fips140/,bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem)
