@@ -17,12 +17,12 @@ type Report struct {
 	Counts map[string]int `json:"counts" help:"Number of imported objects of each kind. Objects inside mounts are not counted here."`
 	Lost   []Loss         `json:"lost" help:"What was not imported, listed by path. Dangerous losses come first."`
 	More   int            `json:"more_lost" help:"Number of entries omitted from the lost list because of its size limit."`
-	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. Anything that was not imported is reported in the lost field instead."`
+	Notes  []Note         `json:"notes,omitzero" help:"Remarks and next steps. Anything that was not imported is reported in the lost field instead."`
 }
 
 // NewReport returns an empty report.
 func NewReport(dryRun bool) *Report {
-	return &Report{DryRun: dryRun, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}}
+	return &Report{DryRun: dryRun, Mounts: []Mount{}, Counts: map[string]int{}, Lost: []Loss{}, Notes: []Note{}}
 }
 
 // Mount is an imported mount.
