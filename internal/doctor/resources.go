@@ -71,7 +71,7 @@ type LeaseQuota struct {
 
 func (f Facts) checkQuotas(c *Check) {
 	for _, q := range f.FullQuotas {
-		// A write without inheritable would reset it.
+		// Earlier releases reset inheritable if a write omits it.
 		fix := fmt.Sprintf("vault write %s max_leases=%d inheritable=%t  # or revoke unused leases",
 			quote("sys/quotas/lease-count/"+q.Name), 2*q.Leases, q.Inheritable)
 		c.add(Warning, "lease_quota_full", fix, "The lease count quota %q is full, so it refuses new tokens and leases", q.Name)

@@ -75,7 +75,7 @@ type quotaConfigInput struct {
 
 // ruleInput has the parameters that all quotas share. A nil field was omitted.
 type ruleInput struct {
-	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace."`
+	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace. Moving a quota from there, or into a mount, resets inheritable."`
 	Role        *string `param:"role" help:"Apply the quota only to logins that use this role. If you set role, path must be an auth method's mount."`
 	Inheritable *bool   `param:"inheritable" help:"If the path is a namespace, also limit the namespaces below it."`
 }
@@ -192,6 +192,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 			r = *have
 		}
 		r.ID = uuid.NewString()
+		wasGlobal := r.Path == "" // or new
 		if in.Path != nil {
 			r.Path = strings.TrimPrefix(*in.Path, "/")
 		}
@@ -200,7 +201,8 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 		if err != nil {
 			return err
 		}
-		if r.Path != "" {
+		isNarrowed := wasGlobal && r.Path != ""
+		if isNarrowed || !whole {
 			r.Inheritable = false
 		}
 		set(&r.Inheritable, in.Inheritable)
