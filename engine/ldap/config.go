@@ -38,11 +38,14 @@ type config struct {
 	UPNDomain      string      `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
 	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN under which to search for a role's user, if the role does not set dn."`
 	UserAttr       string      `json:"userattr" param:",trim" help:"LDAP attribute that is compared with a role's username to find the user's entry. The default is cn, or userPrincipalName if schema is ad."`
-	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory."`
+	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory. It selects the default of userattr."`
 	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Type of credential. The only supported type is \"password\"."`
-	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. By default, a password has 64 letters and digits."`
+	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. By default, a password has 64 letters and digits. Setting it removes length."`
 	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
 	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
+
+	// ExplicitUserAttr keeps UserAttr when the schema changes, even if it equals the old schema's default.
+	ExplicitUserAttr bool `json:"explicit_userattr,omitempty" param:"-"`
 
 	Root  rootRotation   `json:"root,omitzero" param:"-"`
 	Watch rotation.Watch `json:"watch,omitzero" param:"-"`
@@ -159,11 +162,14 @@ func (c *config) update(d engine.Data) error {
 	if d.String("password_policy") != "" {
 		c.Length = 0
 	}
-	if c.UserAttr == defaultUserAttr(c.Schema) && d.Has("schema") {
+	if !c.ExplicitUserAttr && c.UserAttr == defaultUserAttr(c.Schema) && d.Has("schema") {
 		c.UserAttr = ""
 	}
 	if err := param.Update(d, c); err != nil {
 		return err
+	}
+	if d.Has("userattr") {
+		c.ExplicitUserAttr = c.UserAttr != ""
 	}
 	c.Schema, c.CredentialType = cmp.Or(c.Schema, schemaOpenLDAP), cmp.Or(c.CredentialType, "password")
 	c.UserAttr = cmp.Or(c.UserAttr, defaultUserAttr(c.Schema))
