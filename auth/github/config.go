@@ -19,7 +19,7 @@ const (
 )
 
 type config struct {
-	Organization   string     `json:"organization" param:",trim" help:"Name of the organization whose members may log in."`
+	Organization   string     `json:"organization" param:",trim" help:"Name of the organization whose members may log in. A new name also changes organization_id, unless you send that too."`
 	OrganizationID int64      `json:"organization_id" help:"ID of the organization. Logins are checked against this ID. If omitted, the ID is looked up from the organization's name."`
 	BaseURL        string     `json:"base_url" param:",trim" help:"URL of GitHub's API, such as https://github.example.com/api/v3/. Leave it empty to use github.com."`
 	Token          auth.Token `json:"token" old:"ttl,max_ttl"`

@@ -58,7 +58,7 @@ func (s mappings) routes(keyHelp string) []engine.Route {
 			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Read: mappingKeys{}}, List: s.stored.List, Read: s.readKeys,
 		},
 		{
-			Path: s.path() + "/{key}", Help: "Manage the policies of a GitHub " + s.kind + ".",
+			Path: s.path() + "/{key}", Help: "Manage the policies of a GitHub " + s.kind + "." + engine.Replaces,
 			Fields: []engine.Field{
 				{Name: "key", Type: engine.Name, Help: keyHelp + ", or \"default\" for every member of the organization."},
 				{Name: "value", Help: "Policies, separated by commas."},

@@ -46,7 +46,7 @@ func (m *Method) Routes() []engine.Route {
 		{Name: "error_description", Help: "Error description from the provider."},
 	}
 	return []engine.Route{
-		{Path: "config", Help: "Configure the token issuer and the source of its public keys.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
+		{Path: "config", Help: "Configure the token issuer and the source of its public keys." + engine.Replaces, Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "role/{name}", Help: "Manage a role. A role defines which JWTs are accepted for login, and configures the resulting token.",

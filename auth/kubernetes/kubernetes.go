@@ -55,7 +55,7 @@ func New(env engine.Env, pod kube.Pod) *Method {
 func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
 		{
-			Path: "config", Help: "Configure the connection to the Kubernetes API server that reviews tokens.",
+			Path: "config", Help: "Configure the connection to the Kubernetes API server that reviews tokens." + engine.Replaces,
 			Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}},
 			Fields:  param.Fields[config](), Read: m.readConfig, Write: m.writeConfig,
 		},

@@ -22,7 +22,7 @@ const (
 // role says which service accounts may log in, as it is stored.
 type role struct {
 	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in. * is a wildcard."`
-	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Kubernetes namespaces whose service accounts may log in. * is a wildcard."`
+	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Kubernetes namespaces whose service accounts may log in. * is a wildcard. Writing this list removes bound_service_account_namespace_selector, unless you send that too."`
 	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Service accounts in matching namespaces may also log in. If you set a selector, the reviewer token needs permission to get namespaces."`
 	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have."` // "": the API server's own
 	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" default:"serviceaccount_uid" help:"Source of the entity alias's name: serviceaccount_uid (the default) or serviceaccount_name."`

@@ -31,7 +31,7 @@ func Factory(engine.Env) (engine.Engine, error) { return Cubbyhole{}, nil }
 func (Cubbyhole) Routes() []engine.Route {
 	return []engine.Route{{
 		Path: "{path...}",
-		Help: "Data that only the calling token can access. The data is deleted when the token expires or is revoked.",
+		Help: "Data that only the calling token can access. The data is deleted when the token expires or is revoked." + engine.Replaces,
 		Fields: []engine.Field{
 			{Name: "path", Type: engine.Any, Help: "Path of the value, or of the folder to list."},
 		},

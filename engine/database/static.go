@@ -56,7 +56,7 @@ func (b *backend) staticRoutes() []engine.Route {
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Connection to the user's database."},
 		{Name: "username", Help: "Existing database user whose password is rotated."},
-		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds."},
+		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds. It removes rotation_schedule and rotation_window."},
 		{Name: "rotation_schedule", Help: "A cron schedule, such as 0 3 * * SAT, to use instead of rotation_period. The schedule is in UTC, unless it starts with CRON_TZ=ZONE."},
 		{Name: "rotation_window", Type: engine.Duration, Help: "How long after its scheduled time a rotation may still run. The minimum is an hour. 0 sets no limit."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password. They can use {{name}} and {{password}}."},

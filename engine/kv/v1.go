@@ -20,7 +20,7 @@ type plain struct{}
 func (plain) Routes() []engine.Route {
 	return []engine.Route{{
 		Path: "{path...}",
-		Help: "A secret, stored exactly as it was written.",
+		Help: "A secret, stored exactly as it was written." + engine.Replaces,
 		Fields: []engine.Field{
 			{Name: "path", Type: engine.Any, Help: "Path of the secret, or of the folder to list."},
 			{Name: "after", Type: engine.Any, Help: "For LIST and SCAN, return only the names after this one."},

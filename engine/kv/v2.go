@@ -41,7 +41,7 @@ func (versioned) Routes() []engine.Route {
 			Read:    readConfig, Write: writeConfig,
 		},
 		{
-			Path: "data/{path...}", Help: "The versioned data of a secret.",
+			Path: "data/{path...}", Help: "The versioned data of a secret." + engine.Replaces,
 			Fields: []engine.Field{path, version,
 				{Name: "data", Type: engine.Object, Help: "The secret, as a JSON object. PATCH merges this object into the current version (RFC 7396)."},
 				{Name: "options", Type: engine.Object, Help: `If "cas" is set, the write succeeds only if "cas" equals the current version number. If "cas" is 0, the write succeeds only if the secret has no versions.`}},

@@ -32,7 +32,7 @@ type issuerHandlers struct {
 func (h *issuerHandlers) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "issuers", Help: "List the issuers.", Public: true, Answers: engine.Answers{engine.List: engine.Named[issuerListed]{}}, List: h.listIssuers},
-		{Path: "issuer/{issuer_ref}", Help: "An issuer: its certificate, chain and settings.", Fields: issuerFields(),
+		{Path: "issuer/{issuer_ref}", Help: "An issuer: its certificate, chain and settings." + engine.Replaces, Fields: issuerFields(),
 			Answers: engine.Answers{engine.Read: issuerInfo{}, engine.Update: issuerInfo{}, engine.Patch: issuerInfo{}, engine.Delete: engine.Nothing{}},
 			Read:    h.readIssuer, Write: h.writeIssuer(true), Patch: h.writeIssuer(false), Delete: h.deleteIssuer},
 		{Path: "root", Help: "Delete all issuers and keys.", Sudo: true, Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: h.deleteAll},

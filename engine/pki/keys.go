@@ -52,7 +52,7 @@ func (h *keyHandlers) routes() []engine.Route {
 			Fields: append([]engine.Field{typeField("With \"exported\", the response contains the private key. With \"internal\", the private key is never returned.")}, fields...)},
 		{Path: "keys/import", Help: "Import a private key.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.importKey,
 			Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "The private key in PEM format."}, keyName}},
-		{Path: "key/{key_ref}", Help: "A key: its name and type.", Fields: []engine.Field{ref("key_ref"), keyName},
+		{Path: "key/{key_ref}", Help: "A key: its name and type." + engine.Replaces, Fields: []engine.Field{ref("key_ref"), keyName},
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
 			Read:    h.readKey, Write: renameKey, Delete: h.deleteKey},
 	}...)

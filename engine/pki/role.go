@@ -53,7 +53,7 @@ type role struct {
 	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"Source of the subject's serial number. \"json-csr\" uses the serial_number parameter and falls back to the CSR. \"json\" uses only the parameter."`
 	Policies        policies `json:"policy_identifiers" param:",any" help:"Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice."`
 	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Include the basic constraints extension, marking certificates as non-CA."`
-	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, and cannot be revoked by serial number."`
+	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. This turns off generate_lease."`
 	NoStoreMetadata bool     `json:"no_store_metadata" help:"Without effect: no metadata is stored."`
 	Lease           bool     `json:"generate_lease" help:"Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked."`
 	subject

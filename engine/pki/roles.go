@@ -23,7 +23,7 @@ func roleRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "roles", Help: "List the roles.",
 			Fields: []engine.Field{{Name: "after", Help: "List only the names after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}}, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listOf(rolePrefix, nil)},
-		{Path: "roles/{name}", Help: "A role, which defines the certificates that may be issued.", Fields: append([]engine.Field{name, {Name: "backend", Help: "Without effect: accepted because old clients send it."}}, fields...),
+		{Path: "roles/{name}", Help: "A role, which defines the certificates that may be issued." + engine.Replaces, Fields: append([]engine.Field{name, {Name: "backend", Help: "Without effect: accepted because old clients send it."}}, fields...),
 			Answers:          engine.Answers{engine.Read: roleResponse(fields), engine.Update: roleResponse(fields), engine.Patch: roleResponse(fields), engine.Delete: engine.Nothing{}},
 			VaultCreatesWith: engine.Update,
 			Exists: func(ctx context.Context, req *engine.Request) (bool, error) {

@@ -27,7 +27,7 @@ func roleRoutes() []engine.Route {
 		{Path: "roles", Help: "List the roles.",
 			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}}, List: listRoles},
-		{Path: "roles/{role}", Help: "Manage a role. A role limits the users, hosts and permissions of the credentials that it issues.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
+		{Path: "roles/{role}", Help: "Manage a role. A role limits the users, hosts and permissions of the credentials that it issues." + engine.Replaces, Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
 			Answers: engine.Answers{engine.Read: roleResponse, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
 			Read:    readRole, Write: writeRole, Delete: deleteRole},
 	}

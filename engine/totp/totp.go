@@ -32,7 +32,7 @@ func (backend) Routes() []engine.Route {
 		{Path: "keys", Help: "List the keys.",
 			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: listKeys},
-		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
+		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service." + engine.Replaces, Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
 			Read:    readKey, Write: writeKey, Delete: deleteKey},
 		{Path: "code/{name}", Help: "Generate the current code (read), or validate a code (write).", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},

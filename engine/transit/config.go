@@ -34,7 +34,7 @@ func configRoutes() []engine.Route {
 			Read:    readSettings, Write: writeSettings,
 		},
 		{
-			Path: "cache-config", Help: "Size of the key cache. This setting is accepted for compatibility with Vault, and has no effect.",
+			Path: "cache-config", Help: "Size of the key cache. This setting is accepted for compatibility with Vault, and has no effect." + engine.Replaces,
 			Fields:  []engine.Field{{Name: "size", Type: engine.Int, Help: "Number of keys to cache: at least 10, or 0 for no limit."}},
 			Answers: engine.Answers{engine.Read: cacheSettings{}, engine.Update: cacheSettings{}},
 			Read:    readCache, Write: writeCache,

@@ -30,7 +30,7 @@ func (r auditRoutes) routes() []engine.Route {
 		{Path: "audit-hash/{path...}", Help: "Compute the hash that an audit device would record for a string.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: auditHash{}}}, Write: call.Handle(r.auditHash), Fields: []engine.Field{
 			{Name: "path", Help: "Path of the audit device, as listed in sys/audit."}, {Name: "input", Required: true, Help: "The string to hash."}}},
 		{Path: headers, Help: "List the request headers that the audit log records.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: headersOf, engine.List: headersOf}, Read: call.Handle(r.listHeaders), List: call.Handle(r.listHeaders)},
-		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header.", Fields: header, Sudo: true, AnyNode: true,
+		{Path: headers + "/{header}", Help: "Configure whether the audit log records a request header." + engine.Replaces, Fields: header, Sudo: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: map[string]audit.Header{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    ignoringCase("header", r.readHeader), Write: ignoringCase("header", r.writeHeader), Delete: ignoringCase("header", r.deleteHeader)},
 	}

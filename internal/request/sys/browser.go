@@ -22,7 +22,7 @@ func (r browserRoutes) routes() []engine.Route {
 		{Name: "multivalue", Type: engine.Bool, Help: "On a read, return all values instead of only the first."},
 	}
 	return []engine.Route{
-		{Path: "config/cors", Help: "Configure CORS, which lets web pages from other origins use the API.", Fields: param.Fields[corsInput](), Sudo: true, RootOnly: true, AnyNode: true,
+		{Path: "config/cors", Help: "Configure CORS, which lets web pages from other origins use the API." + engine.Replaces, Fields: param.Fields[corsInput](), Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: corsSettings{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(r.readCORS), Write: call.Handle(writeCORS), Delete: call.Handle(deleteCORS)},
 		{Path: "config/ui/headers", Help: "List the headers that the web UI's pages are served with.", Sudo: true, RootOnly: true, AnyNode: true,
 			Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(r.listUIHeaders)},

@@ -31,7 +31,7 @@ func namespaceRoutes(leases Leases) []engine.Route {
 	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
 	routes := []engine.Route{
 		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
-		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata, force}, AnyNode: true,
+		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace." + engine.Replaces, Fields: []engine.Field{path, metadata, force}, AnyNode: true,
 			Exists: call.Handle(namespaceExists), VaultCreatesWith: engine.Update,
 			Answers: engine.Answers{engine.Read: namespaceInfo{}, engine.Update: namespaceInfo{}, engine.Patch: namespaceInfo{}, engine.Delete: engine.Maybe{Data: namespaceEnding{}}},
 			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(remove)},

@@ -32,10 +32,10 @@ func (r pluginRoutes) routes() []engine.Route {
 	return slices.Concat(r.pinRoutes(), r.reloadRoutes(), []engine.Route{
 		{Path: "plugins/catalog", Help: "List the built-in and the registered plugins.", AnyNode: true,
 			Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: call.Handle(r.list), List: call.Handle(r.list)},
-		{Path: "plugins/catalog/{type}", Help: "List the plugins of a type. A write or delete treats {type} as a plugin name, and registers or deregisters that plugin. The server then detects the plugin's type.", Sudo: true, AnyNode: true, Fields: fields,
+		{Path: "plugins/catalog/{type}", Help: "List the plugins of a type. A write or delete treats {type} as a plugin name, and registers or deregisters that plugin. The server then detects the plugin's type." + engine.Replaces, Sudo: true, AnyNode: true, Fields: fields,
 			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			List:    call.Handle(r.listType), Write: call.Handle(r.registerUntyped), Delete: call.Handle(r.deregisterUntyped)},
-		{Path: "plugins/catalog/{type}/{name}", Help: "Register, read or deregister a plugin.", Sudo: true, AnyNode: true, Fields: fields,
+		{Path: "plugins/catalog/{type}/{name}", Help: "Register, read or deregister a plugin." + engine.Replaces, Sudo: true, AnyNode: true, Fields: fields,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: plugin{}}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.read), Write: call.Handle(r.registerTyped), Delete: call.Handle(r.deregister)},
 	})

@@ -47,10 +47,10 @@ func policyRoutes() []engine.Route {
 	}
 	return []engine.Route{
 		{Path: "policy", Help: "List the policies.", AnyNode: true, Answers: lists, Read: call.Handle(listPolicies), List: call.Handle(listPolicies)},
-		{Path: "policy/{name...}", Help: "Read, write or delete a policy.", Fields: fields, Answers: one(policyRules{}), AnyNode: true,
+		{Path: "policy/{name...}", Help: "Read, write or delete a policy." + engine.Replaces, Fields: fields, Answers: one(policyRules{}), AnyNode: true,
 			Read: call.Handle(readPolicy("rules")), Write: call.Handle(writePolicy), Delete: call.Handle(deletePolicy)},
 		{Path: "policies/acl", Help: "List the policies.", AnyNode: true, Answers: lists, Read: call.Handle(listPolicies), List: call.Handle(listPolicies)},
-		{Path: "policies/acl/{name...}", Help: "Read, write or delete a policy.", Fields: fields, Answers: one(policyText{}), AnyNode: true,
+		{Path: "policies/acl/{name...}", Help: "Read, write or delete a policy." + engine.Replaces, Fields: fields, Answers: one(policyText{}), AnyNode: true,
 			Read: call.Handle(readPolicy("policy")), Write: call.Handle(writePolicy), Delete: call.Handle(deletePolicy)},
 	}
 }

@@ -17,7 +17,7 @@ import (
 type snapshotPlan struct {
 	StorageType   string        `param:"storage_type" help:"Where to store snapshots: local or aws-s3."`
 	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
-	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots."`
+	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots. Enabling them changes retain_recent, retain_hourly, retain_daily and retain_weekly from 0 to their defaults, unless you send those too."`
 	PathPrefix    string        `param:"path_prefix" help:"If storage_type is local, the absolute path of a directory on each node. If storage_type is aws-s3, the prefix of the object names in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
 	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. If on_change or any retain_* parameter is set, the schedule also keeps the last snapshot of each interval, for this many recent intervals."`

@@ -52,7 +52,7 @@ type S3 struct {
 	Bucket               string `json:"bucket" param:"aws_s3_bucket,trim" help:"Name of the bucket."`
 	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket. For Cloudflare R2, use \"auto\"."`
 	Endpoint             string `json:"endpoint,omitempty" param:"aws_s3_endpoint,trim" help:"URL of the S3 service, if it is not Amazon's."`
-	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. If unset, the server uses its AWS_* environment variables or the pod's identity."`
+	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. If unset, the server uses its AWS_* environment variables or the pod's identity. A new ID removes the stored aws_secret_access_key and aws_session_token."`
 	SecretAccessKey      string `json:"secret_access_key,omitempty" param:"aws_secret_access_key,trim,writeonly" help:"Secret access key."`
 	SessionToken         string `json:"session_token,omitempty" param:"aws_session_token,trim,writeonly" help:"Session token of temporary credentials."`
 	DisableTLS           bool   `json:"disable_tls,omitempty" param:"aws_s3_disable_tls" help:"Use HTTP instead of HTTPS if aws_s3_endpoint has no scheme."`
