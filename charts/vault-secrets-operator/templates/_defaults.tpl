@@ -8,6 +8,7 @@ The upgrade checks must tell a dropped value from an explicit one, so defaultsRe
 {{- $given := toJson .Values | fromJson -}}
 {{- include "vso.defaults.restore" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml) "path" "") -}}
 {{- $_ := set .Values "defaultsRestored" (dict "given" $given) -}}
+{{- include "strongroom.nulls.refuse" (dict "paths" (include "vso.nulls.ambiguous" .) "root" .) -}}
 {{- end -}}
 {{- end -}}
 
@@ -17,8 +18,7 @@ The upgrade checks must tell a dropped value from an explicit one, so defaultsRe
   {{- $path := print $.path $name -}}
   {{- $value := index $.values $name -}}
   {{- if kindIs "invalid" $value -}}
-    {{- /* Null turns these off, because they would create objects. The hook's role may change CRDs. */ -}}
-    {{- $_ := set $.values $name (has $path (list "controller.serviceAccount.create" "hooks.upgradeCRDs.enabled" "tests.enabled") | ternary false $default) -}}
+    {{- $_ := set $.values $name $default -}}
   {{- else if and (kindIs "map" $value) (kindIs "map" $default) (not (has $path $verbatim)) -}}
     {{- include "vso.defaults.restore" (dict "values" $value "defaults" $default "path" (print $path ".")) -}}
   {{- end -}}

@@ -137,6 +137,40 @@ dict "rules" (lines of "PATH PATH…: reason"; the widest section applies, then 
 {{- end -}}
 {{- end -}}
 
+{{/*
+Refuses values that the user left empty: dict "paths" (separated by white space) "root" $.
+Helm deletes a null, so this looks for a missing key. A whole section that is missing has only ever meant its defaults.
+*/}}
+{{- define "strongroom.nulls.refuse" -}}
+{{- $problems := list -}}
+{{- range $path := regexFindAll "\\S+" .paths -1 -}}
+  {{- $section := dict -}}
+  {{- $given := $.root.Values.defaultsRestored.given -}}
+  {{- $default := $.root.Values -}}
+  {{- range splitList "." $path -}}
+    {{- $section = $given -}}
+    {{- $given = index ($given | default dict) . -}}
+    {{- $default = index $default . -}}
+  {{- end -}}
+
+  {{- if and (kindIs "map" $section) (kindIs "invalid" $given) -}}
+    {{- $hint := print "the default is " (toJson $default) -}}
+    {{- if kindIs "map" $default -}}
+      {{- $hint = "set its keys one by one" -}}
+    {{- else if contains "\n" (toString $default) -}}
+      {{- $hint = "\"\" means none" -}}
+    {{- end -}}
+    {{- $problems = append $problems (printf "%s (%s)" $path $hint) -}}
+  {{- end -}}
+{{- end -}}
+
+{{- with $problems -}}
+  {{- fail (join "\n" (list
+    (printf "these values are empty (null), which meant the default in some releases of this chart, and off or none in others:\n  - %s" (join "\n  - " .))
+    "Set each to the value that you mean, or remove it from your values to get the default")) -}}
+{{- end -}}
+{{- end -}}
+
 {{/* "true" if this upgrade must be compared with the live objects. A confirmation names one revision, so --reuse-values cannot carry it to the next. */}}
 {{- define "strongroom.upgrade.unconfirmed" -}}
 {{- if and .Release.IsUpgrade (ne (int .Values.defaultsRestored.given.confirmRevision) (int .Release.Revision)) }}true{{ end -}}

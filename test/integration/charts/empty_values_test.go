@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,48 +24,6 @@ func TestVaultEmptyValues(t *testing.T) {
 		"injector.agentDefaults.cpuLimit", "injector.agentDefaults.cpuRequest", "injector.agentDefaults.memLimit", "injector.agentDefaults.memRequest")
 }
 
-// nullMeansOff has the values for which null means another value than the default.
-var nullMeansOff = map[chart]map[string]any{
-	vault: {
-		"global.tlsDisable":            false,
-		"server.authDelegator.enabled": false, "server.serviceAccount.serviceDiscovery.enabled": false,
-		"server.service.enabled": false, "server.service.active.enabled": false, "server.service.standby.enabled": false,
-		"server.service.publishNotReadyAddresses": false, "ui.publishNotReadyAddresses": false,
-		"server.route.host": "",
-	},
-	operatorChart: {"controller.serviceAccount.create": false, "hooks.upgradeCRDs.enabled": false, "tests.enabled": false},
-}
-
-func TestNullMeansOff(t *testing.T) {
-	t.Parallel()
-	const raft = "ha: {enabled: true, raft: {enabled: true}}"
-	enabling := map[string]string{
-		"server.serviceAccount.serviceDiscovery.enabled": "server: {" + raft + "}",
-		"server.service.active.enabled":                  "server: {" + raft + "}",
-		"server.service.standby.enabled":                 "server: {" + raft + "}",
-		"ui.publishNotReadyAddresses":                    "ui: {enabled: true}",
-		"server.route.host":                              "{global: {openshift: true}, server: {route: {enabled: true}}}",
-		"server.standalone.config":                       "server: {extraArgs: -config=/own.hcl}",
-		"server.ha.raft.config":                          "server: {extraArgs: -config=/own.hcl, " + raft + "}",
-		"controller.serviceAccount.create":               "{crds: {install: false}, controller: {serviceAccount: {name: own}}}",
-	}
-	for c, values := range nullMeansOff {
-		if values = maps.Clone(values); c == vault {
-			values["server.standalone.config"], values["server.ha.raft.config"] = "", ""
-		}
-		for path, off := range values {
-			given, names := parseValues(t, enabling[path]), strings.Split(path, ".")
-			got := renderValues(t, c, withValue(given, names, nil))
-			if line, got, want := firstDifference(got, renderValues(t, c, withValue(given, names, off))); line > 0 {
-				t.Errorf("with %s=null, line %d is\n%s\nand with %#v\n%s", path, line, got, off, want)
-			}
-			if !strings.HasPrefix(got, "---") && strings.TrimSpace(got) != "" {
-				t.Errorf("%s=null: %s", path, got)
-			}
-		}
-	}
-}
-
 func TestNullKeepsTheRecommendedServices(t *testing.T) {
 	t.Parallel()
 	want := renderValues(t, vault, parseValues(t, "recommended: true"))
@@ -75,14 +32,6 @@ recommended: true
 server: {service: {enabled: null, active: {enabled: null}}, serviceAccount: {serviceDiscovery: {enabled: null}}}`))
 	if line, got, want := firstDifference(got, want); line > 0 {
 		t.Errorf("line %d is\n%s\nwant\n%s", line, got, want)
-	}
-}
-
-func TestNullDevRootTokenIsNotRoot(t *testing.T) {
-	t.Parallel()
-	got := renderValues(t, vault, parseValues(t, "server: {dev: {enabled: true, devRootToken: null}}"))
-	if !regexp.MustCompile(`VAULT_DEV_ROOT_TOKEN_ID\s+value: *\n`).MatchString(got) {
-		t.Errorf("the variable is not empty:\n%s", got)
 	}
 }
 
@@ -116,13 +65,15 @@ telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts:
 
 // testEmptyValues empties every value and every section that values.yaml or the schema names, with given
 // switching the chart's features on. The chart must render as if the value were left out. The paths in removable, where
-// a final * stands for all keys below, are the documented exceptions: emptying them must change the result.
+// a final * stands for all keys below, are the documented exceptions: emptying them must change the result. Those in ambiguousNulls must be refused.
 func testEmptyValues(t *testing.T, c chart, given map[string]any, removable ...string) {
 	t.Parallel()
 	all := renderValues(t, c, given)
 	if !strings.Contains(all, "\nkind: ServiceMonitor\n") {
 		t.Fatalf("the given values render:\n%s", all)
 	}
+	t.Run("ambiguous", func(t *testing.T) { expectNullsRefused(t, c, given, ambiguousNulls[c]) })
+
 	expect := func(name string, emptied, without map[string]any, exception bool) {
 		t.Run(name, func(t *testing.T) {
 			switch line, got, want := firstDifference(renderValues(t, c, emptied), renderValues(t, c, without)); {
@@ -136,7 +87,7 @@ func testEmptyValues(t *testing.T, c chart, given map[string]any, removable ...s
 	// Rendering is slow, so values that should change nothing are emptied together. Those of one depth cannot contain each other.
 	byDepth := map[int]map[string]any{}
 	for _, path := range valuePaths(t, c) {
-		if _, off := nullMeansOff[c][path]; off {
+		if slices.Contains(strings.Fields(ambiguousNulls[c]), path) {
 			continue
 		}
 		names := strings.Split(path, ".")

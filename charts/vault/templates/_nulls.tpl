@@ -1,0 +1,109 @@
+{{/*
+Values for which null gave different working results in different releases. Either meaning would silently change somebody's cluster, so they are refused.
+A value is listed only while it has an effect. It is not listed if the other result was an error, a broken object, or the same after Kubernetes' defaults.
+
+With --reuse-values, a key that the earlier chart lacked looks like a null. So never list a value that is new.
+*/}}
+{{- define "vault.nulls.check" -}}
+{{- $given := .Values.defaultsRestored.given -}}
+{{- $server := $given.server | default dict -}}
+{{- /* Every release has these defaults. Without them, the values are reused from another chart, which may lack any key. */ -}}
+{{- $hasOurDefaults := or ($server.tls).renewSchedule ($server.peerUnseal).expirationSeconds -}}
+
+{{- if or .Release.IsInstall $hasOurDefaults -}}
+  {{- $paths := include "vault.nulls.access" . -}}
+  {{- /* For the other values, all releases that have the recommended set-up agree on the default. */ -}}
+  {{- if not .Values.recommended -}}
+    {{- $paths = print $paths (include "vault.nulls.server" .) -}}
+    {{- /* The first release had neither an injector nor a CSI provider, so its defaults lack their keys. */ -}}
+    {{- if or .Release.IsInstall ($given.injector).leaderElector (($given.csi).livenessProbe).successThreshold -}}
+      {{- $paths = print $paths (include "vault.nulls.injector" .) (include "vault.nulls.csi" .) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- include "strongroom.nulls.refuse" (dict "paths" $paths "root" .) -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.access" -}}
+{{- $server := .Values.server -}}
+{{- $mode := include "vault.mode" . -}}
+{{- if and $mode (or $server.serviceAccount.create $server.serviceAccount.name) }} server.authDelegator.enabled{{ end -}}
+{{- if eq $mode "dev" }} server.dev.devRootToken{{ end -}}
+{{- if and (include "vault.runs" .) .Values.global.openshift $server.route.enabled }} server.route.host{{ end -}}
+
+{{- if ne $mode "external" -}}
+  {{- if not $server.tls.enabled }} global.tlsDisable{{ end -}}
+  {{- if include "vault.on" (dict "switch" .Values.ui.enabled "root" .) }} ui.publishNotReadyAddresses{{ end -}}
+{{- end -}}
+
+{{- /* Only a server with another configuration file could start without this one. */ -}}
+{{- if contains "-config" (toString $server.extraArgs) -}}
+  {{- if eq $mode "standalone" }} server.standalone.config{{ end -}}
+  {{- if include "vault.raft" . }} server.ha.raft.config{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.server" -}}
+{{- $server := .Values.server -}}
+{{- $mode := include "vault.mode" . -}}
+{{- $switches := list $server.enabled .Values.injector.enabled .Values.csi.enabled .Values.csi.driver.enabled .Values.ui.enabled -}}
+{{- if eq $mode "standalone" }}{{ $switches = append $switches $server.standalone.enabled }}{{ end -}}
+{{- if eq $mode "external" }}{{ $switches = rest $switches }}{{ end -}}
+{{- if has "-" $switches }} global.enabled{{ end -}}
+
+{{- if include "vault.runs" . }} server.enabled server.podManagementPolicy server.readinessProbe.enabled server.service.enabled
+  {{- if eq $mode "standalone" }} server.standalone.enabled{{ end -}}
+  {{- if include "vault.persistent" (dict "storage" "data" "root" .) }} server.dataStorage.enabled{{ end -}}
+  {{- if eq $mode "ha" }} server.ha.disruptionBudget.enabled{{ end -}}
+  {{- if include "vault.serviceDiscovery" . }} server.serviceAccount.serviceDiscovery.enabled{{ end -}}
+  {{- if $server.peerUnseal.enabled }} server.peerUnseal.expirationSeconds{{ end -}}
+  {{- if $server.readinessProbe.enabled }}{{ include "vault.nulls.probe" "server.readinessProbe" }}{{ end -}}
+  {{- if $server.livenessProbe.enabled }} server.livenessProbe.path{{ include "vault.nulls.probe" "server.livenessProbe" }}{{ end -}}
+  {{- if and .Values.global.openshift $server.route.enabled }} server.route.tls server.route.tls.termination{{ end -}}
+
+  {{- /* A null tag meant "latest", which only the user's own repository can have. */ -}}
+  {{- if not (include "vault.image.resolve" (dict "value" "server.image" "root" .) | fromJson).inherited }} server.image.tag{{ end -}}
+  {{- include "vault.nulls.pullPolicy" (dict "value" "server.image" "root" .) -}}
+
+  {{- if $server.service.enabled }} server.service.publishNotReadyAddresses server.service.instanceSelector.enabled
+    {{- if eq $mode "ha" }} server.service.active.enabled server.service.standby.enabled{{ end -}}
+    {{- if ne (toString $server.service.port) "8200" }} server.service.targetPort{{ end -}}
+  {{- end -}}
+  {{- if and (include "vault.on" (dict "switch" .Values.ui.enabled "root" .)) (ne (toString .Values.ui.externalPort) "8200") }} ui.targetPort{{ end -}}
+
+  {{- if $server.tls.enabled }} server.tls.source
+    {{- if eq $server.tls.source "certManager" }} server.tls.duration server.tls.renewBefore{{ end -}}
+  {{- end -}}
+
+  {{- if or .Values.serverTelemetry.serviceMonitor.enabled .Values.global.serverTelemetry.prometheusOperator }}
+    serverTelemetry.serviceMonitor.interval serverTelemetry.serviceMonitor.scrapeTimeout
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.injector" -}}
+{{- if include "vault.injector.on" . }}
+  injector.webhook.matchPolicy injector.webhook.objectSelector injector.webhook.timeoutSeconds
+  injector.readinessProbe.failureThreshold injector.readinessProbe.periodSeconds injector.readinessProbe.timeoutSeconds
+  {{- include "vault.nulls.probe" "injector.livenessProbe" -}}
+  {{- include "vault.nulls.probe" "injector.startupProbe" -}}
+  {{- include "vault.nulls.pullPolicy" (dict "value" "injector.image" "root" .) }}
+  injector.webhook injector.agentDefaults
+{{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.csi" -}}
+{{- if or (include "vault.csi.on" .) (include "vault.on" (dict "switch" .Values.csi.driver.enabled "root" .)) -}}
+  {{- include "vault.nulls.probe" "csi.livenessProbe" -}}
+  {{- include "vault.nulls.probe" "csi.readinessProbe" -}}
+  {{- include "vault.nulls.pullPolicy" (dict "value" "csi.image" "root" .) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The fields of a probe, given by its path, for which Kubernetes has other defaults than this chart. */}}
+{{- define "vault.nulls.probe" }} {{ . }}.failureThreshold {{ . }}.initialDelaySeconds {{ . }}.periodSeconds {{ . }}.timeoutSeconds{{ end -}}
+
+{{/* Without a policy, Kubernetes always pulls the tag "latest": dict "value" (such as csi.image) "root" $. */}}
+{{- define "vault.nulls.pullPolicy" -}}
+{{- if hasSuffix ":latest" (include "vault.image.of" .) }} {{ .value }}.pullPolicy{{ end -}}
+{{- end -}}

@@ -1,0 +1,118 @@
+//go:build integration
+
+package charts
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// ambiguousNulls are the values on whose null the releases disagree, with the switches of testEmptyValues.
+var ambiguousNulls = map[chart]string{
+	vault: `global.enabled server.enabled server.authDelegator.enabled server.dataStorage.enabled server.ha.disruptionBudget.enabled
+		server.podManagementPolicy server.peerUnseal.expirationSeconds server.tls.source server.serviceAccount.serviceDiscovery.enabled
+		server.service.enabled server.service.active.enabled server.service.standby.enabled server.service.instanceSelector.enabled
+		server.service.publishNotReadyAddresses ui.publishNotReadyAddresses server.readinessProbe.enabled server.livenessProbe.path
+		serverTelemetry.serviceMonitor.interval serverTelemetry.serviceMonitor.scrapeTimeout
+		injector.agentDefaults injector.webhook injector.webhook.matchPolicy injector.webhook.objectSelector injector.webhook.timeoutSeconds
+		injector.readinessProbe.failureThreshold injector.readinessProbe.periodSeconds injector.readinessProbe.timeoutSeconds` +
+		probeFields("server.readiness", "server.liveness", "injector.liveness", "injector.startup", "csi.readiness", "csi.liveness"),
+
+	operatorChart: `controller.serviceAccount.create controller.manager.resources controller.podSecurityContext controller.securityContext
+		controller.terminationGracePeriodSeconds hooks.resources hooks.upgradeCRDs.enabled hooks.upgradeCRDs.backoffLimit tests.enabled
+		telemetry.alerts.outageFor telemetry.alerts.problemFor telemetry.dashboard.labels
+		telemetry.serviceMonitor.interval telemetry.serviceMonitor.scrapeTimeout`,
+}
+
+func probeFields(probes ...string) (paths string) {
+	for _, probe := range probes {
+		for _, name := range []string{"failureThreshold", "initialDelaySeconds", "periodSeconds", "timeoutSeconds"} {
+			paths += " " + probe + "Probe." + name
+		}
+	}
+	return paths
+}
+
+// expectNullsRefused empties all paths of one depth together, because they cannot contain each other.
+func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths string) {
+	byDepth := map[int][]string{}
+	for path := range strings.FieldsSeq(paths) {
+		depth := strings.Count(path, ".")
+		byDepth[depth] = append(byDepth[depth], path)
+	}
+
+	for _, group := range byDepth {
+		values := given
+		for _, path := range group {
+			values = withValue(values, strings.Split(path, "."), nil)
+		}
+
+		result := renderValues(t, c, values)
+		for _, path := range group {
+			if !strings.Contains(result, "  - "+path+" (") {
+				t.Errorf("an empty %s is not refused by name: %.500s", path, result)
+			}
+		}
+	}
+}
+
+// These nulls matter only with other switches. TestVaultEmptyValues and TestOperatorEmptyValues show that they are accepted otherwise.
+func TestNullsRefusedInOtherModes(t *testing.T) {
+	t.Parallel()
+	for given, paths := range map[string]string{
+		"server: {dev: {enabled: true}, image: {repository: example.com/own}}":   "server.dev.devRootToken server.image.tag",
+		"server: {extraArgs: -config=/own.hcl, image: {tag: latest}}":            "server.standalone.config server.standalone.enabled server.image.pullPolicy",
+		"{recommended: true, server: {extraArgs: -config=/own.hcl}}":             "server.ha.raft.config",
+		"server: {tls: {enabled: true, source: certManager}}":                    "server.tls.duration server.tls.renewBefore",
+		"{global: {openshift: true}, server: {route: {enabled: true}}}":          "server.route.host server.route.tls server.route.tls.termination",
+		"{server: {service: {port: 80}}, ui: {enabled: true, externalPort: 80}}": "server.service.targetPort ui.targetPort global.tlsDisable",
+	} {
+		expectNullsRefused(t, vault, parseValues(t, given), paths)
+	}
+
+	given := parseValues(t, "{defaultAuthMethod: {enabled: true, method: jwt}, controller: {manager: {image: {tag: latest}}}}")
+	expectNullsRefused(t, operatorChart, given, "defaultAuthMethod.mount controller.manager.image.pullPolicy")
+}
+
+func TestNullsRefusedInParentChart(t *testing.T) {
+	t.Parallel()
+	parent := t.TempDir()
+	if err := os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte("{apiVersion: v2, name: parent, version: 1.0.0}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(filepath.Join(parent, "charts", "vault"), os.DirFS(vault.dir())); err != nil {
+		t.Fatal(err)
+	}
+
+	withEachHelm(t, func(t *testing.T, h helmBinary) {
+		_, err := h.run(t, "template", parent, kubeVersion, "--is-upgrade", "--set=global.tlsDisable=null,vault.server.service.enabled=null")
+		if err == nil {
+			t.Fatal("the nulls are accepted")
+		}
+		for _, path := range []string{"global.tlsDisable", "server.service.enabled"} {
+			if !strings.Contains(helmMessage(err), path) {
+				t.Errorf("the error does not name %s: %v", path, err)
+			}
+		}
+	})
+}
+
+// With --reuse-values, the defaults of HashiCorp's chart replace values.yaml. The keys that they lack are not nulls.
+func TestNullsNotAssumedInReusedValues(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(vault.dir())); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "values.yaml"), []byte(read(t, "testdata/previous/values.yaml")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	rendered, err := run(t, "template", dir, kubeVersion, "--is-upgrade", "--set=global.skipImageCheck=true")
+	if err != nil {
+		t.Fatal(err)
+	}
+	behaviour{file: "server-service.yaml"}.check(t, objects(t, rendered))
+}
