@@ -12,6 +12,7 @@
   {{- fail "server.ha.enabled needs server.ha.raft.enabled=true: the servers store their own data and replicate it with Raft. External storage such as Consul is not supported. Alternatively, provide a complete configuration in server.ha.config" -}}
 {{- end -}}
 {{- include "vault.config.checks" . -}}
+{{- include "vault.openbao.checks" . -}}
 {{- include "vault.restore.checks" . -}}
 {{- include "vault.seals.checks" . -}}
 {{- include "vault.trial.checks" . -}}

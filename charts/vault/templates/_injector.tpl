@@ -61,7 +61,7 @@ labels:
 {{- define "vault.injector.checks" -}}
 {{- if include "vault.injector.on" . -}}
 {{- $injector := .Values.injector -}}
-{{- $known := dict "injector" (list "enabled" "replicas" "port" "leaderElector" "metrics" "externalVaultAddr" "image" "agentImage" "agentDefaults" "nativeSidecars"
+{{- $known := dict "injector" (list "enabled" "replicas" "port" "leaderElector" "metrics" "externalVaultAddr" "externalBaoAddr" "image" "agentImage" "agentDefaults" "nativeSidecars"
   "livenessProbe" "readinessProbe" "startupProbe" "authPath" "logLevel" "logFormat" "revokeOnShutdown" "webhook" "failurePolicy" "namespaceSelector" "objectSelector"
   "webhookAnnotations" "certs" "securityContext" "resources" "extraEnvironmentVars" "affinity" "topologySpreadConstraints" "tolerations" "nodeSelector"
   "priorityClassName" "annotations" "extraLabels" "hostNetwork" "service" "serviceAccount" "podDisruptionBudget" "strategy" "uid" "gid")

@@ -51,6 +51,11 @@ ui: {loadBalancerIP: "", loadBalancerSourceRanges: []}
 {{- define "vault.warnings.unsupported" }}
 global.psp: Kubernetes 1.25 removed PodSecurityPolicy. The servers and the injector satisfy the restricted Pod Security profile
 server.enterpriseLicense: Strongroom needs no licence
+server.image.registry injector.image.registry injector.agentImage.registry csi.image.registry: this chart expects the registry at the start of the repository
+server.configAnnotation: this chart calls it server.includeConfigAnnotation
+server.gateway: this chart has only server.httproute
+server.service.headless: this chart calls it server.service.internal
+ui.activeOpenbaoPodOnly: this chart calls it ui.activeVaultPodOnly
 server.ha.raft.redundancyZones: Strongroom has no redundancy zones. Spread the servers over zones with server.topologySpreadConstraints
 {{- if include "vault.csi.on" . }}
 csi.agent: the provider renews leases itself, without an agent
