@@ -1,0 +1,23 @@
+defaults:
+  values: {}
+
+all-components:
+  values:
+    controller: {replicas: 2, podDisruptionBudget: {enabled: true, maxUnavailable: 1}}
+    defaultVaultConnection: {enabled: true, address: "https://vault.vault:8200", caCertSecret: vault-ca}
+    defaultAuthMethod: {enabled: true, kubernetes: {role: app, tokenAudiences: [vault]}}
+    telemetry: {serviceMonitor: {enabled: true}, alerts: {enabled: true}, dashboard: {enabled: true}}
+
+namespaces:
+  values:
+    watchNamespaces: [myapp]
+    controller: {manager: {resources: {limits: {cpu: null}}}, podSecurityContext: {seccompProfile: null}}
+
+config-resources:
+  since: 96dfe09b
+  values:
+    configResources: {enabled: true}
+
+recommended:
+  since: b1d21557
+  values: {recommended: true}
