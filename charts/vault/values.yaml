@@ -682,6 +682,7 @@ server:
   # A single server that stores nothing on disk and needs no unsealing. Use it only for experiments.
   dev:
     enabled: false
+    # With "", the server generates a token.
     devRootToken: root
 
   # A single server with a volume. true, false, or "-" to follow global.enabled. server.dev.enabled and server.ha.enabled take precedence.

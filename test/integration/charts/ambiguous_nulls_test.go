@@ -116,3 +116,11 @@ func TestNullsNotAssumedInReusedValues(t *testing.T) {
 	}
 	behaviour{file: "server-service.yaml"}.check(t, objects(t, rendered))
 }
+
+// A null used to generate the token, which must remain possible.
+func TestDevRootTokenMayBeEmptyString(t *testing.T) {
+	testBehaviours(t, vault, []behaviour{{
+		name: "no token", set: []string{"server.dev.enabled=true", "server.dev.devRootToken="}, file: "server-statefulset.yaml",
+		want: map[string]string{`.spec.template.spec.containers[0].env[?(@.name=="VAULT_DEV_ROOT_TOKEN_ID")].value`: ""},
+	}})
+}
