@@ -2143,7 +2143,7 @@ export interface components {
                     locality: string[];
                     /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                     max_ttl: number;
-                    /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. */
+                    /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. This turns off generate_lease. */
                     no_store: boolean;
                     /** @description Without effect: no metadata is stored. */
                     no_store_metadata: boolean;
@@ -6276,7 +6276,7 @@ export interface components {
                         locality: string[];
                         /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                         max_ttl: number;
-                        /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. */
+                        /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. This turns off generate_lease. */
                         no_store: boolean;
                         /** @description Without effect: no metadata is stored. */
                         no_store_metadata: boolean;

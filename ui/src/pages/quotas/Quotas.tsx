@@ -157,7 +157,7 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
             onSubmit={async (guard) => {
               const form = edits.of(schema, had)
               const grouping = kind === 'rate-limit' && groupBy !== quota?.group_by && { group_by: groupBy }
-              // The server resets inheritable if a write omits it.
+              // Earlier releases reset inheritable if a write omits it.
               const body = { ...(quota ? { inheritable: quota.inheritable, ...form.changes() } : form.all(texts[kind].fields)), ...grouping }
               await guard.save({ kind: texts[kind].one, under: `sys/quotas/${kind}/`, name: name.trim(), isNew: !quota }, (checked) =>
                 write(`sys/quotas/${kind}/${name.trim()}`, body, checked),
