@@ -1,13 +1,14 @@
 // Package released_test opens the data of released versions with today's server, and compares its responses with
-// those of the release. testdata has a directory for each release; format-1 is that of e0fdd71. Each contains:
+// those of the release. testdata has a directory for each release, which contains:
 //
-//   - data.tgz: the Raft folder of one node
-//   - backup.snap: a snapshot that the release took of it
+//   - data.tgz: the Raft directory of one node. That of b1d21557 was killed, so its 300 namespaces are still a log
 //   - init.json: its unseal keys and root token
-//   - given.txt: tokens and ids that clients were given
-//   - answers.txt: commands, each after ##, and what they printed
+//   - seal.hcl, if it had an auto seal: that part of its configuration
+//   - vars.sh: tokens and IDs that clients were given
+//   - expected.txt: commands or titles, each after ##, and what the release printed
+//   - backup.snap or backups.tgz, if any: a snapshot of that data, or the files of a directory schedule
 //
-// b1d21557 has only init.json and backups.tgz, the files of a directory schedule. That schedule's path is not writable in a test.
+// b1d21557-schedule has another cluster's directory, with several snapshots. That schedule's path is not writable in a test.
 package released_test
 
 import (
@@ -20,11 +21,14 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
@@ -33,40 +37,48 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 
 // release is a node that runs on what a release stored.
 type release struct {
-	dir   string
-	given map[string]string
-	c     *cluster.Cluster
-	root  string
+	dir    string
+	given  map[string]string
+	c      *cluster.Cluster
+	root   string
+	shares []string
+	seal   string // the configuration of the auto seal; without it, key shares unseal the node
 
 	stored time.Time // when the release wrote the data; the TTLs of its tokens count from then
 }
 
-var (
-	storedFormat1 = time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC)
-	stored8b17094 = time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC)
-)
-
-// open starts a node on the release's data directory.
-func open(t *testing.T, dir string, stored time.Time) *release {
-	t.Helper()
-	return openWith(t, dir, stored, func(_ *release, n *cluster.Node) error {
-		return errors.Join(n.Terminate(), os.RemoveAll(n.Data), unpack(filepath.Join(dir, "data.tgz"), n.Data), n.Restart(t.Context()))
-	})
+var storedAt = map[string]time.Time{
+	"e0fdd71":  time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC),
+	"8b17094":  time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC),
+	"96dfe09b": time.Date(2026, 12, 29, 9, 52, 0, 0, time.UTC),
+	"b1d21557": time.Date(2026, 12, 31, 8, 14, 0, 0, time.UTC),
 }
 
-// openWith starts an empty node, lets fill give it the release's data, and unseals it.
-func openWith(t *testing.T, dir string, stored time.Time, fill func(*release, *cluster.Node) error) *release {
+const year = 8760 * time.Hour
+
+// load reads what describes a release's data. It does not start a node.
+func load(t *testing.T, commit string) *release {
 	t.Helper()
-	r := &release{dir: dir, given: map[string]string{}, stored: stored}
-	for line := range strings.Lines(r.read(t, "given.txt")) {
+	stored, ok := storedAt[commit]
+	if !ok {
+		t.Fatalf("release %s has no data: add it to testdata and storedAt", commit)
+	}
+
+	r := &release{dir: filepath.Join("testdata", commit), given: map[string]string{}, stored: stored}
+	for line := range strings.Lines(r.read(t, "vars.sh")) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		r.given[name] = strings.Trim(value, "'")
 	}
 
-	r.start(t, fill)
+	seal, err := os.ReadFile(filepath.Join(r.dir, "seal.hcl"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
+	r.seal = string(seal)
 	return r
 }
 
+// start starts an empty node, lets fill give it the release's data, and waits until it is active.
 func (r *release) start(t *testing.T, fill func(*release, *cluster.Node) error) {
 	t.Helper()
 	var keys struct {
@@ -76,17 +88,24 @@ func (r *release) start(t *testing.T, fill func(*release, *cluster.Node) error) 
 	if err := json.Unmarshal([]byte(r.read(t, "init.json")), &keys); err != nil {
 		t.Fatal(err)
 	}
-	r.root = keys.Root
-	r.c = cluster.NewWith(t, cluster.Options{Env: []string{"VAULT_RAFT_NODE_ID=n1"}})
+	r.root, r.shares = keys.Root, keys.Shares
+
+	r.c = cluster.NewWith(t, cluster.Options{Config: r.seal, Env: []string{"VAULT_RAFT_NODE_ID=n1"}})
 	if err := fill(r, r.c.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
-	for _, share := range keys.Shares {
-		if out, err := r.run(t, "", "", "operator", "unseal", share); err != nil {
-			t.Fatalf("unseal: %v\n%s", err, out)
-		}
+
+	if r.seal == "" {
+		r.unseal(t)
 	}
 	r.awaitActive(t)
+}
+
+func (r *release) unseal(t *testing.T) {
+	t.Helper()
+	for _, share := range r.shares {
+		r.vault(t, "", "operator", "unseal", share)
+	}
 }
 
 func (r *release) read(t *testing.T, name string) string {
@@ -140,6 +159,34 @@ func (r *release) run(t *testing.T, token, namespace string, args ...string) (st
 	return string(out), err
 }
 
+// vault runs a command that must succeed, and returns its trimmed standard output.
+func (r *release) vault(t *testing.T, token string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := r.c.Vault(t.Context(), r.c.Nodes[0], args...)
+	cmd.Env = append(cmd.Env, "VAULT_TOKEN="+token)
+	cmd.Stderr = &stderr
+
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s%s", args, err, out, &stderr)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// vaultJSON runs a command with the root token, and decodes its output.
+func (r *release) vaultJSON(t *testing.T, result any, args ...string) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(r.vault(t, r.root, args...)), result); err != nil {
+		t.Fatalf("%v: %v", args, err)
+	}
+}
+
+// outlived reports whether something that the release created with this lifetime has expired, or will within an hour.
+func (r *release) outlived(lifetime time.Duration) bool {
+	return time.Since(r.stored) > lifetime-time.Hour
+}
+
 func (r *release) awaitActive(t *testing.T) {
 	t.Helper()
 	poll.Within(t, poll.Timeout, func() error {
@@ -150,29 +197,56 @@ func (r *release) awaitActive(t *testing.T) {
 	})
 }
 
-func TestFormat1(t *testing.T) {
-	r := open(t, filepath.Join("testdata", "format-1"), storedFormat1)
-	r.replay(t, r.read(t, "answers.txt"))
+func TestDataOfReleases(t *testing.T) {
+	for _, commit := range former.Releases() {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			r := load(t, commit)
+			r.start(t, func(r *release, n *cluster.Node) error {
+				return errors.Join(n.Terminate(), os.RemoveAll(n.Data), unpack(filepath.Join(r.dir, "data.tgz"), n.Data), n.Restart(t.Context()))
+			})
+			r.replay(t)
+		})
+	}
 }
 
-// replay repeats the recorded commands, and uses the credentials that clients were given.
-func (r *release) replay(t *testing.T, recorded string) {
-	blocks := strings.Split(recorded, "## vault ")
-	if len(blocks) < 30 {
-		t.Fatalf("only %d answers to compare", len(blocks))
+// shellOutput matches the lines of expected.txt that have no heading of their own. clients and certificates check those facts.
+var shellOutput = regexp.MustCompile(`(?m)^(generated|cert subject=.*\nrevoked 1\n1\nissuer=.*|(periodic|batch|wrapped) admin|namespace namespace)\n`)
+
+// replay checks every section of expected.txt, and uses the credentials that clients were given.
+func (r *release) replay(t *testing.T) {
+	sections := strings.Split("\n"+shellOutput.ReplaceAllString(r.read(t, "expected.txt"), ""), "\n## ")[1:]
+	if len(sections) < 30 {
+		t.Fatalf("only %d responses to compare", len(sections))
 	}
-	for _, block := range blocks[1:] {
-		command, want, _ := strings.Cut(block, "\n")
-		want, _, _ = strings.Cut(want, "\n## ")
-		t.Run(command, func(t *testing.T) { r.compare(t, strings.Fields(command), want) })
+
+	hasEnvelope := true
+	for _, section := range sections {
+		title, want, _ := strings.Cut(section, "\n")
+		if title == firstAddition {
+			hasEnvelope = false
+		}
+
+		t.Run(title, func(t *testing.T) {
+			command, isCommand := strings.CutPrefix(title, "vault ")
+			switch {
+			case !isCommand:
+				r.compareAddition(t, title, want)
+			case hasEnvelope:
+				r.compare(t, strings.Fields(command), want)
+			default:
+				r.compare(t, strings.Fields(command), `{"data":`+want+`}`)
+			}
+		})
 	}
+
 	t.Run("clients", r.clients)
 	t.Run("certificates", r.certificates)
 	t.Run("aliases", r.aliases)
 	t.Run("snapshot verify", r.verifySnapshot)
 }
 
-// compare runs a command and holds what it prints against want, which may have lines of other checks behind it.
+// compare runs a command and compares its output with want.
 func (r *release) compare(t *testing.T, args []string, want string) {
 	if !strings.HasPrefix(want, "{") {
 		got, err := r.run(t, r.root, "", args...)
@@ -182,22 +256,19 @@ func (r *release) compare(t *testing.T, args []string, want string) {
 			}
 			return
 		}
-		if err != nil || !strings.HasPrefix(want, strings.TrimRight(got, "\n")) || strings.TrimSpace(got) == "" {
+		if err != nil || strings.TrimSpace(got) != strings.TrimSpace(want) {
 			t.Errorf("%v: got\n%s\nwant\n%s", err, got, want)
 		}
 		return
 	}
 	var had, has map[string]any
-	got, err := r.run(t, r.root, "", append([]string{args[0], "-format=json"}, args[1:]...)...)
-	if len(args) > 2 && args[0] == "kv" { // the flag belongs to the last word of the command's name
-		words := 2
-		if args[1] == "metadata" {
-			words = 3
-		}
-		got, err = r.run(t, r.root, "", append(append(append([]string{}, args[:words]...), "-format=json"), args[words:]...)...)
+	words := 1 // the flag follows the command's name
+	if args[0] == "kv" {
+		words = slices.Index(args, "get") + 1
 	}
+	got, err := r.run(t, r.root, "", slices.Insert(args, words, "-format=json")...)
 	if err == nil {
-		err = errors.Join(json.NewDecoder(strings.NewReader(want)).Decode(&had), json.Unmarshal([]byte(got), &has))
+		err = errors.Join(json.Unmarshal([]byte(want), &had), json.Unmarshal([]byte(got), &has))
 	}
 	if err != nil {
 		t.Fatalf("%v\n%s", err, got)
@@ -213,9 +284,15 @@ func lost(had, has any, at string) string {
 	if !ok {
 		// Releases returned [] for a group without member or parent groups. Vault returns null, and so do we.
 		corrected := at == "/data/member_group_ids" || at == "/data/parent_group_ids"
-		if corrected && has == nil {
+		if corrected && has == nil && had != nil {
 			has = []any{}
 		}
+
+		// The replay has just read this secret. The section "due" checks a date that stays.
+		if day, ok := has.(string); ok && at == "/data/last_read" && day > fmt.Sprint(had) {
+			return ""
+		}
+
 		if !reflect.DeepEqual(had, has) {
 			return at
 		}
@@ -241,33 +318,20 @@ func (r *release) clients(t *testing.T) {
 		want                   string
 		args                   []string
 	}{
-		{"periodic token", r.given["periodic"], "", 8760 * time.Hour, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
+		{"periodic token", r.given["periodic"], "", year, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
 		{"batch token", r.given["batch"], "", 768 * time.Hour, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
-		{"token of a namespace", r.given["nstoken"], "team", 8760 * time.Hour, "namespace", []string{"kv", "get", "-field=in", "kv/x"}},
+		{"token of a namespace", r.given["nstoken"], "team", year, "namespace", []string{"kv", "get", "-field=in", "kv/x"}},
 		{"wrapped answer", r.given["wrapped"], "", 700 * time.Hour, `"user": "admin"`, []string{"unwrap", "-format=json"}},
 		{"number of any size", r.root, "", 1 << 62, "12345678901234567890", []string{"kv", "get", "-field=big", "secret/types"}},
 		{"password policy", r.root, "", 1 << 62, "password", []string{"read", "sys/policies/password/strong/generate"}},
 	} {
-		ended := time.Since(r.stored) > test.life-time.Hour
+		ended := r.outlived(test.life)
 		if ended && time.Since(r.stored) < test.life+time.Hour {
 			continue // it ends about now
 		}
 		out, err := r.run(t, test.token, test.namespace, test.args...)
 		if works := err == nil && strings.Contains(out, test.want); works == ended {
 			t.Errorf("%s, ended %v: %v\n%s", test.name, ended, err, out)
-		}
-	}
-}
-
-func (r *release) certificates(t *testing.T) {
-	for name, args := range map[string][]string{
-		"BEGIN CERTIFICATE": {"read", "-field=certificate", "pki/cert/" + r.given["serial"]},
-		"BEGIN X509 CRL":    {"read", "-field=certificate", "pki/cert/crl"},
-		"20":                {"read", "-field=revocation_time_rfc3339", "pki/cert/" + r.given["revoked"]},
-		"issuing_ca":        {"write", "pki/issue/web", "common_name=new.example.com"},
-	} {
-		if out, err := r.run(t, r.root, "", args...); err != nil || !strings.Contains(out, name) {
-			t.Errorf("%v: %v\n%s", args, err, out)
 		}
 	}
 }

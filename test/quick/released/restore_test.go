@@ -6,16 +6,19 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // A snapshot that a release took restores on a server that was never initialized.
 func TestSnapshotsOfReleases(t *testing.T) {
-	for name, stored := range map[string]time.Time{"format-1": storedFormat1, "8b17094": stored8b17094} {
-		t.Run(name, func(t *testing.T) {
-			r := openWith(t, filepath.Join("testdata", name), stored, func(r *release, n *cluster.Node) error {
+	for _, commit := range []string{"e0fdd71", "8b17094"} {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			r := load(t, commit)
+			r.start(t, func(r *release, n *cluster.Node) error {
 				client, err1 := n.Client("")
 				file, err2 := os.Open(filepath.Join(r.dir, "backup.snap"))
 				if err := errors.Join(err1, err2); err != nil {
@@ -24,15 +27,14 @@ func TestSnapshotsOfReleases(t *testing.T) {
 				defer file.Close()
 				return client.Sys().RaftSnapshotRestoreWithContext(t.Context(), file, false)
 			})
-			common, _, _ := strings.Cut(r.read(t, "answers.txt"), firstAddition)
-			r.replay(t, common)
+			r.replay(t)
 		})
 	}
 }
 
 // A restore finds the newest snapshot and its receipt in the directory of a release's schedule.
 func TestScheduledBackupsOfB1d21557(t *testing.T) {
-	r := &release{dir: filepath.Join("testdata", "b1d21557")}
+	r := &release{dir: filepath.Join("testdata", "b1d21557-schedule")}
 	dir := t.TempDir()
 	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
 		t.Fatal(err)
@@ -47,5 +49,67 @@ func TestScheduledBackupsOfB1d21557(t *testing.T) {
 	got, err := r.run(t, r.root, "", "kv", "get", "-field=v", "secret/a")
 	if err != nil || got != "newest" {
 		t.Errorf("restored %q: %v", got, err)
+	}
+}
+
+// The backup of b1d21557's data is listed, verified and restored.
+func TestBackupOfB1d21557(t *testing.T) {
+	r := load(t, "b1d21557")
+	dir := t.TempDir()
+	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
+		t.Fatal(err)
+	}
+	url := "file://" + filepath.Join(dir, "backups")
+
+	r.start(t, func(r *release, n *cluster.Node) error {
+		var listing struct {
+			Snapshots []struct{ URL string }
+			Selected  string
+		}
+		r.vaultJSON(t, &listing, "operator", "raft", "snapshot", "list", "-format=json", url)
+		if len(listing.Snapshots) != 1 || listing.Selected != listing.Snapshots[0].URL {
+			t.Fatalf("the listing does not select the only snapshot: %+v", listing)
+		}
+
+		report := r.verifyFile(t, listing.Selected)
+		if !strings.Contains(report, "1364 records") || !strings.Contains(report, "n300/kv/") {
+			t.Errorf("the report lacks records or the last namespace:\n%s", report)
+		}
+
+		r.vault(t, "", "operator", "raft", "snapshot", "restore", url)
+		deleteSchedule(t, n, "dir")
+		r.unseal(t) // after a restore, the auto seal is not enough
+		return nil
+	})
+	r.replay(t)
+}
+
+// deleteSchedule removes a restored schedule from a sealed node's state (docs/format/raft-entry.md).
+// Otherwise it would write to its original path, outside the test's directory, before a request could stop it.
+func deleteSchedule(t *testing.T, n *cluster.Node, name string) {
+	if err := n.Terminate(); err != nil {
+		t.Fatal(err)
+	}
+
+	states, err := filepath.Glob(filepath.Join(n.Data, "raft", "state-*"))
+	if err != nil || len(states) != 1 {
+		t.Fatalf("want one state directory, got %v: %v", states, err)
+	}
+	db, err := pebble.Open(states[0], &pebble.Options{ErrorIfNotExists: true, DisableWAL: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	key := []byte("e" + "core/snapshot-auto/config/" + name) // the prefix after one restore
+	_, value, err := db.Get(key)
+	if err != nil {
+		t.Fatalf("find the restored schedule: %v", errors.Join(err, db.Close()))
+	}
+	if err := errors.Join(value.Close(), db.Delete(key, pebble.NoSync), db.Flush(), db.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := n.Restart(t.Context()); err != nil {
+		t.Fatal(err)
 	}
 }
