@@ -128,9 +128,9 @@ func (d *Devices) searchableDevice(path string) (*device, error) {
 		}
 	}
 	if path != "" {
-		return nil, invalidf("this node has no file audit device at %s", path)
+		return nil, invalidf("this node has no file audit device at %s to search (stdout cannot be searched)", path)
 	}
-	return nil, invalidf("this node has no file audit device to search: declare one in the server's configuration, such as audit \"file\" \"main\" { file_path = … }")
+	return nil, invalidf("this node has no file audit device to search (stdout cannot be searched): declare one in the server's configuration, such as audit \"file\" \"main\" { file_path = … }")
 }
 
 // identity tells a file from the one that follows it at its path.
