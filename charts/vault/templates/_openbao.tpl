@@ -6,41 +6,27 @@
 {{- define "openbao.scheme" }}{{ include "vault.scheme" . }}{{ end -}}
 {{- define "openbao.serviceAccount.name" }}{{ include "vault.serviceAccount.name" . }}{{ end -}}
 
-{{/* Refuses, all at once, what needs OpenBao's chart or image. Each of the templates that it calls prints one problem per line. */}}
-{{- define "vault.openbao.checks" -}}
-{{- $problems := include "vault.openbao.features" . -}}
-{{- if and (include "vault.runs" .) (contains "bao" (toJson .Values.server | lower)) -}}
+{{/* Warnings about what needs OpenBao's chart or image, one per line. Servers may work despite these, and every release accepted them. */}}
+{{- define "vault.openbao.warnings" -}}
+{{- if include "vault.openbao.isMentioned" . -}}
   {{- $with := dict "strings" (include "vault.openbao.strings" . | fromJson) "root" . -}}
   {{- range list "storage" "paths" "variables" "names" -}}
-    {{- $problems = print $problems (include (print "vault.openbao." .) $with) -}}
+    {{- range include (print "vault.openbao." .) $with | splitList "\n" | compact | uniq }}{{ print "\n" . }}{{ end -}}
   {{- end -}}
 {{- end -}}
-
-{{- with splitList "\n" $problems | compact | uniq -}}
-  {{- fail (printf "these values work only with OpenBao's chart:\n  - %s" (join "\n  - " .)) -}}
-{{- end -}}
 {{- end -}}
 
-{{/* Ignoring these would start an unwanted server, take no backups, or pull a stranger's image. Other unknown values cause a warning. */}}
-{{- define "vault.openbao.features" -}}
-{{- range $section := list "global" "injector" -}}
-{{- if and (index $.Values $section "externalBaoAddr") (not (include "vault.externalAddr" $)) }}
-{{ $section }}.externalBaoAddr: rename it to global.externalVaultAddr, or remove it to run servers in this release
+{{/* Refuses a storage path that misses the claimed volume, unless another configuration file may override the path. */}}
+{{- define "vault.openbao.checks" -}}
+{{- $hasClaim := include "vault.persistent" (dict "storage" "data" "root" .) -}}
+{{- $hasOtherConfig := contains "-config" (toString .Values.server.extraArgs) -}}
+{{- if and (include "vault.openbao.isMentioned" .) $hasClaim (not $hasOtherConfig) -}}
+  {{- with include "vault.openbao.storage" (dict "strings" (include "vault.openbao.strings" . | fromJson) "root" .) }}{{ fail (trim .) }}{{ end -}}
 {{- end -}}
 {{- end -}}
 
-{{- if (.Values.snapshotAgent).enabled }}
-snapshotAgent.enabled: remove it, and let the servers take the snapshots. See docs/operations/backup.md
-{{- end -}}
-
-{{- range $value, $image := include "vault.images" . | fromYaml -}}
-{{- $path := splitList "." $value -}}
-{{- $registry := index $.Values (first $path) (index $path 1) "registry" | default "docker.io" -}}
-{{- $isOnDockerHub := regexMatch "^[^./:]+/" $image.repository -}}
-{{- if and $isOnDockerHub (ne $registry "docker.io") }}
-{{ $value }}.registry: remove it, and put the registry at the start of {{ $value }}.repository
-{{- end -}}
-{{- end -}}
+{{- define "vault.openbao.isMentioned" -}}
+{{- if and (include "vault.runs" .) (contains "bao" (toJson .Values.server | lower)) }}true{{ end -}}
 {{- end -}}
 
 {{/* What the server's container reads or runs, as JSON, by the name of its value. */}}
@@ -62,11 +48,11 @@ snapshotAgent.enabled: remove it, and let the servers take the snapshots. See do
 server.{{ include "vault.mode" . }}{{ if include "vault.raft" . }}.raft{{ end }}.config
 {{- end -}}
 
-{{/* "true" if a path is in one of the mounts: list PATH MOUNTS. */}}
+{{/* "true" if a path is in one of the mounts: list PATH MOUNTS. The working directory is /. */}}
 {{- define "vault.openbao.isMounted" -}}
-{{- $path := print (clean (first .)) "/" -}}
+{{- $path := print (clean (print "/" (first .))) "/" -}}
 {{- $mounted := false -}}
-{{- range last . }}{{ if hasPrefix (print (clean .mountPath) "/") $path }}{{ $mounted = true }}{{ end }}{{ end -}}
+{{- range last . }}{{ if hasPrefix (print (clean (print "/" .mountPath)) "/") $path }}{{ $mounted = true }}{{ end }}{{ end -}}
 {{- if $mounted }}true{{ end -}}
 {{- end -}}
 
@@ -84,7 +70,7 @@ server.{{ include "vault.mode" . }}{{ if include "vault.raft" . }}.raft{{ end }}
   {{- $path = get .strings $variable -}}
 {{- end -}}
 
-{{- $mounts := append ($server.volumeMounts | default list) $server.dataStorage -}}
+{{- $mounts := include "vault.volumeMounts" .root | fromYamlArray -}}
 {{- $isCopied := contains "bao" (print $path $server.dataStorage.mountPath) -}}
 {{- if and $path $isCopied (not (include "vault.openbao.isMounted" (list $path $mounts))) }}
 {{ $value }}: stores data in {{ $path }}, but server.dataStorage.mountPath is {{ $server.dataStorage.mountPath }}. Set both to the same path. If the servers have data, save a snapshot first
@@ -117,7 +103,7 @@ server.{{ include "vault.mode" . }}{{ if include "vault.raft" . }}.raft{{ end }}
 {{- $twin := print "VAULT_" (trimPrefix "BAO_" $name) -}}
 {{- $isUsed := or (hasPrefix "BAO_HSM_" $name) (has $twin $names) (contains (print $name " ") (print $references " ")) -}}
 {{- if and (hasPrefix "BAO_" $name) (not $isUsed) }}
-the server's variable {{ $name }}: rename it to {{ $twin }}. If a script needs it, set both
+{{ $name }}: the server does not read this variable. Rename it to {{ $twin }}. If a script needs it, set both
 {{- end -}}
 {{- end -}}
 

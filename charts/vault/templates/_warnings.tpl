@@ -4,6 +4,7 @@
 {{- $rules := print (include "vault.warnings.unsupported" .) (include "vault.warnings.mode" .) (include "vault.warnings.network" .) (include "vault.warnings.overridden" .) -}}
 {{- include "strongroom.values.ignored" (dict "rules" $rules "implicit" (include "vault.warnings.implicit" .) "open" $open "root" .) -}}
 {{- include "strongroom.image.warnings" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
+{{- include "vault.openbao.warnings" . -}}
 {{- if and (include "vault.restore.on" .) .Values.server.restore.at }}
 server.restore.at: remove this value after the restore. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
@@ -51,7 +52,9 @@ ui: {loadBalancerIP: "", loadBalancerSourceRanges: []}
 {{- define "vault.warnings.unsupported" }}
 global.psp: Kubernetes 1.25 removed PodSecurityPolicy. The servers and the injector satisfy the restricted Pod Security profile
 server.enterpriseLicense: Strongroom needs no licence
-server.image.registry injector.image.registry injector.agentImage.registry csi.image.registry: this chart expects the registry at the start of the repository
+server.image.registry injector.image.registry injector.agentImage.registry csi.image.registry: this chart expects the registry at the start of the repository. Without one, images come from Docker Hub
+global.externalBaoAddr injector.externalBaoAddr: this chart calls it global.externalVaultAddr
+snapshotAgent: this chart has no snapshot agent. Let the servers take the snapshots: see docs/operations/backup.md
 server.configAnnotation: this chart calls it server.includeConfigAnnotation
 server.gateway: this chart has only server.httproute
 server.service.headless: this chart calls it server.service.internal

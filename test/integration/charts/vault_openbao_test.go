@@ -62,9 +62,15 @@ server:
 			t.Errorf("no warning names %s: %s", path, warnings)
 		}
 	}
+	for line := range strings.Lines(warnings) {
+		if !strings.Contains(line, ": ignored, because ") {
+			t.Errorf("a warning about values that work: %s", line)
+		}
+	}
 }
 
-func TestOpenBaoValuesRefused(t *testing.T) {
+// Every release accepted these values, and servers may work despite them.
+func TestOpenBaoValuesWarn(t *testing.T) {
 	const mixed = `
 snapshotAgent: {enabled: true}
 global: {externalBaoAddr: "https://bao.example.com"}
@@ -91,11 +97,32 @@ server:
 	t.Parallel()
 	for values, names := range map[string][]string{
 		mixed: {
-			"snapshotAgent.enabled", "global.externalBaoAddr", "server.image.registry", "/vault/userconfig/more/config.hcl",
+			"no snapshot agent", "global.externalBaoAddr", "server.image.registry", "/vault/userconfig/more/config.hcl",
 			"VAULT_SEAL_TYPE", "VAULT_TOKEN", "server.postStart", "VAULT_K8S_POD_NAME", "/openbao/audit/log",
 			"fullnameOverride=openbao", "auto_join", "server.ha.raft.config: stores data in /openbao/data",
 		},
 
+		`server: {dataStorage: {enabled: false, mountPath: /openbao/data}}`: {"stores data in /vault/data"},
+
+		`{snapshotAgent: false, server: {standalone: {config: 'storage "file" { path = "vault/data/bao" }'}}}`: {"snapshotAgent"},
+	} {
+		rendered, err := vault.template(t, valuesFlags(t, values)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		_, warnings := splitWarnings(t, rendered)
+		for _, name := range names {
+			if !strings.Contains(warnings, name) {
+				t.Errorf("want a warning with %q, got %s", name, warnings)
+			}
+		}
+	}
+}
+
+func TestOpenBaoValuesRefused(t *testing.T) {
+	t.Parallel()
+	for values, names := range map[string][]string{
 		`server: {dataStorage: {mountPath: /openbao/data}}`: {"stores data in /vault/data"},
 
 		`server: {standalone: {config: '{"storage": {"file": {"path": "/openbao/own"}}}'}}`: {"stores data in /openbao/own"},
