@@ -7,8 +7,8 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
 {{- define "vault.nulls.check" -}}
 {{- $given := .Values.defaultsRestored.given -}}
 {{- $server := $given.server | default dict -}}
-{{- /* Every release has these defaults. Without them, the values are reused from another chart, which may lack any key. */ -}}
-{{- $hasOurDefaults := or ($server.tls).renewSchedule ($server.peerUnseal).expirationSeconds -}}
+{{- /* Every release has some of these defaults. Without them, the values are reused from another chart, which may lack any key. */ -}}
+{{- $hasOurDefaults := or ($server.tls).renewSchedule ($server.peerUnseal).expirationSeconds (eq (toString $given.confirmRevision) "0") -}}
 
 {{- if or .Release.IsInstall $hasOurDefaults -}}
   {{- $paths := include "vault.nulls.access" . -}}
@@ -32,8 +32,10 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
 {{- if and (include "vault.runs" .) .Values.global.openshift $server.route.enabled }} server.route.host{{ end -}}
 
 {{- if ne $mode "external" -}}
-  {{- if not $server.tls.enabled }} global.tlsDisable{{ end -}}
-  {{- if include "vault.on" (dict "switch" .Values.ui.enabled "root" .) }} ui.publishNotReadyAddresses{{ end -}}
+  {{- $hasUI := include "vault.on" (dict "switch" .Values.ui.enabled "root" .) -}}
+  {{- $usesScheme := or $mode $hasUI (include "vault.csi.on" .) (include "vault.on" (dict "switch" .Values.csi.driver.enabled "root" .)) -}}
+  {{- if and $usesScheme (not $server.tls.enabled) }} global.tlsDisable{{ end -}}
+  {{- if $hasUI }} ui.publishNotReadyAddresses{{ end -}}
 {{- end -}}
 
 {{- /* Only a server with another configuration file could start without this one. */ -}}
@@ -54,11 +56,13 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
 {{- if include "vault.runs" . }} server.enabled server.podManagementPolicy server.readinessProbe.enabled server.service.enabled
   {{- if eq $mode "standalone" }} server.standalone.enabled{{ end -}}
   {{- if include "vault.persistent" (dict "storage" "data" "root" .) }} server.dataStorage.enabled{{ end -}}
-  {{- if eq $mode "ha" }} server.ha.disruptionBudget.enabled{{ end -}}
+  {{- $needsBudget := or (gt (int $server.ha.replicas) 2) (not (kindIs "invalid" $server.ha.disruptionBudget.maxUnavailable)) -}}
+  {{- if and (eq $mode "ha") $needsBudget }} server.ha.disruptionBudget.enabled{{ end -}}
   {{- if include "vault.serviceDiscovery" . }} server.serviceAccount.serviceDiscovery.enabled{{ end -}}
   {{- if $server.peerUnseal.enabled }} server.peerUnseal.expirationSeconds{{ end -}}
   {{- if $server.readinessProbe.enabled }}{{ include "vault.nulls.probe" "server.readinessProbe" }}{{ end -}}
-  {{- if $server.livenessProbe.enabled }} server.livenessProbe.path{{ include "vault.nulls.probe" "server.livenessProbe" }}{{ end -}}
+  {{- if $server.livenessProbe.enabled }}{{ include "vault.nulls.probe" "server.livenessProbe" }}{{ end -}}
+  {{- if and $server.livenessProbe.enabled (not $server.livenessProbe.execCommand) }} server.livenessProbe.path{{ end -}}
   {{- if and .Values.global.openshift $server.route.enabled }} server.route.tls server.route.tls.termination{{ end -}}
 
   {{- /* A null tag meant "latest", which only the user's own repository can have. */ -}}
@@ -83,8 +87,9 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
 
 {{- define "vault.nulls.injector" -}}
 {{- if include "vault.injector.on" . }}
-  injector.webhook.matchPolicy injector.webhook.objectSelector injector.webhook.timeoutSeconds
+  injector.webhook.matchPolicy injector.webhook.timeoutSeconds
   injector.readinessProbe.failureThreshold injector.readinessProbe.periodSeconds injector.readinessProbe.timeoutSeconds
+  {{- if not .Values.injector.objectSelector }} injector.webhook.objectSelector{{ end -}}
   {{- include "vault.nulls.probe" "injector.livenessProbe" -}}
   {{- include "vault.nulls.probe" "injector.startupProbe" -}}
   {{- include "vault.nulls.pullPolicy" (dict "value" "injector.image" "root" .) }}

@@ -76,6 +76,30 @@ func TestNullsRefusedInOtherModes(t *testing.T) {
 	expectNullsRefused(t, operatorChart, given, "defaultAuthMethod.mount controller.manager.image.pullPolicy")
 }
 
+// Other values leave these nulls without effect, so all releases agree on the result.
+func TestNullsWithoutEffectAccepted(t *testing.T) {
+	t.Parallel()
+	for _, values := range []string{
+		"{global: {tlsDisable: null}, server: {enabled: false}}",
+		"server: {ha: {enabled: true, replicas: 1, raft: {enabled: true}, disruptionBudget: {enabled: null}}}",
+		"server: {livenessProbe: {enabled: true, execCommand: [/check], path: null}}",
+		"injector: {enabled: true, objectSelector: {matchLabels: {a: b}}, webhook: {objectSelector: null}}",
+	} {
+		if _, err := vault.template(t, valuesFlags(t, values)...); err != nil {
+			t.Errorf("%s: %v", values, err)
+		}
+	}
+}
+
+// Empty sections must not make an upgrade look like one with another chart's reused values.
+func TestNullsRefusedBesideEmptySections(t *testing.T) {
+	t.Parallel()
+	_, err := vault.template(t, "--is-upgrade", "--set=server.tls=null,server.peerUnseal=null,server.service.enabled=null")
+	if err == nil || !strings.Contains(helmMessage(err), "- server.service.enabled (") {
+		t.Errorf("the null is not refused by name: %v", err)
+	}
+}
+
 func TestNullsRefusedInParentChart(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()
