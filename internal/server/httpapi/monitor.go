@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -71,7 +72,7 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 			return
 		}
 		s := cmp.Or(h.node.Session(), h.node.Reader())
-		if s == nil && !h.node.State().Sealed {
+		if s == nil && !h.node.State().Sealed && !h.node.Member().Diverged() {
 			continue // the leader is changing
 		}
 		if s == nil || h.refusesNow(x, s) {
@@ -82,10 +83,8 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 }
 
 // refusesNow reports whether the caller is now denied. Other errors do not count.
+// A standby does not catch up first, or the stream would outlive its token while the node lags.
 func (h *Handler) refusesNow(x *exchange, s node.Session) bool {
-	if h.node.Session() == nil && h.node.Member().CatchUp(x.ctx) != nil {
-		return false
-	}
 	req, err := x.request()
 	if err == nil {
 		err = s.Continues(x.ctx, req)
@@ -94,10 +93,20 @@ func (h *Handler) refusesNow(x *exchange, s node.Session) bool {
 }
 
 func authorizeMonitor(n *node.Node, x *exchange, s node.Session) error {
-	if n.Session() == nil {
-		if err := n.Member().CatchUp(x.ctx); err != nil {
-			return err
-		}
+	if n.Session() != nil {
+		return authorize(x, s)
+	}
+
+	// CatchUp gives up quickly, so that a read can go to the leader. This node's log cannot, so wait longer.
+	err := n.Member().CatchUp(x.ctx)
+	current := err == nil
+	if errors.Is(err, context.DeadlineExceeded) {
+		current = n.Member().CaughtUp()
+	}
+
+	// Catching up may have applied a restore, which replaces the session.
+	if !current || n.Reader() != s {
+		return engine.Errorf(engine.Unavailable, "this node cannot validate tokens until it catches up with the leader: try again")
 	}
 	return authorize(x, s)
 }

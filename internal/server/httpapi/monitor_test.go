@@ -1,11 +1,14 @@
 package httpapi_test
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A log stream ends soon after its token is revoked or the server is sealed.
@@ -54,5 +57,40 @@ func TestMonitorEnds(t *testing.T) {
 		if p.node.State().Sealed {
 			p.unseal(shares)
 		}
+	}
+}
+
+// A standby cannot forward the stream. It must wait for a new token, and notice its expiry without a leader.
+func TestMonitorOnStandby(t *testing.T) {
+	t.Parallel()
+	peers, _, root := three(t)
+	leader, follower := standby(t, peers)
+	poll.Until(t, "the standby to serve reads", func() bool { return follower.node.Reader() != nil })
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, follower.api.URL+"/v1/sys/monitor", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("X-Vault-Token", "log-reader")
+
+	leader.want(200, "", "POST", "auth/token/create", root, `{"id":"log-reader","ttl":"10s"}`)
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("right after a write: status %d", response.StatusCode)
+	}
+
+	for _, p := range peers {
+		if p != follower {
+			p.stop()
+		}
+	}
+	if _, err := io.Copy(io.Discard, response.Body); err != nil {
+		t.Errorf("the stream outlived its token: %v", err)
 	}
 }
