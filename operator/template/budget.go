@@ -50,9 +50,11 @@ type budget struct {
 	holdsSlot bool
 	holdsTurn bool // in namespaceTurns
 	namespace string
+
+	blockingSince time.Time // when another namespace began to wait for the slot
 }
 
-// chargeTime fails if no CPU time is left. It may wait for the namespace's turn.
+// chargeTime fails if no time is left. It may wait for the namespace's turn.
 func (b *budget) chargeTime() error {
 	if !b.holdsTurn && !b.cpu.Exceeds(maxQuickTime) {
 		return nil
@@ -62,7 +64,7 @@ func (b *budget) chargeTime() error {
 	}
 
 	b.acquireTurn()
-	return nil
+	return b.chargeBlocking()
 }
 
 func (b *budget) chargeStep() (string, error) { return "", b.chargeTime() }

@@ -97,3 +97,30 @@ func TestSlowRendersOfOneNamespaceTakeTurns(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowRenderFailsOnlyIfItBlocksAnotherNamespace(t *testing.T) {
+	for waiter, want := range map[string]error{"own": nil, "other": errBlocksOthers} {
+		synctest.Test(t, func(t *testing.T) {
+			slot := make(chan struct{}, 1)
+			holder := &budget{cpu: usedCPU(0), slot: slot, namespace: "own"}
+			holder.acquireSlot()
+			defer holder.release()
+			time.Sleep(time.Hour)
+
+			go func() {
+				b := &budget{slot: slot, namespace: waiter}
+				b.acquireSlot()
+				b.release()
+			}()
+			synctest.Wait()
+			if err := holder.chargeTime(); err != nil {
+				t.Errorf("the time before the wait is charged: %v", err)
+			}
+
+			time.Sleep(maxBlockingTime + time.Second)
+			if err := holder.chargeTime(); !errors.Is(err, want) {
+				t.Errorf("while namespace %q waits: %v", waiter, err)
+			}
+		})
+	}
+}
