@@ -102,7 +102,7 @@ func (h *acme) requireSignature(route string, handle signedHandler) engine.Handl
 
 // authenticate verifies the request's JWS and nonce, and sets the key, account and payload of v.
 func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) error {
-	if mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); mediaType != "application/jose+json" {
+	if mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); !strings.EqualFold(strings.TrimSpace(mediaType), "application/jose+json") {
 		t := problemf(malformed, "the request needs Content-Type application/jose+json")
 		t.Status = http.StatusUnsupportedMediaType
 		return t

@@ -24,7 +24,7 @@ func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
 	switch kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";"); {
 	case !isWrite(x.r.Method):
 		return plainJSON(body), nil
-	case kind == "application/ocsp-request" && strings.HasSuffix(x.path, "ocsp"):
+	case strings.EqualFold(strings.TrimSpace(kind), "application/ocsp-request") && strings.HasSuffix(x.path, "ocsp"):
 		fields = map[string]string{"request": base64.StdEncoding.EncodeToString(body)}
 	case strings.EqualFold(strings.TrimSpace(kind), "application/x-www-form-urlencoded") && looksLikeForm(body):
 		var err error
