@@ -94,7 +94,7 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 		limit = min(limit, spec.MaxTTL)
 	}
 	if spec.ExplicitMaxTTL > 0 {
-		if spec.ExplicitMaxTTL > spec.Mount.MaxTTL && spec.Period == 0 {
+		if spec.ExplicitMaxTTL > spec.Mount.MaxTTL && spec.Period == 0 && !spec.wraps {
 			warnings = append(warnings, fmt.Sprintf("explicit_max_ttl is %s, but the mount's max_lease_ttl limits the token's lifetime to %s: tune the auth mount to allow more", spec.ExplicitMaxTTL, spec.Mount.MaxTTL))
 		}
 		limit = min(limit, spec.ExplicitMaxTTL)
@@ -107,9 +107,7 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 		ttl = min(spec.Mount.DefaultTTL, limit)
 	}
 	if ttl > limit {
-		if spec.Period == 0 {
-			warnings = append(warnings, lease.CappedWarning(ttl, limit))
-		}
+		warnings = append(warnings, lease.CappedWarning(ttl, limit))
 		ttl = limit
 	}
 	t.TTL, t.Max = roundUpToSeconds(ttl), roundUpToSeconds(limit)

@@ -64,23 +64,25 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	}
 	now := time.Now()
 	next := *t
-	ttl := secondsToDuration(cmp.Or(roundUpToSeconds(increment), t.TTL))
+	requested := secondsToDuration(cmp.Or(t.Period, roundUpToSeconds(increment), t.TTL))
 	age := now.Sub(t.CreatedAt())
-	var warnings []string
-	if t.Period > 0 {
-		ttl = secondsToDuration(min(t.Period, t.Max))
-	} else if left := secondsToDuration(t.Max) - age; ttl > left {
-		if increment > 0 { // a caller who asked for no TTL needs no warning
-			warnings = append(warnings, lease.CappedWarning(increment, left))
-		}
-		ttl = left
+	limit := secondsToDuration(t.Max)
+	if t.Period == 0 {
+		limit -= age
 	}
+	ttl := min(requested, limit)
 	if t.ExplicitMaxTTL > 0 {
 		ttl = min(ttl, secondsToDuration(t.ExplicitMaxTTL)-age)
 	}
 	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
 		return nil, nil, engine.Invalidf("the token is older than the maximum TTL that applies to it, so it cannot be renewed: log in again before the token expires")
 	}
+
+	var warnings []string
+	if ttl < requested {
+		warnings = []string{lease.CappedWarning(requested, ttl)}
+	}
+
 	next.Renewed, next.RenewedEarly = engine.RoundUp(now)
 	next.Expires, next.ExpiresEarly = engine.RoundUp(now.Add(ttl))
 	tx.Delete(s.dueKey(t.Expires, t.ID))

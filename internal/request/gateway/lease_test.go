@@ -24,6 +24,19 @@ func leaseKeys(s *activetest.Server) (out []string) {
 	return out
 }
 
+func TestShortenedRenewalWarnsWithoutIncrement(t *testing.T) {
+	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
+		id, _ := s.LeaseUser(s.Root, `{}`)
+		s.Must(s.Root, engine.Update, "sys/renew/"+id, `{"increment":"24h"}`)
+		time.Sleep(23*time.Hour + 30*time.Minute)
+
+		renewed := s.Must(s.Root, engine.Update, "sys/renew/"+id, `{}`)
+		if renewed.Lease.TTL != 30*time.Minute || len(renewed.Warnings) != 1 {
+			t.Errorf("renewed for %v, %q", renewed.Lease.TTL, renewed.Warnings)
+		}
+	})
+}
+
 func TestLeaseLife(t *testing.T) {
 	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		id, user := s.LeaseUser(s.Root, `{}`)

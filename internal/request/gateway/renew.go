@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -19,7 +20,8 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		return nil, engine.Invalidf("lease is not renewable")
 	}
 	left := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly).Sub(now)
-	ttl, warning := capTTL(increment, time.Duration(rec.TTL)*time.Second, left)
+	requested := cmp.Or(increment, time.Duration(rec.TTL)*time.Second)
+	ttl := min(requested, left)
 	m := in.Routing.ByUUID(rec.Mount)
 	if m == nil {
 		return nil, engine.Invalidf("lease not found")
@@ -39,8 +41,8 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		ttl = min(got.TTL, left)
 	}
 	var warnings []string
-	if warning != "" {
-		warnings = append(warnings, warning)
+	if requested > left {
+		warnings = []string{lease.CappedWarning(requested, ttl)}
 	}
 	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now, ttl)
 }

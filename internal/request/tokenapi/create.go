@@ -3,6 +3,7 @@ package tokenapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -80,6 +81,20 @@ func createByRole(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	return makeToken(ctx, c, req, in, spec, role)
 }
 
+// roleLimitWarnings names the parameters that a token role has lowered in spec.
+func (in *creation) roleLimitWarnings(spec token.Spec) []string {
+	const lowered = "%s is %v instead of %v, because the token role allows no more"
+
+	var warnings []string
+	if spec.Period < in.Period {
+		warnings = append(warnings, fmt.Sprintf(lowered, "period", spec.Period, in.Period))
+	}
+	if spec.ExplicitMaxTTL < in.ExplicitMaxTTL {
+		warnings = append(warnings, fmt.Sprintf(lowered, "explicit_max_ttl", spec.ExplicitMaxTTL, in.ExplicitMaxTTL))
+	}
+	return warnings
+}
+
 // tighterLimit returns the tighter of two limits; 0 means no limit.
 func tighterLimit[T time.Duration | int](a, b T) T {
 	if a == 0 || b != 0 && b < a {
@@ -137,6 +152,7 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 	if err != nil {
 		return nil, err
 	}
+	warnings = append(warnings, in.roleLimitWarnings(spec)...)
 	for _, p := range t.Policies {
 		if ok, err := c.ACLs.Exists(ctx, c.Tx, p); err != nil {
 			return nil, err
