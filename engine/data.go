@@ -60,6 +60,9 @@ type Data struct {
 	values []parameter // at most one for each field: too few for a map to pay
 	fields []Field
 	nulls  []string // see ResetNulls
+
+	overridden []string // see Overridden
+
 	// FreeForm is Route.FreeForm for one request: a handler sets it if it has used parameters that no field declares.
 	FreeForm bool
 }
@@ -108,8 +111,12 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 		}
 	}
 	for name, v := range path {
+		if given, _ := d.value(name).(string); given != "" && given != v {
+			d.overridden = append(d.overridden, name)
+		}
 		d.put(name, v)
 	}
+	slices.Sort(d.overridden)
 	for _, f := range fields {
 		v, ok := path[f.Name]
 		if !ok || f.Type == String || f.Type == Object || f.Type == Any {
@@ -126,6 +133,9 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 	}
 	return d, unknown, nil
 }
+
+// Overridden returns the string parameters of the body or query that the path has set to another value.
+func (d Data) Overridden() []string { return d.overridden }
 
 // decodeBody reads body, a JSON object or nothing, and returns the names that no
 // field has, sorted. Of two members of one name the last counts.

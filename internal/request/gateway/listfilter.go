@@ -32,6 +32,7 @@ func applyListFilters(v *visit, params map[string]string) error {
 	}
 	f := &listFilter{visit: v, filters: filters, list: v.handler}
 	v.handler = f.serve
+	v.filtersList = true
 	return f.takeLimit(params)
 }
 

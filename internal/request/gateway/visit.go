@@ -21,7 +21,8 @@ type visit struct {
 	engReq  *engine.Request
 	ignored []string // parameters that the route does not declare
 
-	unrecorded bool // rate-limited, and exempt from the audit log
+	filtersList bool // a listFilter applies the parameter limit
+	unrecorded  bool // rate-limited, and exempt from the audit log
 
 	decided, allowed bool // the result of the policy check
 }
@@ -74,14 +75,6 @@ func (v *visit) markPersonalData(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// warnIgnoredParams reports the ignored parameters to the client.
-func (v *visit) warnIgnoredParams(out *Response) {
-	if len(v.ignored) > 0 && !v.route.FreeForm && !v.engReq.Data.FreeForm {
-		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(v.ignored, " ")+"]")
-		out.Empty = false
-	}
 }
 
 // caller returns what engines may know about the caller.

@@ -1,0 +1,44 @@
+package gateway
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// warnIgnoredParams reports the ignored parameters to the client.
+func (v *visit) warnIgnoredParams(out *Response) {
+	if v.route.FreeForm || v.engReq.Data.FreeForm {
+		return
+	}
+
+	// Only an unknown parameter in the body turns a 204 into a 200. Clients of earlier releases expect a 204 otherwise.
+	hasNoEnvelope := out.Empty || out.Raw != nil
+	if hasNoEnvelope && len(v.ignored) == 0 {
+		return
+	}
+	out.Empty = false
+
+	if unknown := append(v.unknownQueryParams(), v.ignored...); len(unknown) > 0 {
+		slices.Sort(unknown)
+		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(slices.Compact(unknown), " ")+"]")
+	}
+	for _, name := range v.engReq.Data.Overridden() {
+		out.Warnings = append(out.Warnings, "the parameter "+name+" was ignored, because the request's path sets it to another value")
+	}
+}
+
+// unknownQueryParams returns the query's names that neither the route nor the server reads.
+func (v *visit) unknownQueryParams() []string {
+	var unknown []string
+	for name := range v.query() {
+		isGeneral := name == "list" || name == "scan" || name == "read_snapshot_id"
+		isFilterLimit := name == "limit" && v.filtersList
+		isDeclared := slices.ContainsFunc(v.route.Fields, func(f engine.Field) bool { return f.Name == name })
+		if !isGeneral && !isFilterLimit && !isDeclared {
+			unknown = append(unknown, name)
+		}
+	}
+	return unknown
+}
