@@ -113,7 +113,7 @@ func (r *role) lifetime(req *engine.Request) (lifetime, error) {
 		return l, err
 	}
 	l.before = time.Duration(r.Before) * time.Second
-	l.usual = orDefault(r.TTL, l.usual)
+	l.usual, l.fromRole = orDefault(r.TTL, l.usual), r.TTL > 0
 	if r.MaxTTL > 0 {
 		l.most = min(l.most, time.Duration(r.MaxTTL)*time.Second)
 	}
@@ -208,6 +208,15 @@ func (h *issuing) signCSR(ctx context.Context, req *engine.Request) (*engine.Res
 	if err := o.name(req, n); err != nil {
 		return nil, err
 	}
+
+	const remedy = "put the names into the CSR, or turn off the role's use_csr_common_name and use_csr_sans"
+	if r.CSRSANs || r.CSRCommonName {
+		o.warnings = append(o.warnings, ignoredNameWarnings(req.Data, o.template, remedy)...)
+	}
+	if isCA(csr) {
+		o.warnings = append(o.warnings, "the CSR requests a CA certificate, but a role issues only leaf certificates: for a CA, use root/sign-intermediate")
+	}
+
 	o.public = csr.PublicKey
 	return o.fill(req)
 }
@@ -294,6 +303,7 @@ func (h *issuing) signVerbatim(ctx context.Context, req *engine.Request) (*engin
 	if o.warnings, err = l.within(o.template, o.signer.cert, behavior); err != nil {
 		return nil, err
 	}
+	o.warnings = append(o.warnings, ignoredNameWarnings(req.Data, o.template, "put the names into the CSR")...)
 	if len(req.Data.Strings("other_sans")) > 0 {
 		o.warnings = append(o.warnings, "other_sans has no effect on sign-verbatim: put the names into the CSR")
 	}

@@ -13,6 +13,7 @@ type lifetime struct {
 	ttl      time.Duration // asked for; 0: usual
 	until    string        // or the end that is asked for
 	usual    time.Duration
+	fromRole bool          // usual is the role's ttl, not the mount's default
 	most     time.Duration // 0: no limit
 	anyUntil bool          // until is not held to most: an operator says it
 	latest   time.Time     // not_after of the role, which no request can exceed; zero: none
@@ -60,7 +61,7 @@ func (l lifetime) period(now time.Time) (from, to time.Time, warnings []string, 
 		ttl = l.usual
 	}
 	if l.most > 0 && ttl > l.most {
-		if l.ttl > 0 {
+		if l.ttl > 0 || l.fromRole {
 			warnings = append(warnings, fmt.Sprintf("ttl %s was shortened to %s, the max_ttl of the role or mount", ttl, l.most))
 		}
 		ttl = l.most
@@ -87,6 +88,7 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	case outlivePermit:
 	case outliveTruncate:
 		t.NotAfter = parent.NotAfter
+		warnings = append(warnings, "the certificate's lifetime was shortened, because its issuer expires at "+parent.NotAfter.UTC().Format(time.RFC3339))
 	default:
 		return nil, engine.Invalidf("the certificate would expire at %s, but its issuer expires earlier, at %s: request a shorter ttl, renew the issuer, or set the issuer's leaf_not_after_behavior to truncate",
 			t.NotAfter.UTC().Format(time.RFC3339Nano), parent.NotAfter.UTC().Format(time.RFC3339Nano))

@@ -69,7 +69,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 // Routes serves Vault's PKI API.
 func (b *backend) Routes() []engine.Route {
 	return slices.Concat(b.config.routes(), b.keys.routes(), b.issuers.routes(), b.issuers.importRoutes(), b.authorities.routes(),
-		roleRoutes(), b.issuing.routes(), b.revoking.routes(), b.lists.routes(), b.publishing.routes(), b.publishing.listRoutes(), b.responder.routes(), b.signing.routes(), b.acme.routes(), b.tidying.routes())
+		b.issuing.roleRoutes(), b.issuing.routes(), b.revoking.routes(), b.lists.routes(), b.publishing.routes(), b.publishing.listRoutes(), b.responder.routes(), b.signing.routes(), b.acme.routes(), b.tidying.routes())
 }
 
 // Revoke implements engine.Revoker.

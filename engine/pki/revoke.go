@@ -197,7 +197,8 @@ func (h *revoking) revokeIssuer(ctx context.Context, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
-	if parent != "" && parent != i.authority() {
+	hasParentHere := parent != "" && parent != i.authority()
+	if hasParentHere {
 		c, err := h.configs.settings(ctx, req.Storage)
 		if err != nil {
 			return nil, err
@@ -213,5 +214,10 @@ func (h *revoking) revokeIssuer(ctx context.Context, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: data}, nil
+
+	resp := &engine.Response{Data: data}
+	if !hasParentHere {
+		resp.Warnings = []string{"No CRL of this mount lists the issuer, so clients may still trust it. Revoke it at its parent CA, or remove a root from the clients' trust stores."}
+	}
+	return resp, nil
 }

@@ -18,7 +18,7 @@ import (
 const rolePrefix = "role/"
 
 // roleRoutes are the life of roles.
-func roleRoutes() []engine.Route {
+func (h *issuing) roleRoutes() []engine.Route {
 	name, fields := engine.Field{Name: "name", Required: true, Help: "Name of the role."}, param.Fields[role]()
 	return []engine.Route{
 		{Path: "roles", Help: "List the roles.",
@@ -30,7 +30,7 @@ func roleRoutes() []engine.Route {
 				version, err := req.Storage.Version(ctx, rolePrefix+req.Data.String("name"))
 				return version != 0, err
 			},
-			Read: readRole, Write: writeRole, Patch: patchRole,
+			Read: readRole, Write: h.writeRole, Patch: h.patchRole,
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 				req.Storage.Delete(rolePrefix + req.Data.String("name"))
 				return nil, nil
@@ -92,11 +92,11 @@ func readRole(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: json.RawMessage(e.Value)}, nil
 }
 
-func writeRole(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	return saveRole(req, param.New[role]())
+func (h *issuing) writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	return h.saveRole(ctx, req, param.New[role]())
 }
 
-func patchRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (h *issuing) patchRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	r := &role{}
 	found, err := storage.GetJSON(ctx, req.Storage, rolePrefix+req.Data.String("name"), r)
 	if err != nil {
@@ -105,11 +105,11 @@ func patchRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if !found {
 		return nil, engine.ErrNotFound
 	}
-	return saveRole(req, r)
+	return h.saveRole(ctx, req, r)
 }
 
 // saveRole takes over what the caller gave, and checks and writes the role in the form of the API.
-func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
+func (h *issuing) saveRole(ctx context.Context, req *engine.Request, r *role) (*engine.Response, error) {
 	if !validName(req.Data.String("name")) {
 		return nil, engine.Invalidf("a role name may contain only letters, digits, underscores, dashes and dots, and must not start or end with a dash or dot")
 	}
@@ -124,6 +124,15 @@ func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 		r.Lease = false
 		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because no_store is set: revoking a certificate through its lease requires the certificate to be stored")
 	}
+
+	c, err := h.signers.configs.settings(ctx, req.Storage)
+	if err != nil {
+		return nil, err
+	}
+	if c.issuer(r.Issuer) == nil {
+		resp.Warnings = append(resp.Warnings, "the role cannot issue certificates until the mount has the issuer \""+r.Issuer+"\": generate or import it, or change issuer_ref")
+	}
+
 	resp.Data = param.Show(r)
 	return resp, storage.PutJSON(req.Storage, rolePrefix+req.Data.String("name"), resp.Data)
 }

@@ -206,6 +206,8 @@ func rootTemplate(req *engine.Request, c *config) (*x509.Certificate, []string, 
 	if err != nil {
 		return nil, nil, err
 	}
+	warnings = append(warnings, ignoredUsageWarnings(req.Data, t)...)
+
 	// A root has no ID before it is signed, so it gets no URLs if a template needs that, or a setting that is missing.
 	const noID = "{{issuer_id}}"
 	at, err := c.URLs.filled(c, noID)
@@ -348,6 +350,11 @@ func (h *authorityHandlers) signIntermediate(ctx context.Context, req *engine.Re
 	if err != nil {
 		return nil, err
 	}
+	warnings = append(warnings, ignoredUsageWarnings(d, t)...)
+	if d.Bool("use_csr_values") {
+		warnings = append(warnings, ignoredNameWarnings(d, t, "put the names into the CSR, or omit use_csr_values")...)
+	}
+
 	cert, err := s.sign(t, csr.PublicKey, how)
 	if err != nil {
 		return nil, err
