@@ -96,5 +96,20 @@ func (r pluginRoutes) reload(ctx context.Context, req *engine.Request, selected 
 	if scope := req.Data.String("scope"); scope != "" && scope != "global" {
 		return nil, engine.Invalidf("scope must be empty or global")
 	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{"reload_id": uuid.NewString()}}, r.host.Reload(ctx, selected)
+
+	found := false
+	err := r.host.Reload(ctx, func(id catalog.ID, namespace, mount string) bool {
+		isSelected := selected(id, namespace, mount)
+		found = found || isSelected
+		return isSelected
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	resp := &engine.Response{TopLevel: true, Data: map[string]any{"reload_id": uuid.NewString()}}
+	if !found {
+		resp.Warnings = []string{"Nothing was restarted, because the request matches no external plugin that is in use."}
+	}
+	return resp, nil
 }
