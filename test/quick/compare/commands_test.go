@@ -56,11 +56,19 @@ func playCommands(t *testing.T, s *scenario, client, binary string) []result {
 		}
 		output := parseOutput(stdout.String())
 		results = append(results, result{
-			status: cmd.ProcessState.ExitCode(), messages: stdout.String() + stderr.String(),
+			status: cmd.ProcessState.ExitCode(), messages: stdout.String() + stderr.String(), warnings: printedWarnings(stdout.String(), stderr.String()),
 			body: vars.normalize(output), elapsed: time.Since(start), succeeded: cmd.ProcessState.Success(), shape: vars.outputShape(output),
 		})
 	}
 	return results
+}
+
+var warningOutput = regexp.MustCompile(`(?ims)^warning\b.*`)
+
+// printedWarnings returns the warnings in a command's JSON output and on its stderr.
+func printedWarnings(stdout, stderr string) string {
+	output, _ := decodeJSON([]byte(stdout)) // nil for a table
+	return warningsIn(output) + warningOutput.FindString(stderr)
 }
 
 var (
@@ -83,6 +91,7 @@ func (v *variables) outputShape(output any) any {
 			name, _, _ = strings.Cut(name, ": ") // YAML
 			names[v.maskKey(name)] = nil
 		}
+		delete(names, lastRead)
 		return names
 	}
 	return v.shapeOf(output)

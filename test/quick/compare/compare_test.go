@@ -21,6 +21,7 @@ func TestRecorded(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			expected, promises, results := readExpected(t, s), readRecording[promise](t, releasesDir, s), s.play(t, ours, ours)
+			requireLatestRelease(t, s, promises)
 			judge(t, s, "", expected, results)
 			judge(t, s, "", promises, results)
 			for _, a := range s.accepted {

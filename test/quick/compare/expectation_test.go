@@ -16,10 +16,19 @@ type expectation struct {
 	Status      []int    `json:"status"` // more than one if Vault's runs disagreed
 	ContentType string   `json:"type,omitempty"`
 	HasErrors   bool     `json:"errors,omitempty"`
+	Warning     string   `json:"warning,omitempty"` // inEveryRun or inSomeRuns
 	Phrases     []string `json:"phrases,omitempty"`
 	Envelope    bool     `json:"envelope,omitempty"` // in a file only: see compact
 	Body        any      `json:"body,omitempty"`
+
+	warningText string // for the report of a live comparison; never recorded
 }
+
+// How often Vault's response had a warning.
+const (
+	inEveryRun = "always"
+	inSomeRuns = "sometimes"
+)
 
 // Placeholders in an expected body, besides those of text and moment.
 const (
@@ -42,7 +51,7 @@ func expect(s *scenario, runs [][]result) []expectation {
 	for i, step := range s.compared() {
 		results := mapSlice(runs, func(run []result) result { return run[i] })
 		first := results[0]
-		e := expectation{Step: stepLabel(step.text), Body: anyValue}
+		e := expectation{Step: stepLabel(step.text), Body: anyValue, Warning: warningFrequency(results), warningText: first.warnings}
 		e.Status = slices.Compact(slices.Sorted(slices.Values(mapSlice(results, func(r result) int { return r.status }))))
 		if len(e.Status) == 1 {
 			e.ContentType, e.HasErrors, e.Phrases = first.contentType, first.hasErrors, phrasesIn(first.messages)
@@ -51,6 +60,16 @@ func expect(s *scenario, runs [][]result) []expectation {
 		expected = append(expected, e)
 	}
 	return expected
+}
+
+func warningFrequency(results []result) string {
+	switch {
+	case !sameBy(results, func(r result) bool { return r.warnings != "" }):
+		return inSomeRuns
+	case results[0].warnings != "":
+		return inEveryRun
+	}
+	return ""
 }
 
 type merger struct {

@@ -31,7 +31,7 @@ func (d difference) String() string {
 
 // differences compares a result with its expectation. Wording does not count, nor do most keys that only we have.
 func (e expectation) differences(got result) []difference {
-	var found []difference
+	found := e.warningDifferences(got)
 	sameStatus, bothFailed := slices.Contains(e.Status, got.status), e.HasErrors && got.hasErrors
 	for _, phrase := range e.Phrases {
 		if (sameStatus || bothFailed) && !strings.Contains(got.messages, phrase) {
@@ -58,6 +58,21 @@ func (e expectation) differences(got result) []difference {
 		}
 	}
 	return found
+}
+
+// warningDifferences names each direction, so that a reason for an extra warning never excuses a missing one.
+// Neither does a reason for another status, unless we refuse the request.
+func (e expectation) warningDifferences(got result) []difference {
+	sameStatus := slices.Contains(e.Status, got.status)
+	refused := !sameStatus && !got.succeeded
+
+	switch {
+	case e.Warning == inEveryRun && got.warnings == "" && !refused:
+		return []difference{{path: "missing-warning", got: absent{}, want: cmp.Or(e.warningText, anyString)}}
+	case e.Warning == "" && got.warnings != "" && sameStatus:
+		return []difference{{path: "extra-warning", got: got.warnings, want: absent{}}}
+	}
+	return nil
 }
 
 type matcher struct {

@@ -9,16 +9,21 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // releases are the commits whose responses every later version must keep.
-var releases = []string{"e0fdd71", "8b17094", "96dfe09b"}
+var releases = former.Releases()
 
 // A promise is what the releases returned for one step. A release in which the step failed promises nothing.
 type promise struct {
 	Step   string         `json:"step"`
 	Shapes map[string]any `json:"shapes,omitempty"` // the key lists the releases that returned this shape
 }
+
+// lastRead appears in KV metadata only after a background job has run, so no response promises it.
+const lastRead = "last_read"
 
 // shapeOf replaces the values in decoded JSON with the names of their types. A list keeps one item of each shape,
 // and so do the values of keys that differ only in a random part.
@@ -33,6 +38,7 @@ func (v *variables) shapeOf(value any) any {
 				random[masked] = append(random[masked], item)
 			}
 		}
+		delete(shape, lastRead)
 		for key, items := range random {
 			shape[key] = v.shapeOf(items)
 		}

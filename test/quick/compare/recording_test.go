@@ -9,6 +9,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -78,6 +79,20 @@ func readRecording[R record](t *testing.T, dir string, s *scenario) []R {
 		t.Fatalf("%s is missing or out of date (%v): run make compare RECORD=1 RUN=%s", file, err, s.name)
 	}
 	return records
+}
+
+// requireLatestRelease fails the test if a release was added after the scenario was recorded. All releases are
+// recorded together, but an earlier one may lack the scenario's feature, and so promise nothing.
+func requireLatestRelease(t *testing.T, s *scenario, promises []promise) {
+	latest := releases[len(releases)-1]
+	for _, p := range promises {
+		for names := range p.Shapes {
+			if strings.HasSuffix(names, latest) {
+				return
+			}
+		}
+	}
+	t.Errorf("release %s has no recorded response: run make compare RECORD=1 RUN=%s, or add a step that succeeds in it", latest, s.name)
 }
 
 func readExpected(t *testing.T, s *scenario) []expectation {

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -27,7 +29,7 @@ type request struct {
 var (
 	expressions = regexp.MustCompile(`<<.*?>>`)
 	keepOption  = regexp.MustCompile(`^(\w+)<(.*)$`)
-	knownOption = regexp.MustCompile(`^(as=|wrap=|cert=|random=|H:|\w+<|only=status$)`)
+	knownOption = regexp.MustCompile(`^(as=|wrap=|cert=|random=|sort=|header=|H:|\w+<|only=(status|type)$)`)
 )
 
 func parseRequest(line string) (request, error) {
@@ -97,7 +99,8 @@ type result struct {
 	contentType string
 	hasErrors   bool
 	messages    string // searched for phrases
-	body        any    // normalized
+	warnings    string
+	body        any // normalized
 	succeeded   bool
 	shape       any // of the body: see shapeOf
 	elapsed     time.Duration
@@ -142,6 +145,7 @@ func (r request) build(t *testing.T, address string, vars *variables) (*http.Req
 	} else if body != nil {
 		header.Set("Content-Type", "application/json")
 	}
+	given := http.Header{}
 	var certificates []tls.Certificate
 	for _, option := range r.options {
 		name, value, _ := strings.Cut(option, "=")
@@ -151,7 +155,7 @@ func (r request) build(t *testing.T, address string, vars *variables) (*http.Req
 		case name == "wrap":
 			header.Set("X-Vault-Wrap-TTL", value)
 		case strings.HasPrefix(name, "H:"):
-			header.Set(name[2:], value)
+			given.Add(name[2:], value)
 		case name == "cert":
 			both := []byte(strings.ReplaceAll(value, ",", "\n"))
 			if pair, err := tls.X509KeyPair(both, both); err == nil {
@@ -159,6 +163,8 @@ func (r request) build(t *testing.T, address string, vars *variables) (*http.Req
 			}
 		}
 	}
+	maps.Copy(header, given)
+
 	req := must(http.NewRequestWithContext(t.Context(), r.method, address, body))(t)
 	req.URL.Opaque = "/v1/" + vars.fill(r.path) // sent exactly as it is written
 	for name, values := range header {
@@ -180,10 +186,14 @@ func (r request) send(t *testing.T, address string, vars *variables) result {
 	} else if err != nil {
 		body = strings.ToValidUTF8(string(raw), "?")
 	}
-	got := result{status: resp.StatusCode, succeeded: resp.StatusCode < 400}
+	got := result{status: resp.StatusCode, succeeded: resp.StatusCode < 400, warnings: warningsIn(body)}
 	if len(raw) > 0 {
 		got.contentType, _, _ = strings.Cut(resp.Header.Get("Content-Type"), ";")
 	}
+	if slices.Contains(r.options, "only=type") {
+		return got
+	}
+
 	statusOnly := false
 	for _, option := range r.options {
 		if m := keepOption.FindStringSubmatch(option); m != nil {
@@ -195,12 +205,17 @@ func (r request) send(t *testing.T, address string, vars *variables) result {
 		if path, ok := strings.CutPrefix(option, "random="); ok {
 			blank(body, path)
 		}
+		// Three runs can agree on the random order of a short list.
+		if path, ok := strings.CutPrefix(option, "sort="); ok {
+			list, _ := dig(body, path).([]any)
+			slices.SortFunc(list, func(a, b any) int { return bytes.Compare(encodeJSON(a), encodeJSON(b)) })
+		}
 	}
 	if len(raw) > 0 {
 		got.shape = vars.responseShape(body)
 	}
 	if statusOnly {
-		return result{status: got.status, succeeded: got.succeeded, shape: got.shape}
+		return result{status: got.status, succeeded: got.succeeded, shape: got.shape, warnings: got.warnings}
 	}
 	if object, ok := body.(map[string]any); ok {
 		errs, _ := object["errors"].([]any)
@@ -210,8 +225,27 @@ func (r request) send(t *testing.T, address string, vars *variables) result {
 			delete(object, prose)
 		}
 	}
+	if headers := r.comparedHeaders(resp); len(headers) > 0 {
+		body = headers
+	}
 	got.body = vars.normalize(body)
 	return got
+}
+
+// comparedHeaders returns the response headers that the step compares instead of the body.
+func (r request) comparedHeaders(resp *http.Response) map[string]any {
+	headers := map[string]any{}
+	for _, option := range r.options {
+		if name, ok := strings.CutPrefix(option, "header="); ok {
+			headers[name] = resp.Header.Get(name)
+		}
+	}
+	return headers
+}
+
+func warningsIn(body any) string {
+	warnings, _ := dig(body, "warnings").([]any)
+	return joinMessages(warnings)
 }
 
 func joinMessages(messages []any) string {

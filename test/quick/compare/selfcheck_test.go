@@ -54,6 +54,32 @@ func TestDifferencesAreFound(t *testing.T) {
 	}
 }
 
+func TestWarningsAreCompared(t *testing.T) {
+	silent := result{status: 200, succeeded: true}
+	warned := result{status: 200, succeeded: true, warnings: "a sentence"}
+	for _, c := range []struct {
+		name                string
+		first, second, ours result
+		want                string
+	}{
+		{"other words", warned, warned, result{status: 200, warnings: "ours"}, ""},
+		{"missing", warned, warned, silent, "missing-warning"},
+		{"extra", silent, silent, warned, "extra-warning"},
+		{"varying", warned, silent, silent, ""},
+		{"empty response", warned, warned, result{status: 204, succeeded: true}, "missing-warning status=204"},
+		{"refusal", warned, warned, result{status: 400}, "status=400"},
+	} {
+		expected := expect(must(parseScenario("x", "GET x"))(t), [][]result{{c.first}, {c.second}})[0]
+		paths := mapSlice(expected.differences(c.ours), func(d difference) string { return d.path })
+		if got := strings.Join(paths, " "); got != c.want {
+			t.Errorf("%s: differences at %q, want %q", c.name, got, c.want)
+		}
+		if recorded := string(encodeJSON(expected)); strings.Contains(recorded, warned.warnings) {
+			t.Errorf("%s: the recording has Vault's words: %s", c.name, recorded)
+		}
+	}
+}
+
 func TestAcceptedDifferencesAreNarrow(t *testing.T) {
 	s := must(parseScenario("x", `
 		!for n in one two
