@@ -26,12 +26,11 @@ func leaseKeys(s *activetest.Server) (out []string) {
 
 func TestShortenedRenewalWarnsWithoutIncrement(t *testing.T) {
 	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, _ *activetest.Accounts) {
-		id, _ := s.LeaseUser(s.Root, `{}`)
-		s.Must(s.Root, engine.Update, "sys/renew/"+id, `{"increment":"24h"}`)
-		time.Sleep(23*time.Hour + 30*time.Minute)
+		id, _ := s.LeaseUser(s.Root, `{"ttl":"1m","max_ttl":"1m"}`)
+		time.Sleep(30 * time.Second)
 
 		renewed := s.Must(s.Root, engine.Update, "sys/renew/"+id, `{}`)
-		if renewed.Lease.TTL != 30*time.Minute || len(renewed.Warnings) != 1 {
+		if renewed.Lease.TTL != 30*time.Second || len(renewed.Warnings) != 1 {
 			t.Errorf("renewed for %v, %q", renewed.Lease.TTL, renewed.Warnings)
 		}
 	})
