@@ -19,7 +19,7 @@ const firstAddition = "ssh authority"
 
 // compareAddition checks a section whose title is not a command.
 func (r *release) compareAddition(t *testing.T, title, want string) {
-	lifetimes := map[string]time.Duration{"chosen token": year, "provider's keys": 10 * year}
+	lifetimes := map[string]time.Duration{"chosen token": maxTTL, "provider's keys": 10 * year}
 	if lifetime, ok := lifetimes[title]; ok && r.outlived(lifetime) {
 		t.Skip("this has expired or been rotated")
 	}

@@ -54,7 +54,10 @@ var storedAt = map[string]time.Time{
 	"b1d21557": time.Date(2026, 12, 31, 8, 14, 0, 0, time.UTC),
 }
 
-const year = 8760 * time.Hour
+const (
+	year   = 8760 * time.Hour
+	maxTTL = 768 * time.Hour // the releases capped each token at this, even one with a longer period
+)
 
 // load reads what describes a release's data. It does not start a node.
 func load(t *testing.T, commit string) *release {
@@ -318,9 +321,9 @@ func (r *release) clients(t *testing.T) {
 		want                   string
 		args                   []string
 	}{
-		{"periodic token", r.given["periodic"], "", year, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
-		{"batch token", r.given["batch"], "", 768 * time.Hour, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
-		{"token of a namespace", r.given["nstoken"], "team", year, "namespace", []string{"kv", "get", "-field=in", "kv/x"}},
+		{"periodic token", r.given["periodic"], "", maxTTL, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
+		{"batch token", r.given["batch"], "", maxTTL, "admin", []string{"kv", "get", "-field=user", "secret/app/config"}},
+		{"token of a namespace", r.given["nstoken"], "team", maxTTL, "namespace", []string{"kv", "get", "-field=in", "kv/x"}},
 		{"wrapped answer", r.given["wrapped"], "", 700 * time.Hour, `"user": "admin"`, []string{"unwrap", "-format=json"}},
 		{"number of any size", r.root, "", 1 << 62, "12345678901234567890", []string{"kv", "get", "-field=big", "secret/types"}},
 		{"password policy", r.root, "", 1 << 62, "password", []string{"read", "sys/policies/password/strong/generate"}},
