@@ -118,6 +118,8 @@ func saveFile(name, what string, fill func(*os.File) error) error {
 	return err
 }
 
+const foreignSnapshotAdvice = `This snapshot was taken by Vault or OpenBao. To check the snapshot, run "vault operator import -dry-run" against a new cluster`
+
 // ofAnother says whether file is a whole snapshot of Vault or OpenBao.
 func ofAnother(file io.ReadSeeker) bool {
 	_, err := file.Seek(0, io.SeekStart)
@@ -169,6 +171,9 @@ server and no unseal key, and decrypts nothing. To check that every record decry
 				defer source.Close()
 				found, err := inspectSnapshot(io.TeeReader(source.file, c.statusLine.counter("Reading the snapshot", source.size)), *depth, *filter)
 				if err != nil {
+					if ofAnother(source.file) {
+						return usagef(foreignSnapshotAdvice)
+					}
 					return usagef("Error reading the snapshot: %w", err)
 				}
 				if !*details {

@@ -281,3 +281,22 @@ Total         2        3.9 KB
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestInspectRecognizesVaultSnapshots(t *testing.T) {
+	intact, err := os.ReadFile("../../test/helpers/vaultdata/atomic/vault.snap")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for want, content := range map[string][]byte{"operator import -dry-run": intact, "damaged": intact[:len(intact)/2]} {
+		file := filepath.Join(t.TempDir(), "vault.snap")
+		if err := os.WriteFile(file, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		got := newTerminal(t, nil).run("operator", "raft", "snapshot", "inspect", file)
+		if got.code != 1 || !strings.Contains(got.stderr, want) {
+			t.Errorf("want exit code 1 and %q, got %+v", want, got)
+		}
+	}
+}

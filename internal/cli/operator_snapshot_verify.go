@@ -149,7 +149,7 @@ func verifyError(err error) error {
 	case errors.Is(err, context.Canceled):
 		return usagef("Interrupted: the snapshot was not verified")
 	case errors.Is(err, verify.ErrForeign):
-		return answerf("This snapshot was taken by Vault or OpenBao. To check the snapshot, run \"vault operator import -dry-run\" against a new cluster")
+		return answerf(foreignSnapshotAdvice)
 	case errors.Is(err, snapshot.ErrDamaged), errors.Is(err, verify.ErrAltered):
 		return answerf("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
 	}
