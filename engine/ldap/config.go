@@ -162,7 +162,10 @@ func (c *config) update(d engine.Data) error {
 	if d.String("password_policy") != "" {
 		c.Length = 0
 	}
-	if !c.ExplicitUserAttr && c.UserAttr == defaultUserAttr(c.Schema) && d.Has("schema") {
+	if c.UserAttr != "" && c.UserAttr != defaultUserAttr(c.Schema) {
+		c.ExplicitUserAttr = true // earlier releases did not store it
+	}
+	if !c.ExplicitUserAttr && d.Has("schema") {
 		c.UserAttr = ""
 	}
 	if err := param.Update(d, c); err != nil {
