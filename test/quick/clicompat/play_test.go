@@ -47,10 +47,16 @@ func (s *sandbox) play(t *testing.T, steps []step, observe func(step, result)) {
 	}
 }
 
+// mockSSH responds to ssh -G. The real client may be missing, and it reads the user's configuration despite $HOME.
+const mockSSH = `#!/bin/sh
+printf 'user a\nhostname 127.0.0.1\n'
+`
+
 func (s *sandbox) addFixtures(t *testing.T) {
 	check(t, os.CopyFS(filepath.Join(s.home, "old"), os.DirFS("../../helpers/vaultdata/atomic")))
 	check(t, os.CopyFS(filepath.Join(s.home, "lossy"), os.DirFS("../../helpers/vaultdata/restricted")))
 	check(t, os.Mkdir(filepath.Join(s.home, "conf"), 0o700))
+	check(t, os.WriteFile(filepath.Join(s.bin, "ssh"), []byte(mockSSH), 0o700))
 
 	functionsFile := filepath.Join(s.home, "functions.sh")
 	check(t, os.WriteFile(functionsFile, functions, 0o600))
