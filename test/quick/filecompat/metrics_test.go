@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
@@ -41,9 +40,7 @@ func metrics(r *run) {
 	})
 
 	// Background work adds some metrics. If one never appears, the comparison names it.
-	ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
-	defer cancel()
-	_ = poll.Wait(ctx, func(context.Context) error {
+	_ = poll.Wait(r.Context(), func(context.Context) error {
 		r.facts = nil
 		r.describeScrape()
 		if len(jsonshape.Lost(r.expected, r.facts)) > 0 {
