@@ -111,7 +111,7 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 		}
 	}
 	for name, v := range path {
-		if given, _ := d.value(name).(string); given != "" && given != v {
+		if d.hasOtherString(name, v) {
 			d.overridden = append(d.overridden, name)
 		}
 		d.put(name, v)
@@ -132,6 +132,19 @@ func Decode(fields []Field, body []byte, query map[string][]string, path map[str
 		}
 	}
 	return d, unknown, nil
+}
+
+// hasOtherString reports whether the parameter is a nonempty string that differs from text. A Name's case does not matter.
+func (d Data) hasOtherString(name, text string) bool {
+	given, _ := d.value(name).(string)
+	if given == "" {
+		return false
+	}
+
+	if f, _ := field(d.fields, name); f.Type == Name {
+		text = strings.ToLower(text)
+	}
+	return given != text
 }
 
 // Overridden returns the string parameters of the body or query that the path has set to another value.

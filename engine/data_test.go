@@ -149,6 +149,16 @@ func TestDecodePath(t *testing.T) {
 	}
 }
 
+func TestOverriddenIgnoresTheCaseOfNames(t *testing.T) {
+	fields := []Field{{Name: "same", Type: Name}, {Name: "other", Type: Name}, {Name: "string"}}
+	path := map[string]string{"same": "Ada", "other": "Ada", "string": "Ada"}
+
+	d, _, err := Decode(fields, []byte(`{"same":"Ada","other":"Bob","string":"ada"}`), nil, path)
+	if got := fmt.Sprint(d.Overridden()); err != nil || got != "[other string]" {
+		t.Errorf("overridden: %s, %v", got, err)
+	}
+}
+
 func TestDecodeErrors(t *testing.T) {
 	required := []Field{{Name: "a", Type: Int}, {Name: "b", Type: Int, Required: true}, {Name: "c", Type: Int}}
 	for body, want := range map[string]string{
