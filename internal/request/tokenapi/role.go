@@ -95,7 +95,28 @@ func writeTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err := next.Complete(r.Type); err != nil {
 		return nil, err
 	}
-	return nil, c.Tokens.PutRole(c.Tx, name, &next)
+	return auth.Warn(tokenRoleWarnings(req, &next)), c.Tokens.PutRole(c.Tx, name, &next)
+}
+
+// tokenRoleWarnings names the parameters of a write that do not have their full effect in r.
+// A client that writes back what it read sends the same value under both names, and gets no warning of that.
+func tokenRoleWarnings(req *engine.Request, r *token.Role) []string {
+	var warnings []string
+	d := req.Data
+	checkOldName := func(name string, agrees bool) {
+		if d.Has(name) && d.Has("token_"+name) && !agrees {
+			warnings = append(warnings, name+" was ignored, because token_"+name+" takes precedence")
+		}
+	}
+
+	checkOldName("period", d.Duration("period") == d.Duration("token_period"))
+	checkOldName("explicit_max_ttl", d.Duration("explicit_max_ttl") == d.Duration("token_explicit_max_ttl"))
+	checkOldName("bound_cidrs", slices.Equal(d.Strings("bound_cidrs"), d.Strings("token_bound_cidrs")))
+
+	if limit := req.Mount.MaxTTL; r.Period == 0 && r.ExplicitMaxTTL > int64(limit.Seconds()) {
+		warnings = append(warnings, "token_explicit_max_ttl exceeds the mount's max_lease_ttl, which limits a token's lifetime to "+limit.String()+": tune auth/token to allow more")
+	}
+	return warnings
 }
 
 func deleteTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

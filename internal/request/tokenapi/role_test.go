@@ -30,6 +30,9 @@ func TestTokenRoleAPI(t *testing.T) {
 	if len(got) != len(want) {
 		t.Errorf("%d fields, want %d: %v", len(got), len(want), got)
 	}
+	if resp := s.Must(s.Root, engine.Update, "auth/token/roles/nomad", `{"token_period":60,"period":"1m"}`); !resp.Empty {
+		t.Errorf("both names have the same value, but the response warns: %q", resp.Warnings)
+	}
 	// What is not named stays; the new name counts before the old.
 	s.Must(s.Root, engine.Update, "auth/token/roles/nomad", `{"token_period":60,"period":90}`)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "auth/token/roles/nomad", "")); got["period"] != 60.0 || got["path_suffix"] != "v1" {
