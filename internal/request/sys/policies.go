@@ -89,9 +89,6 @@ func writePolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 		return nil, err
 	}
 	warnings := policy.Salvage(name, text).Warnings()
-	if req.Path != strings.ToLower(req.Path) {
-		warnings = append(warnings, "policy names are case-insensitive, so this policy is stored as "+name)
-	}
 	for _, option := range slices.Sorted(maps.Keys(old.Parameters())) {
 		if !req.Data.Has(option) {
 			warnings = append(warnings, option+" is now false, because the request omitted it. To keep it, write it to sys/policies/acl/"+name+" together with the policy")

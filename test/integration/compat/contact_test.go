@@ -62,7 +62,7 @@ func TestRequestsOfStockClients(t *testing.T) {
 		{"PUT", "/v1//secret/data/a/b", `{"data":{"k":"other"}}`, "", 400, "empty"},
 		{"PUT", "//v1/secret/data/a/b", `{"data":{"k":"other"}}`, "", 404, "two slashes in a row"},
 		{"GET", "/v1/secret/metadata/a?list=yes", "", "", 400, "list=yes in the query: the value must be true or false"},
-		{"PUT", "/v1/sys/policies/acl/Salt%2Fminions", `{"policy":"path \"a\" {}"}`, "", 200, "stored as salt/minions"},
+		{"PUT", "/v1/sys/policies/acl/Salt%2Fminions", `{"policy":"path \"a\" {}"}`, "", 204, ""},
 		{"GET", "/v1/sys/policy/salt/minions", "", "", 200, `"name":"salt/minions"`},
 		{"LIST", "/v1/sys/policies/acl", "", "", 200, `"salt/minions"`},
 		{"POST", "/v1/auth/token/lookup-accessor", `{"accessor":"gone"}`, "", 400, "invalid accessor"},
