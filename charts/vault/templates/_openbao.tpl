@@ -20,7 +20,7 @@
 {{- define "vault.openbao.checks" -}}
 {{- $hasClaim := include "vault.persistent" (dict "storage" "data" "root" .) -}}
 {{- $hasOtherConfig := contains "-config" (toString .Values.server.extraArgs) -}}
-{{- if and (include "vault.openbao.isMentioned" .) $hasClaim (not $hasOtherConfig) -}}
+{{- if and (include "vault.runs" .) $hasClaim (not $hasOtherConfig) -}}
   {{- with include "vault.openbao.storage" (dict "strings" (include "vault.openbao.strings" . | fromJson) "root" .) }}{{ fail (trim .) }}{{ end -}}
 {{- end -}}
 {{- end -}}
@@ -70,9 +70,15 @@ server.{{ include "vault.mode" . }}{{ if include "vault.raft" . }}.raft{{ end }}
   {{- $path = get .strings $variable -}}
 {{- end -}}
 
+{{- /* With a claim, the user expects the data to last, so scratch directories do not count. */ -}}
 {{- $mounts := include "vault.volumeMounts" .root | fromYamlArray -}}
+{{- $scratch := list -}}
+{{- if include "vault.persistent" (dict "storage" "data" "root" .root) }}{{ $scratch = include "vault.scratch" .root | fromYamlArray }}{{ end -}}
+{{- range $scratch }}{{ $mounts = without $mounts . }}{{ end -}}
+
+{{- $isScratch := include "vault.openbao.isMounted" (list $path $scratch) -}}
 {{- $isCopied := contains "bao" (print $path $server.dataStorage.mountPath) -}}
-{{- if and $path $isCopied (not (include "vault.openbao.isMounted" (list $path $mounts))) }}
+{{- if and $path (or $isCopied $isScratch) (not (include "vault.openbao.isMounted" (list $path $mounts))) }}
 {{ $value }}: stores data in {{ $path }}, but server.dataStorage.mountPath is {{ $server.dataStorage.mountPath }}. Set both to the same path. If the servers have data, save a snapshot first
 {{- end -}}
 {{- end -}}

@@ -127,6 +127,10 @@ func TestOpenBaoValuesRefused(t *testing.T) {
 
 		`server: {standalone: {config: '{"storage": {"file": {"path": "/openbao/own"}}}'}}`: {"stores data in /openbao/own"},
 
+		`server: {standalone: {config: 'storage "file" { path = "/tmp/openbao" }'}}`: {"stores data in /tmp/openbao"},
+
+		`server: {standalone: {config: 'storage "raft" { path = "/home/vault/data" }'}}`: {"stores data in /home/vault/data"},
+
 		`{recommended: true, server: {extraEnvironmentVars: {VAULT_RAFT_PATH: /openbao/raft}}}`: {"VAULT_RAFT_PATH: stores data"},
 
 		`server: {image: {registry: quay.io, repository: openbao/openbao, tag: ""}}`: {"server.image names openbao/openbao"},
