@@ -117,8 +117,8 @@ func unknownProgress(err error, opts api.RevokeOptions) error {
 	return fmt.Errorf("%w\n\n%s To list the remaining leases, run: vault list sys/leases/lookup/%s", err, done, opts.LeaseID)
 }
 
-// printingWarnings returns a client that prints the warnings of its responses, in every output format. The library's
-// methods that revoke leases discard the warnings, which name the leases that were not revoked.
+// printingWarnings returns a client that prints the warnings of its responses, in every output format. Many of the library's
+// methods discard them.
 func printingWarnings(c *call, client *api.Client) *api.Client {
 	return client.WithResponseCallbacks(func(resp *api.Response) {
 		body, _ := io.ReadAll(resp.Body) // a method that needs the body reports a truncated one

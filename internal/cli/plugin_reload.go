@@ -35,6 +35,8 @@ affects only that namespace.
 				if in.Plugin == "" {
 					what = fmt.Sprint("mounts: ", in.Mounts)
 				}
+
+				client = printingWarnings(c, client)
 				if in.Plugin != "" && client.Namespace() == "" {
 					id, err = client.Sys().RootReloadPlugin(ctx, &api.RootReloadPluginInput{Plugin: in.Plugin, Type: kind, Scope: in.Scope})
 				} else {

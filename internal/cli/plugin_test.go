@@ -149,6 +149,15 @@ func TestPages(t *testing.T) {
 	})
 }
 
+func TestPluginReloadPrintsWarnings(t *testing.T) {
+	runGolden(t, []goldenCase{{
+		args:    []string{"plugin", "reload", "-mounts=kv"},
+		answers: map[string]answer{"PUT sys/plugins/reload/backend": {200, `{"data":{"reload_id":"1"},"warnings":["Nothing was restarted."]}`}},
+		stdout:  "Success! Reloaded mounts: [kv]\n",
+		stderr:  "WARNING! Nothing was restarted.\n",
+	}})
+}
+
 // TestWarningsAlone: an answer without data is no empty table.
 func TestWarningsAlone(t *testing.T) {
 	runGolden(t, []goldenCase{{args: []string{"read", "secret/a"}, answers: map[string]answer{"GET secret/a": {404, `{"warnings":["Invalid path."]}`}},
