@@ -8,7 +8,7 @@
 
 {{/* Warnings about what needs OpenBao's chart or image, one per line. Servers may work despite these, and every release accepted them. */}}
 {{- define "vault.openbao.warnings" -}}
-{{- if include "vault.openbao.isMentioned" . -}}
+{{- if or (include "vault.openbao.isMentioned" .) (include "vault.openbao.mayOverridePath" .) -}}
   {{- $with := dict "strings" (include "vault.openbao.strings" . | fromJson) "root" . -}}
   {{- range list "storage" "paths" "variables" "names" -}}
     {{- range include (print "vault.openbao." .) $with | splitList "\n" | compact | uniq }}{{ print "\n" . }}{{ end -}}
@@ -16,13 +16,19 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Refuses a storage path that misses the claimed volume, unless another configuration file may override the path. */}}
+{{/* Refuses a storage path that misses the claimed volume, unless the path may be overridden. Then it is a warning. */}}
 {{- define "vault.openbao.checks" -}}
 {{- $hasClaim := include "vault.persistent" (dict "storage" "data" "root" .) -}}
-{{- $hasOtherConfig := contains "-config" (toString .Values.server.extraArgs) -}}
-{{- if and (include "vault.runs" .) $hasClaim (not $hasOtherConfig) -}}
-  {{- with include "vault.openbao.storage" (dict "strings" (include "vault.openbao.strings" . | fromJson) "root" .) }}{{ fail (trim .) }}{{ end -}}
+{{- if and (include "vault.runs" .) $hasClaim (not (include "vault.openbao.mayOverridePath" .)) -}}
+  {{- with include "vault.openbao.storage" (dict "strings" (include "vault.openbao.strings" . | fromJson) "root" .) }}{{ fail (print (trim .) ". If the data need not last, set server.dataStorage.enabled=false") }}{{ end -}}
 {{- end -}}
+{{- end -}}
+
+{{/* "true" if the storage path may come from a file or a Secret that the chart cannot read. */}}
+{{- define "vault.openbao.mayOverridePath" -}}
+{{- $hasOtherConfig := contains "-config" (toString .Values.server.extraArgs) -}}
+{{- $hasSecretPath := contains "VAULT_RAFT_PATH" (toJson .Values.server.extraSecretEnvironmentVars) -}}
+{{- if include "vault.runs" . }}{{ if or $hasOtherConfig $hasSecretPath }}true{{ end }}{{ end -}}
 {{- end -}}
 
 {{- define "vault.openbao.isMentioned" -}}
@@ -38,7 +44,7 @@
 {{- range $name, $value := $server.extraEnvironmentVars }}{{ $_ := set $strings (print "server.extraEnvironmentVars." $name) (toString $value) }}{{ end -}}
 
 {{- if ne (include "vault.mode" .) "dev" -}}
-  {{- $comments := "(?m)^[ \\t]*/\\*(?s:.*?)\\*/|(^|[ \\t])(#|//).*" -}}
+  {{- $comments := "(?m)(^|[ \\t])/\\*(?s:.*?)\\*/|(^|[ \\t])(#|//).*" -}}
   {{- $_ := set $strings (include "vault.openbao.configName" .) (regexReplaceAll $comments (include "vault.config" .) "") -}}
 {{- end -}}
 {{- toJson $strings -}}

@@ -104,6 +104,13 @@ server:
 
 		`server: {dataStorage: {enabled: false, mountPath: /openbao/data}}`: {"stores data in /vault/data"},
 
+		`server: {extraArgs: -config=/own.hcl, standalone: {config: 'storage "raft" { path = "/tmp/d" }'}}`: {"stores data in /tmp/d"},
+
+		`server: {extraSecretEnvironmentVars: [{envName: VAULT_RAFT_PATH, secretName: a, secretKey: b}],
+  standalone: {config: 'storage "raft" { path = "/tmp/d" }'}}`: {"stores data in /tmp/d"},
+
+		`server: {standalone: {config: 'storage "raft" { /* path = "/tmp/d" */ path = "/vault/data" }'}}`: nil, // must only render
+
 		`{snapshotAgent: false, server: {standalone: {config: 'storage "file" { path = "vault/data/bao" }'}}}`: {"snapshotAgent"},
 	} {
 		rendered, err := vault.template(t, valuesFlags(t, values)...)
