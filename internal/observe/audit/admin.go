@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -124,12 +125,15 @@ func (o *Options) permits(s Spec) error {
 	if path == "" {
 		path = s.Options["path"]
 	}
-	raw, err := strconv.ParseBool(s.Options["log_raw"])
+
+	raw, err := strconv.ParseBool(cmp.Or(s.Options["log_raw"], "false"))
+	hashed := err == nil && !raw
+
 	switch {
 	case len(o.Folders) == 0:
 		return invalidf("cannot enable audit device via API: audit_directories is empty, which allows no device. Add a directory, set unsafe_allow_api_audit_creation = true, or declare this device in the configuration: audit %q %q { … }",
 			s.Type, strings.TrimSuffix(s.Path, "/"))
-	case s.Type != "file" || raw || err != nil && s.Options["log_raw"] != "":
+	case s.Type != "file" || !hashed:
 		return invalidf("cannot enable audit device via API: by default, the API allows only file devices and refuses log_raw. The server setting unsafe_allow_api_audit_creation = true lifts these limits. Declare this device in the configuration: audit %q %q { … }",
 			s.Type, strings.TrimSuffix(s.Path, "/"))
 	case path == "stdout", path == "/dev/stdout", path == "/dev/stderr":

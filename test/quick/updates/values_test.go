@@ -48,7 +48,7 @@ func nthValue(name string, p parameter, n int) any {
 
 var mockVariable = regexp.MustCompile(`\$(MOCK|PORT|GITHUB|OIDC|S3)|127\.0\.0\.1`)
 
-// edgeValues returns null, an empty value, and one that is often invalid. What refers to a mock has none,
+// edgeValues returns null, an empty value, and one that is often invalid. It returns none for a field that names a mock,
 // because the server could then use a default address or look for a cloud's credentials.
 func edgeValues(usual any) []any {
 	if mockVariable.MatchString(encode(usual)) {
