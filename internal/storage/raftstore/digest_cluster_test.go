@@ -149,7 +149,11 @@ func TestStateWithoutAMajorityIsSavedAndNotSent(t *testing.T) {
 
 	putOnLeader(t, nodes[:2], "k", "later")
 	outrun(t, nodes[:2])
+
+	// Entries may still be in flight to the old address. At a new one, the snapshot arrives first.
+	odd.addr = "127.0.0.1:0"
 	odd.start()
+	onLeader(t, nodes[:2], func(n *node) error { return n.AddVoter(t.Context(), odd.id, odd.addr) })
 	poll.Until(t, "the snapshot", func() bool { return odd.Replaced() > 0 })
 	if !odd.Verdict().Equal(verdict) {
 		t.Error("the verdict did not survive a restart")
