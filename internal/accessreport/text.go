@@ -14,7 +14,13 @@ func (c Conditions) Phrases() []string {
 	for _, name := range slices.Sorted(maps.Keys(c.If)) {
 		phrases = append(phrases, fmt.Sprintf("if %s is %q", name, c.If[name]))
 	}
-	words := map[string]string{"parameters": "with certain parameters", "wrapping": "with response wrapping", "list_filter": "for keys that pass the policy's list filter", "event_types": "for certain event types"}
+
+	words := map[string]string{
+		"parameters":  "with certain parameters",
+		"wrapping":    "with response wrapping",
+		"list_filter": "for keys that pass the policy's list filter",
+		"event_types": "for certain event types",
+	}
 	for _, name := range c.Restrictions {
 		phrases = append(phrases, cmp.Or(words[name], name))
 	}

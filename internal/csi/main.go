@@ -46,6 +46,7 @@ func (o *options) flags(f *flag.FlagSet) {
 	text := func(into *string, name, variable, fallback, usage string) {
 		f.StringVar(into, name, cmp.Or(os.Getenv(variable), fallback), usage+" ("+variable+")")
 	}
+
 	text(&s.Address, "vault-addr", "VAULT_ADDR", "https://127.0.0.1:8200", "`URL` of the server")
 	text(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to use")
 	text(&s.CACert, "vault-tls-ca-cert", "VAULT_CACERT", "", "PEM `file` with the CA that signed the server's certificate")
@@ -55,8 +56,10 @@ func (o *options) flags(f *flag.FlagSet) {
 	text(&s.ClientKey, "vault-tls-client-key", "VAULT_CLIENT_KEY", "", "PEM `file` with the private key of the client certificate")
 	skip, _ := strconv.ParseBool(os.Getenv("VAULT_SKIP_VERIFY"))
 	f.BoolVar(&s.SkipVerify, "vault-tls-skip-verify", skip, "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
+
 	f.StringVar(&o.spec.Mount, "vault-mount", "kubernetes", "`path` of the auth method that pods log in with")
 	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; an empty address disables the endpoint")
+
 	f.BoolFunc("debug", "the same as -log-level=debug", func(text string) error {
 		on, err := strconv.ParseBool(text)
 		if on {
@@ -113,9 +116,11 @@ func (p program) start(ctx context.Context, o *options, process Process) error {
 		return err
 	}
 	defer closeLog() //nolint:errcheck // there is no log left to report the error to
+
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(50) // this process runs on every node, so saving memory matters more than saving CPU time
 	}
+
 	logger.Info("starting", "program", p.name, "version", process.Version, "server", o.spec.Server.Address)
 	return p.run(ctx, o, process.Version, logger)
 }
@@ -138,17 +143,25 @@ Options:
 `,
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&endpoint, "endpoint", "/tmp/vault.sock", "`path` of the socket that the driver connects to")
-			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the HMAC key used to compute file versions; the Secret is created if missing")
-			f.IntVar(&cacheSize, "cache-size", 1000, "maximum `number` of volumes whose logins are cached; with 0, the provider logs in for every request")
+			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key",
+				"`name` of the Secret with the HMAC key used to compute file versions; the Secret is created if missing")
+			f.IntVar(&cacheSize, "cache-size", 1000,
+				"maximum `number` of volumes whose logins are cached; with 0, the provider logs in for every request")
 		},
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {
 			client, err := kube.InCluster(kube.InPod())
 			if err != nil {
-				logger.Warn("the provider cannot create service account tokens, so the CSI driver must send them with each mount request", "reason", err)
+				logger.Warn("the provider cannot create service account tokens, so the CSI driver must send them with each mount request",
+					"reason", err)
 			}
+
 			p := provider.New(provider.Options{
-				Defaults: o.spec, Version: version, Kube: client, MaxVolumes: cacheSize, Logger: logger,
-				Versioner: &provider.Versioner{Kube: client, Secret: cmp.Or(secret, "vault-csi-provider-hmac-key"), Logger: logger},
+				Defaults:   o.spec,
+				Version:    version,
+				Kube:       client,
+				MaxVolumes: cacheSize,
+				Logger:     logger,
+				Versioner:  &provider.Versioner{Kube: client, Secret: cmp.Or(secret, "vault-csi-provider-hmac-key"), Logger: logger},
 			})
 			return runAll(ctx,
 				func(ctx context.Context) error { p.Run(ctx); return nil },
@@ -178,13 +191,16 @@ Options:
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&o.Name, "name", "csi.strongroom", "`name` of the driver, as used in pods and the CSIDriver object")
 			f.StringVar(&o.Node, "node", os.Getenv("NODE_NAME"), "`name` of this node (NODE_NAME)")
-			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "root `directory` of the kubelet; it must have the same path in this container as on the node")
-			f.StringVar(&o.Defaults.Audience, "audience", "", "`audience` of the tokens that pods log in with; defaults to the API server's audience")
+			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet",
+				"root `directory` of the kubelet; it must have the same path in this container as on the node")
+			f.StringVar(&o.Defaults.Audience, "audience", "",
+				"`audience` of the tokens that pods log in with; defaults to the API server's audience")
 		},
 		run: func(ctx context.Context, common *options, version string, logger hclog.Logger) error {
 			if o.Node == "" {
 				return errors.New("-node is missing: set it to the Kubernetes name of this node")
 			}
+
 			o.Version, o.Logger = version, logger
 			common.spec.Audience = o.Defaults.Audience
 			o.Defaults = common.spec

@@ -50,10 +50,12 @@ func (d *Driver) Run(ctx context.Context) error {
 	endpoint := filepath.Join(d.KubeletDir, "plugins", d.Name, "csi.sock")
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	var serving sync.WaitGroup
 	serve := func(path string, register func(*grpc.Server)) {
 		serving.Go(func() { cancel(socket.Serve(ctx, path, register)) })
 	}
+
 	serve(endpoint, func(s *grpc.Server) {
 		csi.RegisterIdentityServer(s, d)
 		csi.RegisterNodeServer(s, d)
@@ -61,9 +63,11 @@ func (d *Driver) Run(ctx context.Context) error {
 	serve(filepath.Join(d.KubeletDir, "plugins_registry", d.Name+"-reg.sock"), func(s *grpc.Server) {
 		registration.RegisterRegistrationServer(s, &Registrar{Name: d.Name, Endpoint: endpoint, Logger: d.Logger, Failed: cancel})
 	})
+
 	<-ctx.Done()
 	serving.Wait()
 	d.stopAll()
+
 	if cause := context.Cause(ctx); cause != context.Canceled { //nolint:errorlint // a wrapped context.Canceled is a real error
 		return cause
 	}

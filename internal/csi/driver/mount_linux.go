@@ -18,9 +18,11 @@ func mount(path string) (isMounted bool, err error) {
 	if isMounted, err = mounted(path); isMounted || err != nil {
 		return isMounted, err
 	}
+
 	if err := os.MkdirAll(path, 0o750); err != nil {
 		return false, err
 	}
+
 	const flags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
 	err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions+",noswap")
 	if errors.Is(err, unix.EINVAL) {
@@ -53,6 +55,7 @@ func unmount(path string) error {
 	if err != nil {
 		return fmt.Errorf("unmount %s: %w", path, err)
 	}
+
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -49,18 +49,22 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
 		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID, an absolute target path and a volume capability")
 	}
+
 	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+
 	tokens := r.GetVolumeContext()[pod.TokensAttribute]
 	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
 		tokens = sent // the kubelet sends tokens here if the CSIDriver object sets serviceAccountTokenInSecrets
 	}
+
 	d.mu.Lock()
 	v := d.volumes[path]
 	d.mu.Unlock()
+
 	candidate, spec, err := d.prepare(r)
 	if err == nil {
 		err = candidate.tokens.Put(tokens)
@@ -68,6 +72,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+
 	if v != nil && v.certStamp == spec.CertStamp {
 		_ = v.tokens.Put(tokens) // cannot fail: candidate.tokens.Put accepted the same tokens above
 		return &csi.NodePublishVolumeResponse{}, nil
@@ -76,6 +81,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		v.logger.Info("the TLS certificates have changed: logging in again")
 		d.removeVolume(v, false)
 	}
+
 	v = candidate
 	if err := d.publish(ctx, v, spec); err != nil {
 		v.logger.Error("failed to mount a volume", "role", spec.Role, "error", err)
@@ -88,9 +94,11 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.busy[path] {
 		return nil, status.Error(codes.Aborted, "another request for this volume is in progress")
 	}
+
 	d.busy[path] = true
 	return func() {
 		d.mu.Lock()
@@ -102,7 +110,12 @@ func (d *Driver) lockPath(path string) (done func(), err error) {
 func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
 	boundPod, err := pod.FromAttributes(attributes)
-	v := &publishedVolume{path: r.GetTargetPath(), group: -1, logger: d.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name), stop: make(chan struct{})}
+	v := &publishedVolume{
+		path:   r.GetTargetPath(),
+		group:  -1,
+		logger: d.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name),
+		stop:   make(chan struct{}),
+	}
 	defaults := d.Defaults
 	if group := r.GetVolumeCapability().GetMount().GetVolumeMountGroup(); group != "" && err == nil {
 		v.group, err = strconv.Atoi(group)
@@ -116,6 +129,7 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	case !r.GetReadonly():
 		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: the volume's files are managed by the driver")
 	}
+
 	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
 		err = d.pool.Join(&spec, boundPod.Namespace)
@@ -131,13 +145,16 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 		if token, _ := v.tokens.Get(spec.Audience); token != "" {
 			return token, nil
 		}
-		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) + ": add that audience to tokenRequests in the CSIDriver object")
+		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) +
+			": add that audience to tokenRequests in the CSIDriver object")
 	}
+
 	done, err := spec.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
+
 	wasMounted, err := mount(v.path)
 	if err != nil {
 		return err
@@ -154,6 +171,7 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 		}
 		return err
 	}
+
 	v.running.Go(v.watch)
 	d.mu.Lock()
 	d.volumes[v.path] = v
@@ -164,6 +182,7 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
+
 	files, err := v.Files(ctx)
 	if err != nil {
 		return err
@@ -177,11 +196,13 @@ func (v *publishedVolume) write(files []volume.File) error {
 	if err != nil {
 		return err
 	}
+
 	sum := sha256.Sum256(text)
 	clear(text)
 	if sum == v.lastSum {
 		return nil
 	}
+
 	if err := replaceFiles(v.path, files, v.group); err != nil {
 		return err
 	}
@@ -198,10 +219,12 @@ func (v *publishedVolume) watch() {
 		case <-v.stop:
 			return
 		}
+
 		files, err := v.Current()
 		if err == nil {
 			err = v.write(files)
 		}
+
 		if err != nil && err.Error() != lastLogged {
 			v.logger.Warn("failed to update a volume: keeping its current files", "error", err)
 		}
@@ -239,17 +262,20 @@ func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolu
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" {
 		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID and an absolute target path")
 	}
+
 	done, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+
 	d.mu.Lock()
 	v := d.volumes[path]
 	d.mu.Unlock()
 	if v != nil {
 		d.removeVolume(v, true)
 	}
+
 	if err := unmount(path); err != nil {
 		return nil, status.Error(codes.Internal, err.Error())
 	}

@@ -22,6 +22,7 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 	if err != nil {
 		return err
 	}
+
 	err = os.Chmod(newDir, 0o755)
 	names := map[string]bool{}
 	for _, f := range files {
@@ -29,6 +30,7 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 		first, _, _ := strings.Cut(f.Name, "/")
 		names[first] = true
 	}
+
 	link := filepath.Join(dir, dataLink)
 	next := link + ".next"
 	if removeErr := os.Remove(next); !errors.Is(removeErr, fs.ErrNotExist) {
@@ -53,6 +55,7 @@ func write(to string, f volume.File, group int) error {
 	if err := os.WriteFile(to, f.Content, 0o600); err != nil {
 		return err
 	}
+
 	if group >= 0 {
 		if err := os.Chown(to, -1, group); err != nil {
 			return err
@@ -68,6 +71,7 @@ func syncLinks(dir string, names map[string]bool, current string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, entry := range entries {
 		name := entry.Name()
 		if names[name] {
@@ -76,6 +80,7 @@ func syncLinks(dir string, names map[string]bool, current string) error {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 		}
 	}
+
 	for name := range names {
 		err = errors.Join(err, os.Symlink(path.Join(dataLink, name), filepath.Join(dir, name)))
 	}

@@ -18,7 +18,9 @@ const TokensAttribute = prefix + "serviceAccount.tokens"
 // FromAttributes returns the pod that the volume attributes describe.
 func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	p := kube.BoundPod{
-		Namespace: attributes[prefix+"pod.namespace"], Name: attributes[prefix+"pod.name"], UID: attributes[prefix+"pod.uid"],
+		Namespace:      attributes[prefix+"pod.namespace"],
+		Name:           attributes[prefix+"pod.name"],
+		UID:            attributes[prefix+"pod.uid"],
 		ServiceAccount: attributes[prefix+"serviceAccount.name"],
 	}
 	if p.Namespace == "" || p.Name == "" || p.ServiceAccount == "" {
@@ -39,12 +41,14 @@ func (w *TokenStore) Put(text string) error {
 	if text == "" {
 		return nil
 	}
+
 	var sent map[string]struct {
 		Token string `json:"token"`
 	}
 	if json.Unmarshal([]byte(text), &sent) != nil {
 		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the underlying error: it may quote the tokens
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.tokens, w.used = map[string]string{}, map[string]bool{}
@@ -59,6 +63,7 @@ func (w *TokenStore) Put(text string) error {
 func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	fresh = !w.used[audience]
 	if w.used != nil {
 		w.used[audience] = true

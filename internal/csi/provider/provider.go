@@ -85,16 +85,19 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+
 	logger := p.Logger.With("pod", boundPod.Namespace+"/"+boundPod.Name)
 	spec, warnings, err := volume.ParseClass(parameters, p.Defaults)
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "SecretProviderClass %s: %v", parameters["secretProviderClass"], err)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
 	if len(warnings) > 0 && len(r.GetCurrentObjectVersion()) == 0 { // warn only at the first mount, not at each rotation
 		p.warn(ctx, boundPod, "SecretProviderClass "+parameters["secretProviderClass"]+": "+strings.Join(warnings, "; "), logger)
 	}
+
 	files, err := p.loadFiles(ctx, request{r.GetTargetPath(), boundPod, parameters[pod.TokensAttribute], spec}, logger)
 	if err != nil {
 		logger.Error("failed to read the secrets of a volume", "role", spec.Role, "error", err)
@@ -110,6 +113,7 @@ func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message str
 	if p.Kube == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()
 	object := kube.Object{APIVersion: "v1", Kind: "Pod", Namespace: boundPod.Namespace, Name: boundPod.Name, UID: boundPod.UID}
@@ -132,6 +136,7 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 		if token != "" && (fresh || p.Kube == nil) {
 			return token, nil
 		}
+
 		if p.Kube == nil {
 			return "", fmt.Errorf("the driver sends no token for the audience %q: add that audience to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
 		}
@@ -146,22 +151,26 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	if err := p.pool.Join(&r.spec, r.pod.Namespace); err != nil {
 		return nil, err
 	}
+
 	text, err := json.Marshal(r.spec)
 	if err != nil {
 		return nil, err
 	}
 	sum := sha256.Sum256(text)
+
 	p.mu.Lock()
 	v := p.volumes[r.path]
 	p.mu.Unlock()
 	if v != nil && v.sum == sum {
 		return v.refresh(ctx, r.tokens)
 	}
+
 	done, err := r.spec.AcquireSlot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+
 	v = &cachedVolume{namespace: r.pod.Namespace, sum: sum, tokenStore: new(pod.TokenStore)}
 	if err := v.tokenStore.Put(r.tokens); err != nil {
 		return nil, err
@@ -169,10 +178,12 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	if v.Volume, err = volume.Open(r.spec, p.tokenSource(r, v.tokenStore), volume.Options{Interval: never}, logger); err != nil {
 		return nil, err
 	}
+
 	files, err := v.Files(ctx)
 	if err != nil {
 		return nil, errors.Join(err, v.Close(true))
 	}
+
 	p.cacheVolume(r.path, v, logger)
 	return files, nil
 }
@@ -180,6 +191,7 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.File, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if err := v.tokenStore.Put(tokens); err != nil {
 		return nil, err
 	}
@@ -193,6 +205,7 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 // leases are not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
+
 	p.mu.Lock()
 	evicted := p.volumes[path]
 	isFull := len(p.volumes) >= p.MaxVolumes
@@ -204,10 +217,12 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 	if err == nil && hasRoom {
 		p.volumes[path] = v
 	} else {
-		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire", "volumes", len(p.volumes), "error", err)
+		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire",
+			"volumes", len(p.volumes), "error", err)
 		evicted = v
 	}
 	p.mu.Unlock()
+
 	if evicted != nil {
 		p.closeVolume(evicted, false)
 	}
@@ -230,7 +245,8 @@ func (p *Provider) evictFor(namespace string) *cachedVolume {
 
 	evicted := p.volumes[candidate]
 	delete(p.volumes, candidate)
-	p.Logger.Warn("the login cache is full, so a volume's leases will expire: raise -cache-size", "namespace", evicted.namespace, "path", candidate)
+	p.Logger.Warn("the login cache is full, so a volume's leases will expire: raise -cache-size",
+		"namespace", evicted.namespace, "path", candidate)
 	return evicted
 }
 

@@ -42,6 +42,7 @@ func (s *Versioner) version(ctx context.Context, f volume.File) string {
 func (s *Versioner) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.key == nil && s.Kube != nil {
 		key, err := s.loadSharedKey(ctx)
 		if err != nil {
@@ -49,6 +50,7 @@ func (s *Versioner) loadKey(ctx context.Context) []byte {
 		}
 		s.key = key
 	}
+
 	if s.key == nil {
 		s.key = newKey()
 	}
@@ -74,8 +76,14 @@ func (s *Versioner) loadSharedKey(ctx context.Context) ([]byte, error) {
 		if !errors.Is(err, kube.ErrNotFound) {
 			return nil, err
 		}
+
 		key := newKey()
-		err = s.Kube.PutSecret(ctx, &kube.Secret{Namespace: s.Kube.Namespace(), Name: s.Secret, Type: "Opaque", Data: map[string][]byte{keyName: key}})
+		err = s.Kube.PutSecret(ctx, &kube.Secret{
+			Namespace: s.Kube.Namespace(),
+			Name:      s.Secret,
+			Type:      "Opaque",
+			Data:      map[string][]byte{keyName: key},
+		})
 		if err == nil {
 			return key, nil
 		}

@@ -26,8 +26,10 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 	if err != nil {
 		return err
 	}
+
 	server := grpc.NewServer()
 	register(server)
+
 	done := make(chan struct{})
 	defer close(done)
 	go func() {
@@ -40,6 +42,7 @@ func Serve(ctx context.Context, path string, register func(*grpc.Server)) error 
 		defer forceStop.Stop()
 		server.GracefulStop()
 	}()
+
 	return server.Serve(listener)
 }
 
@@ -48,6 +51,7 @@ func listen(path string) (net.Listener, error) {
 		_ = conn.Close()
 		return nil, fmt.Errorf("another process is already listening on %s", path)
 	}
+
 	info, err := os.Lstat(path)
 	switch {
 	case err == nil && info.Mode()&os.ModeSocket == 0:
@@ -60,6 +64,7 @@ func listen(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "unix", path)
 	if err != nil {
 		return nil, err
@@ -73,9 +78,11 @@ func ServeHealth(ctx context.Context, address string) error {
 		<-ctx.Done()
 		return nil
 	}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /health/ready", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: shutdownTimeout}
+
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {

@@ -44,6 +44,7 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 		}
 		all = append(all, result...)
 	}
+
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(all); i++ {
 		if all[i].Name == all[i-1].Name {
@@ -65,6 +66,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
+
 	names := map[string]string{o.Key: o.Name}
 	if o.Key == "" {
 		names = map[string]string{}
@@ -75,12 +77,14 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 			names[key] = key
 		}
 	}
+
 	var result []File
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		value, ok := data[key]
 		if !ok {
 			return nil, fmt.Errorf("the secret has no key %q: its keys are %s", key, strings.Join(slices.Sorted(maps.Keys(data)), ", "))
 		}
+
 		content, err := o.decode(value)
 		if err != nil {
 			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the underlying error: it may quote the value
@@ -106,6 +110,7 @@ func (o *Object) decode(value any) ([]byte, error) {
 	if !isString {
 		return json.Marshal(value)
 	}
+
 	switch o.Encoding {
 	case "hex":
 		return hex.DecodeString(text)

@@ -21,6 +21,7 @@ func isForeign(class, provider config.Server) bool {
 	if strings.HasPrefix(class.Address, "unix://") {
 		return false
 	}
+
 	address, err := url.Parse(class.Address)
 	if err != nil || strings.TrimRight(class.Address, "/") != strings.TrimRight(provider.Address, "/") {
 		return true

@@ -27,10 +27,12 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 	if err := cmp.Or(yaml.UnmarshalStrict([]byte(text), &fields), yaml.Unmarshal([]byte(text), &list), literal.Unmarshal([]byte(text), &names)); err != nil {
 		return nil, nil, fmt.Errorf("%s is not a list of objects with objectName, secretPath and secretKey: %w", objects, err)
 	}
+
 	for i := range min(len(list), len(fields)) {
 		if len(names) == len(list) {
 			list[i].Name, list[i].Key = cmp.Or(names[i].Name, list[i].Name), cmp.Or(names[i].Key, list[i].Key)
 		}
+
 		for _, field := range slices.Sorted(maps.Keys(fields[i])) {
 			warning, err := checkField(field, fields[i][field])
 			if err != nil {
@@ -50,14 +52,17 @@ func checkField(field string, value any) (warning string, err error) {
 	if slices.ContainsFunc(objectFields(), func(known string) bool { return strings.EqualFold(known, field) }) {
 		return "", nil
 	}
+
 	if field == "objectVersion" {
 		// Vault's provider ignores objectVersion, so existing pods get the latest version. Honouring the field would switch those pods
 		// to an old version of the secret.
 		if version := fmt.Sprint(value); value != nil && !slices.Contains([]string{"", "0", "latest"}, version) {
-			return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath", version), nil
+			return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath",
+				version), nil
 		}
 		return "", nil
 	}
+
 	for _, known := range objectFields() {
 		if withinEdits(strings.ToLower(field), strings.ToLower(known), 2) {
 			return "", fmt.Errorf("unknown field %q: use %s", field, known)

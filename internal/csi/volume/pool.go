@@ -60,6 +60,7 @@ func (p *Pool) Join(s *Spec, podNamespace string) error {
 		return err
 	}
 	stamp := certStampOf(server)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -70,6 +71,7 @@ func (p *Pool) Join(s *Spec, podNamespace string) error {
 		if err != nil {
 			return fmt.Errorf("cannot create a client for the server: %w", err)
 		}
+
 		if p.byServer == nil {
 			p.byServer = map[poolKey]connections{}
 		}
@@ -93,6 +95,7 @@ func certStampOf(s config.Server) string {
 		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // Glob fails only if the pattern is malformed
 		files = append(files, more...)
 	}
+
 	stamp := ""
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil {

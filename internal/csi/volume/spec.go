@@ -52,6 +52,7 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		return nil
 	}
+
 	// Unlike the agent, a volume gives no warning when an unquoted mode is read as octal.
 	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), text[0] != '"')
 	if err != nil {
@@ -75,8 +76,12 @@ const (
 // serverParameters maps the names of the connection parameters to the fields of s.
 func serverParameters(s *config.Server) map[string]*string {
 	return map[string]*string{
-		"vaultAddress": &s.Address, "vaultCACertPath": &s.CACert, "vaultCADirectory": &s.CAPath, "vaultTLSServerName": &s.ServerName,
-		"vaultTLSClientCertPath": &s.ClientCert, "vaultTLSClientKeyPath": &s.ClientKey,
+		"vaultAddress":           &s.Address,
+		"vaultCACertPath":        &s.CACert,
+		"vaultCADirectory":       &s.CAPath,
+		"vaultTLSServerName":     &s.ServerName,
+		"vaultTLSClientCertPath": &s.ClientCert,
+		"vaultTLSClientKeyPath":  &s.ClientKey,
 	}
 }
 
@@ -107,6 +112,7 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 	if parameters[audience] != "" {
 		s.Audience = parameters[audience]
 	}
+
 	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, secretPath)
 	warnings, err = checkUnknown(parameters, names)
 	if err != nil {
@@ -131,6 +137,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 			return s, fmt.Errorf("%s cannot be set in a pod: the administrator configures the server connection when installing the driver", name)
 		}
 	}
+
 	unrecognized, err := checkUnknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, secretPath})
 	if err != nil {
 		return s, err
@@ -138,6 +145,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
+
 	// In an inline volume, unknown fields are errors. Ignoring them would help only manifests written for Vault, which do not use
 	// this driver.
 	ignored, err := s.parseCommon(attributes)
@@ -154,6 +162,7 @@ func checkUnknown(parameters map[string]string, known []string) (unrecognized []
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
 			continue // parameters whose names contain a slash come from Kubernetes
 		}
+
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
 			return nil, fmt.Errorf("unknown parameter %s: use %s", name, known[i])
 		}
@@ -167,10 +176,12 @@ func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err
 	if err := s.parseLogin(parameters); err != nil {
 		return nil, err
 	}
+
 	listed, warnings, err := parseObjects(parameters[objects])
 	if err != nil {
 		return nil, err
 	}
+
 	if path := parameters[secretPath]; path != "" {
 		s.Objects = append(s.Objects, Object{Path: path})
 	}
@@ -182,12 +193,14 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
 		return fmt.Errorf("%s and %s are the same setting: remove one", authMount, kubeMount)
 	}
+
 	if mount := strings.Trim(parameters[authMount]+parameters[kubeMount], "/"); mount != "" {
 		s.Mount = "auth/" + strings.TrimPrefix(mount, "auth/")
 	}
 	if parameters[namespace] != "" {
 		s.Server.Namespace = parameters[namespace]
 	}
+
 	if s.Role = parameters[roleName]; s.Role == "" {
 		return fmt.Errorf("%s is missing: set it to the role that the pod's service account logs in with", roleName)
 	}
@@ -198,11 +211,13 @@ func (s *Spec) checkObjects() error {
 	if len(s.Objects) == 0 {
 		return fmt.Errorf("%s is missing: this parameter must list the volume's secrets", objects)
 	}
+
 	names := map[string]bool{}
 	for i := range s.Objects {
 		if err := s.Objects[i].check(); err != nil {
 			return fmt.Errorf("%s, item %d: %w", objects, i+1, err)
 		}
+
 		s.Objects[i].Mode = cmp.Or(s.Objects[i].Mode, Mode(s.Mode))
 		if name := s.Objects[i].Name; name != "" && names[name] {
 			return fmt.Errorf("%s: duplicate objectName %s", objects, name)
@@ -217,6 +232,7 @@ func (o *Object) check() error {
 	if o.Path = strings.Trim(o.Path, "/"); o.Path == "" {
 		return errors.New("secretPath is missing")
 	}
+
 	if o.Name == "" && o.Key != "" {
 		o.Name = o.Key
 	}
@@ -225,11 +241,13 @@ func (o *Object) check() error {
 			return fmt.Errorf("objectName: %w", err)
 		}
 	}
+
 	switch o.Method = strings.ToUpper(o.Method); o.Method {
 	case "", "GET", "PUT", "POST":
 	default:
 		return fmt.Errorf("method is %q: use GET or PUT", o.Method)
 	}
+
 	switch o.Encoding = strings.ToLower(o.Encoding); o.Encoding {
 	case "", "utf-8", "hex", "base64":
 	default:

@@ -65,6 +65,7 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 		}
 		return jwt, err
 	}}
+
 	volumeCtx, cancel := context.WithCancel(context.Background())
 	v.cancel = cancel
 	var err error
@@ -76,11 +77,13 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 		return nil, fmt.Errorf("cannot create a client for the server: %w", err)
 	}
 	v.session.OnLoginError(v.recordLoginError)
+
 	var requests []render.Request
 	for i := range spec.Objects {
 		o := &spec.Objects[i]
 		requests = append(requests, render.Request{Path: o.Path, Write: o.isWrite(), Body: o.Args})
 	}
+
 	v.running.Go(func() { _ = v.session.Run(volumeCtx) }) // Run cannot fail, because exit_on_err is not set
 	v.subscription = v.store.Subscribe(requests)
 	if o.WatchEvents {
@@ -98,6 +101,7 @@ func (v *Volume) recordLoginError(err error) {
 	v.mu.Lock()
 	v.loginErr = err
 	v.mu.Unlock()
+
 	select {
 	case v.loginFailed <- struct{}{}:
 	default:
@@ -126,6 +130,7 @@ func (v *Volume) Refresh(ctx context.Context) error {
 	if _, _, err := v.subscription.Secrets(); !remote.IsInvalidToken(err) {
 		return nil
 	}
+
 	select {
 	case <-tokenChanged:
 		return v.subscription.Refresh(ctx)
@@ -143,6 +148,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 		if complete && err == nil {
 			return files(v.objects, secrets)
 		}
+
 		if token, _ := v.session.Token(); token == "" && err == nil {
 			v.mu.Lock()
 			err = v.loginErr
@@ -154,6 +160,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 		if isPermanent(err) {
 			return nil, v.explain(err)
 		}
+
 		select {
 		case <-v.subscription.Attempted():
 		case <-v.loginFailed:
@@ -187,6 +194,7 @@ func (v *Volume) explain(err error) error {
 		}
 		text = before + strings.Join(messages, "; ")
 	}
+
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
 		for i := range v.objects {
 			if o := &v.objects[i]; o.Path == readErr.Path && len(o.Args) > 0 && !o.isWrite() {
@@ -206,6 +214,7 @@ func (v *Volume) Close(revoke bool) error {
 	if !revoke {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
 	if _, err := v.session.Revoke(ctx); err != nil {
