@@ -80,34 +80,43 @@ type program struct {
 
 // main parses the command line and runs the command until ctx is done. It returns the exit code.
 func (p program) main(ctx context.Context, args []string, process Process) int {
-	o := &options{}
-	f := flag.NewFlagSet(p.name, flag.ContinueOnError)
-	f.SetOutput(io.Discard) // the error is printed once, below
-	o.flags(f)
-	p.addFlags(f)
-	err := spelling.ParseFlags(f, args)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(process.Stdout, p.help)
-		f.SetOutput(process.Stdout)
-		f.PrintDefaults()
-		return 0
-	case err == nil && o.version:
-		fmt.Fprintln(process.Stdout, process.Version)
-		return 0
-	case err == nil && f.NArg() > 0:
-		err = fmt.Errorf("unexpected argument %q: this command takes only flags", f.Arg(0))
-	}
-	if err == nil {
-		o.spec.Mount = "auth/" + strings.TrimPrefix(strings.Trim(o.spec.Mount, "/"), "auth/")
-		o.log = o.log.Or(logs.Options{Level: os.Getenv("VAULT_LOG_LEVEL"), Format: os.Getenv("VAULT_LOG_FORMAT")}).Or(logs.Options{Level: "info"})
-		err = p.start(ctx, o, process)
-	}
-	if err != nil {
+	if err := p.parseAndRun(ctx, args, process); err != nil {
 		fmt.Fprintf(process.Stderr, "%s stopped: %v\n", p.name, err)
 		return 1
 	}
 	return 0
+}
+
+func (p program) parseAndRun(ctx context.Context, args []string, process Process) error {
+	o := &options{}
+	f := flag.NewFlagSet(p.name, flag.ContinueOnError)
+	f.SetOutput(io.Discard) // main prints the error
+	o.flags(f)
+	p.addFlags(f)
+
+	err := spelling.ParseFlags(f, args)
+	if errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(process.Stdout, p.help)
+		f.SetOutput(process.Stdout)
+		f.PrintDefaults()
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if o.version {
+		fmt.Fprintln(process.Stdout, process.Version)
+		return nil
+	}
+	if f.NArg() > 0 {
+		return fmt.Errorf("unexpected argument %q: this command takes only flags", f.Arg(0))
+	}
+
+	o.spec.Mount = "auth/" + strings.TrimPrefix(strings.Trim(o.spec.Mount, "/"), "auth/")
+	fromEnv := logs.Options{Level: os.Getenv("VAULT_LOG_LEVEL"), Format: os.Getenv("VAULT_LOG_FORMAT")}
+	o.log = o.log.Or(fromEnv).Or(logs.Options{Level: "info"})
+	return p.start(ctx, o, process)
 }
 
 func (p program) start(ctx context.Context, o *options, process Process) error {
@@ -201,7 +210,8 @@ Options:
 				return errors.New("-node is missing: set it to the Kubernetes name of this node")
 			}
 
-			o.Version, o.Logger = version, logger
+			o.Version = version
+			o.Logger = logger
 			common.spec.Audience = o.Defaults.Audience
 			o.Defaults = common.spec
 			return runAll(ctx, driver.New(o).Run, func(ctx context.Context) error { return socket.ServeHealth(ctx, common.health) })

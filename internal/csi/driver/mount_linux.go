@@ -14,9 +14,13 @@ const mountOptions = "size=16m,mode=0755"
 
 // mount mounts a tmpfs at path, unless path is already a mount point. It reports whether path was already mounted. It disables
 // swapping for the tmpfs if the kernel supports that.
-func mount(path string) (isMounted bool, err error) {
-	if isMounted, err = mounted(path); isMounted || err != nil {
-		return isMounted, err
+func mount(path string) (wasMounted bool, err error) {
+	wasMounted, err = mounted(path)
+	if err != nil {
+		return false, err
+	}
+	if wasMounted {
+		return true, nil
 	}
 
 	if err := os.MkdirAll(path, 0o750); err != nil {
@@ -40,10 +44,14 @@ func mounted(path string) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	if err == nil {
-		err = unix.Lstat(path+"/..", &parent)
+	if err != nil {
+		return false, err
 	}
-	return err == nil && self.Dev != parent.Dev, err
+
+	if err := unix.Lstat(path+"/..", &parent); err != nil {
+		return false, err
+	}
+	return self.Dev != parent.Dev, nil
 }
 
 // unmount unmounts path and removes the directory.

@@ -66,10 +66,10 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	d.mu.Unlock()
 
 	candidate, spec, err := d.prepare(r)
-	if err == nil {
-		err = candidate.tokens.Put(tokens)
-	}
 	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if err := candidate.tokens.Put(tokens); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 
@@ -107,9 +107,14 @@ func (d *Driver) lockPath(path string) (done func(), err error) {
 	}, nil
 }
 
+// prepare validates a request, and returns the volume that it describes, not yet mounted.
 func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
 	boundPod, err := pod.FromAttributes(attributes)
+	if err != nil {
+		return nil, volume.Spec{}, err
+	}
+
 	v := &publishedVolume{
 		path:   r.GetTargetPath(),
 		group:  -1,
@@ -117,25 +122,30 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 		stop:   make(chan struct{}),
 	}
 	defaults := d.Defaults
-	if group := r.GetVolumeCapability().GetMount().GetVolumeMountGroup(); group != "" && err == nil {
+	if group := r.GetVolumeCapability().GetMount().GetVolumeMountGroup(); group != "" {
 		v.group, err = strconv.Atoi(group)
+		if err != nil {
+			return nil, volume.Spec{}, err
+		}
 		defaults.Mode = groupMode
 	}
-	switch {
-	case err != nil:
-		return v, defaults, err
-	case attributes["csi.storage.k8s.io/ephemeral"] != "true":
-		return v, defaults, errors.New("this driver does not support persistent volumes: use an inline csi volume in the pod")
-	case !r.GetReadonly():
-		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: the volume's files are managed by the driver")
+
+	if attributes["csi.storage.k8s.io/ephemeral"] != "true" {
+		return nil, volume.Spec{}, errors.New("this driver does not support persistent volumes: use an inline csi volume in the pod")
+	}
+	if !r.GetReadonly() {
+		return nil, volume.Spec{}, errors.New("add readOnly: true to the pod's csi volume: the volume's files are managed by the driver")
 	}
 
 	spec, err := volume.ParseInline(attributes, defaults)
-	if err == nil {
-		err = d.pool.Join(&spec, boundPod.Namespace)
+	if err != nil {
+		return nil, volume.Spec{}, err
+	}
+	if err := d.pool.Join(&spec, boundPod.Namespace); err != nil {
+		return nil, volume.Spec{}, err
 	}
 	v.certStamp = spec.CertStamp
-	return v, spec, err
+	return v, spec, nil
 }
 
 // publish mounts a volume and writes its files. If a previous driver process has already mounted the volume, the existing
@@ -159,17 +169,20 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 	if err != nil {
 		return err
 	}
-	if v.Volume, err = volume.Open(spec, token, volume.Options{WatchEvents: true, Interval: refreshInterval}, v.logger); err == nil && !wasMounted {
-		err = v.writeInitialFiles(ctx)
-		if err != nil {
-			err = errors.Join(err, v.Close(true))
-		}
-	}
+
+	v.Volume, err = volume.Open(spec, token, volume.Options{WatchEvents: true, Interval: refreshInterval}, v.logger)
 	if err != nil {
 		if !wasMounted {
 			err = errors.Join(err, unmount(v.path))
 		}
 		return err
+	}
+
+	if !wasMounted {
+		if err := v.writeInitialFiles(ctx); err != nil {
+			err = errors.Join(err, v.Close(true))
+			return errors.Join(err, unmount(v.path))
+		}
 	}
 
 	v.running.Go(v.watch)
@@ -220,19 +233,22 @@ func (v *publishedVolume) watch() {
 			return
 		}
 
-		files, err := v.Current()
+		err := v.writeCurrentFiles()
 		if err == nil {
-			err = v.write(files)
-		}
-
-		if err != nil && err.Error() != lastLogged {
+			lastLogged = ""
+		} else if err.Error() != lastLogged {
 			v.logger.Warn("failed to update a volume: keeping its current files", "error", err)
-		}
-		lastLogged = ""
-		if err != nil {
 			lastLogged = err.Error()
 		}
 	}
+}
+
+func (v *publishedVolume) writeCurrentFiles() error {
+	files, err := v.Current()
+	if err != nil {
+		return err
+	}
+	return v.write(files)
 }
 
 func (v *publishedVolume) stopWatching() {

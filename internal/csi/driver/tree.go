@@ -36,13 +36,14 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 	if removeErr := os.Remove(next); !errors.Is(removeErr, fs.ErrNotExist) {
 		err = errors.Join(err, removeErr)
 	}
-	if err == nil {
-		err = os.Symlink(filepath.Base(newDir), next)
-	}
-	if err == nil {
-		err = os.Rename(next, link)
-	}
 	if err != nil {
+		return errors.Join(err, os.RemoveAll(newDir))
+	}
+
+	if err := os.Symlink(filepath.Base(newDir), next); err != nil {
+		return errors.Join(err, os.RemoveAll(newDir))
+	}
+	if err := os.Rename(next, link); err != nil {
 		return errors.Join(err, os.RemoveAll(newDir))
 	}
 	return syncLinks(dir, names, filepath.Base(newDir))

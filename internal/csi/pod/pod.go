@@ -45,8 +45,9 @@ func (w *TokenStore) Put(text string) error {
 	var sent map[string]struct {
 		Token string `json:"token"`
 	}
-	if json.Unmarshal([]byte(text), &sent) != nil {
-		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the underlying error: it may quote the tokens
+	if err := json.Unmarshal([]byte(text), &sent); err != nil {
+		// Omit the underlying error: it may quote the tokens.
+		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses")
 	}
 
 	w.mu.Lock()

@@ -78,7 +78,7 @@ func (p *Provider) Version(context.Context, *v1alpha1.VersionRequest) (*v1alpha1
 // driver polls for changes.
 func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alpha1.MountResponse, error) {
 	var parameters map[string]string
-	if json.Unmarshal([]byte(r.GetAttributes()), &parameters) != nil {
+	if err := json.Unmarshal([]byte(r.GetAttributes()), &parameters); err != nil {
 		return nil, status.Error(codes.InvalidArgument, "the attributes in the driver's request are not valid JSON")
 	}
 	boundPod, err := pod.FromAttributes(parameters)
@@ -133,12 +133,15 @@ type request struct {
 func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
 		token, fresh := tokenStore.Get(r.spec.Audience)
-		if token != "" && (fresh || p.Kube == nil) {
+		canCreate := p.Kube != nil
+		preferSent := fresh || !canCreate
+		if token != "" && preferSent {
 			return token, nil
 		}
 
-		if p.Kube == nil {
-			return "", fmt.Errorf("the driver sends no token for the audience %q: add that audience to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
+		if !canCreate {
+			return "", fmt.Errorf("the driver sends no token for the audience %q: "+
+				"add that audience to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
 		}
 		return p.Kube.CreateToken(ctx, r.pod, r.spec.Audience)
 	}
@@ -175,7 +178,8 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	if err := v.tokenStore.Put(r.tokens); err != nil {
 		return nil, err
 	}
-	if v.Volume, err = volume.Open(r.spec, p.tokenSource(r, v.tokenStore), volume.Options{Interval: never}, logger); err != nil {
+	v.Volume, err = volume.Open(r.spec, p.tokenSource(r, v.tokenStore), volume.Options{Interval: never}, logger)
+	if err != nil {
 		return nil, err
 	}
 
@@ -205,16 +209,17 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 // leases are not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
+	dirExists := err == nil
 
 	p.mu.Lock()
 	evicted := p.volumes[path]
 	isFull := len(p.volumes) >= p.MaxVolumes
-	if err == nil && evicted == nil && isFull {
+	if dirExists && evicted == nil && isFull {
 		evicted = p.evictFor(v.namespace)
 	}
 
 	hasRoom := evicted != nil || !isFull
-	if err == nil && hasRoom {
+	if dirExists && hasRoom {
 		p.volumes[path] = v
 	} else {
 		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire",

@@ -46,7 +46,8 @@ func (s *Versioner) loadKey(ctx context.Context) []byte {
 	if s.key == nil && s.Kube != nil {
 		key, err := s.loadSharedKey(ctx)
 		if err != nil {
-			s.Logger.Warn("cannot load the shared HMAC key for file versions, so the driver will rewrite the files of all volumes once, when the provider restarts", "error", err)
+			s.Logger.Warn("cannot load the shared HMAC key for file versions, "+
+				"so the driver will rewrite the files of all volumes once, when the provider restarts", "error", err)
 		}
 		s.key = key
 	}
@@ -69,7 +70,8 @@ func (s *Versioner) loadSharedKey(ctx context.Context) ([]byte, error) {
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)
 		if err == nil {
 			if len(secret.Data[keyName]) < sha256.Size {
-				return nil, fmt.Errorf("in the Secret %s, the %s entry is missing or shorter than %d bytes: delete the Secret so that it is recreated", s.Secret, keyName, sha256.Size)
+				return nil, fmt.Errorf("in the Secret %s, the %s entry is missing or shorter than %d bytes: "+
+					"delete the Secret so that it is recreated", s.Secret, keyName, sha256.Size)
 			}
 			return secret.Data[keyName], nil
 		}

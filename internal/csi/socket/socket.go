@@ -52,16 +52,7 @@ func listen(path string) (net.Listener, error) {
 		return nil, fmt.Errorf("another process is already listening on %s", path)
 	}
 
-	info, err := os.Lstat(path)
-	switch {
-	case err == nil && info.Mode()&os.ModeSocket == 0:
-		return nil, fmt.Errorf("%s exists and is not a socket: specify a different path", path)
-	case err == nil:
-		err = os.Remove(path)
-	case errors.Is(err, os.ErrNotExist):
-		err = os.MkdirAll(filepath.Dir(path), 0o755)
-	}
-	if err != nil {
+	if err := prepareSocketPath(path); err != nil {
 		return nil, err
 	}
 
@@ -70,6 +61,22 @@ func listen(path string) (net.Listener, error) {
 		return nil, err
 	}
 	return listener, os.Chmod(path, 0o600)
+}
+
+// prepareSocketPath removes a stale socket at path. If there is none, it creates the parent directory.
+func prepareSocketPath(path string) error {
+	info, err := os.Lstat(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return os.MkdirAll(filepath.Dir(path), 0o755)
+	}
+	if err != nil {
+		return err
+	}
+
+	if info.Mode()&os.ModeSocket == 0 {
+		return fmt.Errorf("%s exists and is not a socket: specify a different path", path)
+	}
+	return os.Remove(path)
 }
 
 // ServeHealth serves GET /health/ready on address until ctx is done. An empty address disables the endpoint.

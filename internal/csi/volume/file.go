@@ -67,12 +67,13 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		return []File{{o.Name, mode, text}}, err
 	}
 
-	names := map[string]string{o.Key: o.Name}
+	names := map[string]string{o.Key: o.Name} // the file name for each key of the secret
 	if o.Key == "" {
 		names = map[string]string{}
 		for key := range data {
 			if err := checkName(key); err != nil {
-				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; list the key in the objects parameter, with a valid file name as its objectName", err)
+				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; "+
+					"list the key in the objects parameter, with a valid file name as its objectName", err)
 			}
 			names[key] = key
 		}
@@ -87,7 +88,8 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 
 		content, err := o.decode(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the underlying error: it may quote the value
+			// Omit the underlying error: it may quote the value.
+			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding)
 		}
 		result = append(result, File{names[key], mode, content})
 	}

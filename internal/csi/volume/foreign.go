@@ -23,7 +23,10 @@ func isForeign(class, provider config.Server) bool {
 	}
 
 	address, err := url.Parse(class.Address)
-	if err != nil || strings.TrimRight(class.Address, "/") != strings.TrimRight(provider.Address, "/") {
+	if err != nil {
+		return true
+	}
+	if strings.TrimRight(class.Address, "/") != strings.TrimRight(provider.Address, "/") {
 		return true
 	}
 

@@ -24,13 +24,17 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 		Name string `yaml:"objectName"`
 		Key  string `yaml:"secretKey"`
 	}
-	if err := cmp.Or(yaml.UnmarshalStrict([]byte(text), &fields), yaml.Unmarshal([]byte(text), &list), literal.Unmarshal([]byte(text), &names)); err != nil {
+	fieldsErr := yaml.UnmarshalStrict([]byte(text), &fields)
+	listErr := yaml.Unmarshal([]byte(text), &list)
+	namesErr := literal.Unmarshal([]byte(text), &names)
+	if err := cmp.Or(fieldsErr, listErr, namesErr); err != nil {
 		return nil, nil, fmt.Errorf("%s is not a list of objects with objectName, secretPath and secretKey: %w", objects, err)
 	}
 
 	for i := range min(len(list), len(fields)) {
 		if len(names) == len(list) {
-			list[i].Name, list[i].Key = cmp.Or(names[i].Name, list[i].Name), cmp.Or(names[i].Key, list[i].Key)
+			list[i].Name = cmp.Or(names[i].Name, list[i].Name)
+			list[i].Key = cmp.Or(names[i].Key, list[i].Key)
 		}
 
 		for _, field := range slices.Sorted(maps.Keys(fields[i])) {
@@ -79,5 +83,9 @@ func withinEdits(a, b string, n int) bool {
 	if a == "" || b == "" {
 		return len(a)+len(b) <= n
 	}
-	return n > 0 && (withinEdits(a[1:], b, n-1) || withinEdits(a, b[1:], n-1) || withinEdits(a[1:], b[1:], n-1))
+
+	if n <= 0 {
+		return false
+	}
+	return withinEdits(a[1:], b, n-1) || withinEdits(a, b[1:], n-1) || withinEdits(a[1:], b[1:], n-1)
 }

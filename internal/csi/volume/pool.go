@@ -46,7 +46,8 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, errors.New("the server is not responding: this volume was queued behind other volumes that are still waiting for a response")
+		return nil, errors.New("the server is not responding: " +
+			"this volume was queued behind other volumes that are still waiting for a response")
 	}
 }
 
@@ -81,7 +82,9 @@ func (p *Pool) Join(s *Spec, podNamespace string) error {
 	shared.joined = time.Now()
 	p.byServer[key] = shared
 
-	s.Server.Connections, s.CertStamp, s.slots = shared.RoundTripper, stamp, shared.slots
+	s.Server.Connections = shared.RoundTripper
+	s.CertStamp = stamp
+	s.slots = shared.slots
 	if s.foreign {
 		s.Server.Connections = foreignTransport{shared.RoundTripper}
 	}

@@ -102,7 +102,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 		s.Server.CACert = "" // drop the default CA file, which would take precedence over vaultCADirectory
 	}
 	if value := parameters[skipVerify]; value != "" {
-		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
+		s.Server.SkipVerify, err = strconv.ParseBool(value)
+		if err != nil {
 			return s, nil, fmt.Errorf("%s is %q: use \"true\" or \"false\"", skipVerify, value)
 		}
 	}
@@ -121,7 +122,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 
 	s.foreign = isForeign(s.Server, defaults.Server)
 	if s.foreign && len(providerHeaders()) > 0 {
-		warnings = append(warnings, "VAULT_HEADERS is not sent, because the address or TLS settings differ from the provider's: set them on the provider instead")
+		warnings = append(warnings, "VAULT_HEADERS is not sent, because the address or TLS settings differ from the provider's: "+
+			"set them on the provider instead")
 	}
 
 	ignored, err := s.parseCommon(parameters)
@@ -134,7 +136,8 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
 	for name := range serverParameters(&s.Server) {
 		if attributes[name] != "" {
-			return s, fmt.Errorf("%s cannot be set in a pod: the administrator configures the server connection when installing the driver", name)
+			return s, fmt.Errorf("%s cannot be set in a pod: "+
+				"the administrator configures the server connection when installing the driver", name)
 		}
 	}
 
@@ -143,16 +146,20 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 		return s, err
 	}
 	if len(unrecognized) > 0 {
-		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
+		return s, fmt.Errorf("%s: the supported parameters are %s, %s, %s, %s and %s",
+			unrecognized[0], roleName, secretPath, objects, authMount, namespace)
 	}
 
 	// In an inline volume, unknown fields are errors. Ignoring them would help only manifests written for Vault, which do not use
 	// this driver.
 	ignored, err := s.parseCommon(attributes)
-	if err == nil && len(ignored) > 0 {
-		err = errors.New(ignored[0])
+	if err != nil {
+		return s, err
 	}
-	return s, err
+	if len(ignored) > 0 {
+		return s, errors.New(ignored[0])
+	}
+	return s, nil
 }
 
 // checkUnknown returns a warning for each unknown parameter. It returns an error if a name differs from a known parameter's name
@@ -201,7 +208,8 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 		s.Server.Namespace = parameters[namespace]
 	}
 
-	if s.Role = parameters[roleName]; s.Role == "" {
+	s.Role = parameters[roleName]
+	if s.Role == "" {
 		return fmt.Errorf("%s is missing: set it to the role that the pod's service account logs in with", roleName)
 	}
 	return nil
@@ -229,7 +237,8 @@ func (s *Spec) checkObjects() error {
 
 // check also fills in defaults.
 func (o *Object) check() error {
-	if o.Path = strings.Trim(o.Path, "/"); o.Path == "" {
+	o.Path = strings.Trim(o.Path, "/")
+	if o.Path == "" {
 		return errors.New("secretPath is missing")
 	}
 

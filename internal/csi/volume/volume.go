@@ -69,9 +69,13 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 	volumeCtx, cancel := context.WithCancel(context.Background())
 	v.cancel = cancel
 	var err error
-	if v.session, err = session.New(c, nil, nil, "csi", logger); err == nil {
-		v.store, err = render.NewStore(volumeCtx, c, v.session, logger, func(error) {})
+	v.session, err = session.New(c, nil, nil, "csi", logger)
+	if err != nil {
+		cancel()
+		return nil, fmt.Errorf("cannot create a client for the server: %w", err)
 	}
+
+	v.store, err = render.NewStore(volumeCtx, c, v.session, logger, func(error) {})
 	if err != nil {
 		cancel()
 		return nil, fmt.Errorf("cannot create a client for the server: %w", err)
@@ -175,7 +179,13 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 
 // isPermanent reports whether a retry is unlikely to fix err.
 func isPermanent(err error) bool {
-	return err != nil && (render.IsPermanent(err) || remote.IsRejected(err) || errors.As(err, new(noTokenError)) || errors.As(err, new(*tls.CertificateVerificationError)))
+	if err == nil {
+		return false
+	}
+	return render.IsPermanent(err) ||
+		remote.IsRejected(err) ||
+		errors.As(err, new(noTokenError)) ||
+		errors.As(err, new(*tls.CertificateVerificationError))
 }
 
 // explain formats err as one line, and adds a hint for a common mistake.
@@ -183,16 +193,7 @@ func (v *Volume) explain(err error) error {
 	text := err.Error()
 	if respErr := new(api.ResponseError); errors.As(err, &respErr) && len(respErr.Errors) > 0 {
 		before, _, _ := strings.Cut(text, respErr.Error())
-		var messages []string
-		for line := range strings.Lines(strings.Join(respErr.Errors, "\n")) {
-			if line = strings.TrimPrefix(strings.TrimSpace(line), "* "); line != "" && !strings.HasSuffix(line, " occurred:") {
-				messages = append(messages, line)
-			}
-		}
-		if respErr.RawError { // a class can name any address, and must not read other services' pages through the pod's events
-			messages = []string{fmt.Sprintf("the response is HTTP %d, but not in Vault's error format: check the server's address", respErr.StatusCode)}
-		}
-		text = before + strings.Join(messages, "; ")
+		text = before + oneLineMessage(respErr)
 	}
 
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
@@ -203,6 +204,22 @@ func (v *Volume) explain(err error) error {
 		}
 	}
 	return errors.New(text)
+}
+
+// oneLineMessage joins a response's errors, without the heading and bullets of a list of errors.
+func oneLineMessage(respErr *api.ResponseError) string {
+	if respErr.RawError { // a class can name any address, and must not read other services' pages through the pod's events
+		return fmt.Sprintf("the response is HTTP %d, but not in Vault's error format: check the server's address", respErr.StatusCode)
+	}
+
+	var messages []string
+	for line := range strings.Lines(strings.Join(respErr.Errors, "\n")) {
+		line = strings.TrimPrefix(strings.TrimSpace(line), "* ")
+		if line != "" && !strings.HasSuffix(line, " occurred:") {
+			messages = append(messages, line)
+		}
+	}
+	return strings.Join(messages, "; ")
 }
 
 // Close stops updating the volume. If revoke is true, Close also revokes the volume's token and leases. Otherwise the files stay
