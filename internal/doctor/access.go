@@ -20,19 +20,22 @@ type NodeAccess struct {
 func (f Facts) checkAccess(c *Check) {
 	switch i := slices.IndexFunc(f.Members, Member.hasWorkingSeal); {
 	case f.Keys.Discarded && i >= 0:
-		c.Summary = fmt.Sprintf("Nobody has recovery keys. For a root token, set emergency_token_file on node %s, and restart it.", f.Members[i].ID)
+		c.Summary = fmt.Sprintf("Nobody has recovery keys. For a root token, set emergency_token_file on node %s, and restart it.",
+			f.Members[i].ID)
 	case f.Keys.Discarded:
 		c.add(f.withoutSeal(), "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
 			"Nobody has recovery keys, and no node has a working seal for emergency_token_file")
 	case f.Keys.MaybeDiscarded:
-		c.add(Unknown, "key_holders_unknown", "vault operator rekey -init -target=recovery -key-shares=5 -key-threshold=3  # without the key: vault operator export",
+		c.add(Unknown, "key_holders_unknown",
+			"vault operator rekey -init -target=recovery -key-shares=5 -key-threshold=3  # without the key: vault operator export",
 			"If the cluster initialized itself under an earlier release, nobody has its only recovery key")
 	default:
 		c.Summary = f.describeRootGeneration()
 	}
 
 	for _, name := range f.UnreadablePolicies {
-		c.add(Warning, "unreadable_policy", "vault policy review\nvault policy write "+quote(name)+" <FILE>", "The policy %q cannot be parsed completely, which may lock out its users", name)
+		c.add(Warning, "unreadable_policy", "vault policy review\nvault policy write "+quote(name)+" <FILE>",
+			"The policy %q cannot be parsed completely, which may lock out its users", name)
 	}
 
 	f.checkEmergencyTokens(c)

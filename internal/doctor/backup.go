@@ -45,14 +45,17 @@ func (f Facts) checkBackup(c *Check) {
 	candidates := prefer(good, func(s Schedule) bool { return s.RestoreBlock == nil })
 	candidates = prefer(candidates, func(s Schedule) bool { return f.locate(s).placement == outside })
 	best := slices.MaxFunc(candidates, func(a, b Schedule) int { return a.Taken.Compare(b.Taken) })
+
 	where := f.locate(best)
 	if where.placement == unclear {
-		fix := "# If the bucket would survive the loss of every node, confirm that. Otherwise, see docs/operations/backup.md\n" + best.confirmFix()
+		fix := "# If the bucket would survive the loss of every node, confirm that. Otherwise, see docs/operations/backup.md\n" +
+			best.confirmFix()
 		c.add(Warning, "backup_location_unconfirmed", fix, "%s may be inside the cluster. %s", best.place(), where.reason)
 	}
 
 	if best.Behind > maxBehind {
-		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s", "Changes have waited %s for an off-site backup", duration(best.Behind))
+		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s",
+			"Changes have waited %s for an off-site backup", duration(best.Behind))
 	}
 	for _, s := range good {
 		s.checkDelay(c)
@@ -61,7 +64,8 @@ func (f Facts) checkBackup(c *Check) {
 
 	keys := f.restoreKeys()
 	if keys == "" {
-		c.addEffect(f.missingKeyCause(), f.withoutSeal(), "backup_unrestorable", sealsStatus, "No working seal could decrypt a snapshot on a new machine")
+		c.addEffect(f.missingKeyCause(), f.withoutSeal(), "backup_unrestorable", sealsStatus,
+			"No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
 		best.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
@@ -166,12 +170,14 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 			s.Name, duration(f.Now.Sub(s.Taken)), cause)
 	case s.Shared:
 		c.add(severity, "backup_unrestorable", f.newPrefixFix(s),
-			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself. %s", s.Name, cause)
+			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself. %s",
+			s.Name, cause)
 	case s.Unrestorable:
 		if s.Copies {
 			fix = s.copiesFix()
 		}
-		c.add(severity, "backup_unrestorable", fix, "The backup of the schedule %q failed its rehearsal: %v. %s", s.Name, s.Rehearsal, cause)
+		c.add(severity, "backup_unrestorable", fix,
+			"The backup of the schedule %q failed its rehearsal: %v. %s", s.Name, s.Rehearsal, cause)
 	case s.Failing && s.Rehearsal != nil:
 		c.add(Unknown, "backup_failing", fix, "%s. The earlier snapshots could not be checked", cause)
 	case s.Failing:

@@ -44,6 +44,7 @@ func (f Facts) checkCeremonies(c *Check) {
 
 	// A finding would let any stranger raise an alert.
 	if n := f.Ceremonies.AnonymousRoots; n > 0 {
-		c.Summary += fmt.Sprintf(" Clients without a token have %s in progress, which cannot block yours.", plural(n, "root token generation"))
+		c.Summary += fmt.Sprintf(" Clients without a token have %s in progress, which cannot block yours.",
+			plural(n, "root token generation"))
 	}
 }

@@ -40,7 +40,8 @@ func (c commands) replaceCertificate(m Member) string {
 		"  # with cert-manager, repair its Certificate instead"
 	if c.hasChartCertificate(m) {
 		pod = "kubectl delete job renew-tls -n {ns} --ignore-not-found\n" +
-			"kubectl create job renew-tls -n {ns} --from=cronjob/" + c.certificateCronJob(m) + "  # the servers load the new certificate by themselves"
+			"kubectl create job renew-tls -n {ns} --from=cronjob/" + c.certificateCronJob(m) +
+			"  # the servers load the new certificate by themselves"
 	}
 	return c.choose(m, pod, "scp <CERT_FILE> <KEY_FILE> {node}:<TLS_DIRECTORY>")
 }

@@ -92,7 +92,8 @@ func (c commands) enableAudit(path, file string) string {
 	enable += "file file_path=" + quote(file)
 
 	if c.namespace != "" && strings.HasPrefix(file, "/vault/logs/") {
-		return "# By default, this file is deleted with its pod, and is not rotated. For a volume, see the chart's server.auditStorage\n" + enable
+		return "# By default, this file is deleted with its pod, and is not rotated. For a volume, see the chart's server.auditStorage\n" +
+			enable
 	}
 	return enable
 }

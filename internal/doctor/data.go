@@ -31,12 +31,14 @@ func (f Facts) checkData(c *Check) {
 				"Node %s holds different data than node %s, so either may serve wrong data, and no backup is pruned", m.ID, active.ID)
 		case m.Data.Unconfirmed:
 			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
-				"No majority has confirmed the data of node %s since a mismatch, so it sends no snapshot to new nodes, and no backup is pruned", m.ID)
+				"No majority has confirmed the data of node %s since a mismatch, so it sends no snapshot to new nodes, and no backup is pruned",
+				m.ID)
 		case m.Data.Unreadable:
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)
 		case m.savedData() != nil && !hasMismatch:
 			c.add(Warning, "data_copy_saved", keepArchive+cmd.download(m)+" &&\n"+cmd.deleteCopies(m),
-				"Node %s saved its data after a mismatch or a revert of volumes, and that copy may have writes that the cluster lacks", m.ID)
+				"Node %s saved its data after a mismatch or a revert of volumes, and that copy may have writes that the cluster lacks",
+				m.ID)
 		}
 	}
 }
@@ -101,7 +103,8 @@ func (f Facts) adviseDiverged(m Member) string {
 
 	download := keepArchive + f.commands().download(m)
 	if 2*othersUp <= voters {
-		return download + "\n" + rerun + "  # once you have started or added other voters, and they have caught up: until then, the quorum needs this node"
+		return download + "\n" + rerun +
+			"  # once you have started or added other voters, and they have caught up: until then, the quorum needs this node"
 	}
 	return download + " &&\n" + f.commands().replace(m, m.savedData().Dir)
 }

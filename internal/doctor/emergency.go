@@ -36,7 +36,8 @@ func (f Facts) checkEmergencyTokens(c *Check) {
 		}
 
 		fix := slices.Concat(loginFirst, deleteTokens, cmd.removeEmergencySetting(configured))
-		c.add(Warning, "emergency_token_enabled", strings.Join(fix, "\n"), "emergency_token_file is set on %s, %s", nameNodes(configured), effect)
+		c.add(Warning, "emergency_token_enabled", strings.Join(fix, "\n"),
+			"emergency_token_file is set on %s, %s", nameNodes(configured), effect)
 	}
 	if withFiles != nil {
 		c.add(Warning, "emergency_token_left", strings.Join(slices.Concat(loginFirst, deleteLeftTokens), "\n"),

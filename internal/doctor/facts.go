@@ -165,7 +165,12 @@ type Schedule struct {
 func Evaluate(f Facts) Report {
 	r := newReport(f.Now)
 	for id, evaluate := range map[string]func(*Check){
-		Nodes: f.checkNodes, Power: f.checkPower, Backup: f.checkBackup, Access: f.checkAccess, Audit: f.checkAudit, Resources: f.checkResources,
+		Nodes:     f.checkNodes,
+		Power:     f.checkPower,
+		Backup:    f.checkBackup,
+		Access:    f.checkAccess,
+		Audit:     f.checkAudit,
+		Resources: f.checkResources,
 	} {
 		if err := f.Errors[id]; err != nil {
 			r.Check(id).add(Unknown, "not_checked", rerun, "The check failed: %v", err)

@@ -30,7 +30,8 @@ func (f Facts) checkFiles(c *Check, m Member) {
 		c.addEffect("version_mismatch", Unknown, "node_not_checked", cmd.upgrade(m),
 			"Node %s does not verify its files, because it runs an earlier release", m.ID)
 	case files.Forbidden != "":
-		c.add(Critical, "data_permissions", cmd.restorePermissions(m, files.Dir), "Node %s may not come back, because it lacks permission to read or write %s", m.ID, files.Forbidden)
+		c.add(Critical, "data_permissions", cmd.restorePermissions(m, files.Dir),
+			"Node %s may not come back, because it lacks permission to read or write %s", m.ID, files.Forbidden)
 	case files.Damage != "":
 		c.add(Critical, "data_damaged", f.adviseDamaged(m), "Node %s may not come back: %s", m.ID, files.Damage)
 	case files.Unverified != "":
@@ -51,7 +52,8 @@ func (f Facts) oldestVerification() (age time.Duration) {
 
 func (f Facts) checkRepairs(c *Check, m Member) {
 	if files := m.Local.Files; files != nil && files.Repaired != "" && files.RepairAge < fileNewsAge {
-		c.add(Warning, "data_repaired", "sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning lasts a day, or until a restart",
+		c.add(Warning, "data_repaired",
+			"sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning lasts a day, or until a restart",
 			"Node %s has repaired itself, but its disk may be failing. It found %s", m.ID, files.Repaired)
 	}
 }

@@ -32,12 +32,14 @@ func (f Facts) checkHeartbeat(c *Check) {
 	}
 
 	if m, cause := f.findHeartbeatMistake(); cause != "" {
-		c.add(Warning, "heartbeat_misconfigured", f.commands().editHeartbeat(m), "The heartbeat of node %s is misconfigured: %s", m.ID, cause)
+		c.add(Warning, "heartbeat_misconfigured", f.commands().editHeartbeat(m),
+			"The heartbeat of node %s is misconfigured: %s", m.ID, cause)
 	}
 
 	switch {
 	case h.DeliveryError != "":
-		fix := "# If the monitor is down or blocked, repair that, and the server retries. If the URL is wrong:\n" + f.commands().editHeartbeat(active)
+		fix := "# If the monitor is down or blocked, repair that, and the server retries. If the URL is wrong:\n" +
+			f.commands().editHeartbeat(active)
 		c.add(Warning, "heartbeat_failing", fix, "The heartbeat was not delivered to its %s", h.DeliveryError)
 	case !h.PingedAt.IsZero():
 		c.Summary += " The monitor accepted a heartbeat " + duration(f.Now.Sub(h.PingedAt)) + " ago."

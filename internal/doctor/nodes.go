@@ -19,6 +19,7 @@ func (f Facts) checkNodes(c *Check) {
 			}
 		}
 	}
+
 	tolerance := ready - (voters/2 + 1)
 	quorum := fmt.Sprintf("%d of %d voters are ready", ready, voters)
 	if tolerance < 0 && slices.ContainsFunc(f.Members, Member.hasStorageFault) {
@@ -26,6 +27,7 @@ func (f Facts) checkNodes(c *Check) {
 	} else if tolerance < 1 {
 		quorum += ", and another failure may stop the cluster"
 	}
+
 	f.checkData(c)
 	for _, m := range f.Members {
 		severity := Warning
@@ -76,24 +78,29 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 	case m.Autopilot != OK:
 		c.add(Unknown, "not_checked", rerun, "Autopilot has not checked node %s yet", m.ID)
 	}
+
 	switch active := f.active(); {
 	case m.Outdated:
 		c.add(Warning, "version_mismatch", cmd.upgrade(m), "Node %s runs an earlier release than the active node", m.ID)
 	case m.Local == nil:
 		c.add(Unknown, "node_not_checked", cmd.logs(m), "Node %s runs, but did not send the results of its own checks", m.ID)
 	case m.Version != active.Version:
-		c.add(Warning, "version_mismatch", cmd.upgrade(Member{}), "Node %s runs version %s, but node %s runs %s", m.ID, m.Version, active.ID, active.Version)
+		c.add(Warning, "version_mismatch", cmd.upgrade(Member{}),
+			"Node %s runs version %s, but node %s runs %s", m.ID, m.Version, active.ID, active.Version)
 	}
+
 	if m.Local == nil {
 		return
 	}
 	if m.Local.AddressWarning != "" {
 		c.add(Warning, "node_address", "vault operator raft list-peers", "Node %s reports: %s", m.ID, m.Local.AddressWarning)
 	}
+
 	for _, other := range f.Members {
 		isReported := other.ID < m.ID && other.cannotReach(m)
 		if m.cannotReach(other) && !isReported {
-			c.add(Critical, "node_partitioned", cmd.logs(m), "Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
+			c.add(Critical, "node_partitioned", cmd.logs(m),
+				"Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
 		}
 	}
 }

@@ -22,51 +22,65 @@ const NeedsReport = "This needs the active node's report."
 func (o Outage) Report(now time.Time) Report {
 	r, address := newReport(now), " -address="+quote(o.Address)
 	nodes, power := r.Check(Nodes), r.Check(Power)
+
 	switch {
 	case o.Removed:
-		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md", "This node was removed from the cluster")
+		nodes.add(Critical, "node_removed", "vault operator doctor -address=<OTHER_NODE>  # to rejoin this one: docs/operations/nodes.md",
+			"This node was removed from the cluster")
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
 	case o.RefusesLeader:
-		nodes.add(Critical, "no_leader", "vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#volume-snapshots",
+		nodes.add(Critical, "no_leader",
+			"vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#volume-snapshots",
 			"This node refuses different data from a leader with fewer voters, probably because a volume was reverted")
 	case o.Damaged && o.Sealed: // the damage may be in its keys
-		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook, "This node is sealed, and may be unable to read its keys")
+		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook,
+			"This node is sealed, and may be unable to read its keys")
 	case o.Sealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:
-		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal", "This node stays sealed until one of its seals works")
+		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal",
+			"This node stays sealed until one of its seals works")
 	case o.Sealed:
-		nodes.add(Critical, "node_sealed", "vault operator unseal"+address, "This node is sealed, and only an unsealed node has the whole report")
+		nodes.add(Critical, "node_sealed", "vault operator unseal"+address,
+			"This node is sealed, and only an unsealed node has the whole report")
 	case o.NoLeader && o.FullDisk != "":
 		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
 	case o.NoLeader:
-		nodes.add(Critical, "no_leader", "vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md\n"+
-			"# If a node's log reports different data: "+dataRunbook,
+		nodes.add(Critical, "no_leader",
+			"vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md\n"+
+				"# If a node's log reports different data: "+dataRunbook,
 			"There is no active node, because this node cannot reach a quorum")
 	case o.AuditFails:
-		r.Check(Audit).add(Critical, "audit_failing", "vault operator diagnose -config=<CONFIG_FILE>  # on the active node, whose log has each device's error",
+		r.Check(Audit).add(Critical, "audit_failing",
+			"vault operator diagnose -config=<CONFIG_FILE>  # on the active node, whose log has each device's error",
 			"No audit device works on the active node, so it rejects requests")
 	case o.Denied:
-		nodes.add(Unknown, "permission_denied", "vault login", "Permission denied: the report needs a valid token with the read capability on sys/doctor")
+		nodes.add(Unknown, "permission_denied", "vault login",
+			"Permission denied: the report needs a valid token with the read capability on sys/doctor")
 	default:
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
 	}
+
 	if o.Damaged {
-		power.add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook, "A data file of this node is damaged")
+		power.add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook,
+			"A data file of this node is damaged")
 	}
 	if o.FullDisk != "" {
 		r.Check(Resources).add(Critical, "disk_space", "df -h  # on every node; then free space, or enlarge the volume", "%s", o.FullDisk)
 	}
 	if o.Keys.Threshold > 0 && !o.Keys.Auto {
-		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active", "A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
+		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active",
+			"A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
 	}
 	for _, s := range o.FailingSeals {
 		power.add(Critical, "seal_unhealthy", "vault status"+address, "The seal %q fails on this node (%s)", s.Name, s.Text)
 	}
+
 	for i := range r.Checks {
 		if c := &r.Checks[i]; c.Findings == nil {
 			c.add(Unknown, "not_checked", rerun, NeedsReport)
 		}
 	}
+
 	if r = r.summarize(); r.Status == Unknown {
 		r.Summary = "The cluster could not be checked."
 	}
@@ -75,7 +89,12 @@ func (o Outage) Report(now time.Time) Report {
 
 // ForDevelopment returns the report of a development server.
 func ForDevelopment(now time.Time) Report {
-	return Report{Status: Development, Summary: "This is a development server, so nothing was checked.", CheckedAt: now.UTC(), Checks: []Check{}}
+	return Report{
+		Status:    Development,
+		Summary:   "This is a development server, so nothing was checked.",
+		CheckedAt: now.UTC(),
+		Checks:    []Check{},
+	}
 }
 
 // ForTrial returns the report of a server in trial mode. Its backups, revocations and rotations are off on purpose.

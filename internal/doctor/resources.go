@@ -15,10 +15,12 @@ func (f Facts) checkResources(c *Check) {
 	cmd := f.commands()
 	repair := cmd.logs(f.active()) + "  # names the system to repair; the server then retries by itself"
 	if n := f.FailingLeases; n > 0 {
-		c.add(Warning, "revocation_failing", repair, "The revocation of %s is failing, so the credentials may still work", plural(n, "lease"))
+		c.add(Warning, "revocation_failing", repair,
+			"The revocation of %s is failing, so the credentials may still work", plural(n, "lease"))
 	}
 	if n := f.OverdueLeases; n > 0 {
-		c.add(Warning, "revocation_overdue", repair, "The revocation of %s is overdue, probably because a database hangs", plural(n, "lease"))
+		c.add(Warning, "revocation_overdue", repair,
+			"The revocation of %s is overdue, probably because a database hangs", plural(n, "lease"))
 	}
 	if n := f.FailingRotations; n > 0 {
 		c.add(Warning, "rotation_failing", repair, "The rotation of %s is failing or overdue", plural(n, "password"))
@@ -30,7 +32,8 @@ func (f Facts) checkResources(c *Check) {
 		f.checkRepairs(c, m)
 		for _, d := range m.Local.Disks {
 			if d.Status != OK {
-				c.add(d.Status, "disk_space", cmd.run(m, "df -h "+quote(d.Name)+"  # then free space, or enlarge the volume"), "The disk of %s on node %s needs attention: %s", d.Name, m.ID, d.Text)
+				c.add(d.Status, "disk_space", cmd.run(m, "df -h "+quote(d.Name)+"  # then free space, or enlarge the volume"),
+					"The disk of %s on node %s needs attention: %s", d.Name, m.ID, d.Text)
 			}
 		}
 	}

@@ -39,7 +39,8 @@ func (f Facts) checkSeals(c *Check, members []Member) {
 
 	for _, m := range members {
 		if m.Local.SealMigration && !slices.ContainsFunc(m.Local.Seals, Seal.isOwnCluster) {
-			c.add(Warning, "seal_change_pending", f.commands().unseal(m, " -migrate"), "Node %s needs a person after a restart, until its seal migration is complete", m.ID)
+			c.add(Warning, "seal_change_pending", f.commands().unseal(m, " -migrate"),
+				"Node %s needs a person after a restart, until its seal migration is complete", m.ID)
 		}
 
 		for _, fault := range f.sealFaults(m) {
@@ -98,19 +99,23 @@ func (f Facts) reportSealFault(c *Check, fault sealFault, members []Member) {
 	case sealMissing:
 		c.add(Critical, "seal_unhealthy", sealsStatus, "Without any of the cluster's auto seals, %s would stay sealed", nodes)
 	case sealFileVolatile:
-		c.add(Warning, "seal_file_volatile", editConfig+"  # name a copy on a disk, and restart. If each boot recreates the file, accept this warning",
+		c.add(Warning, "seal_file_volatile",
+			editConfig+"  # name a copy on a disk, and restart. If each boot recreates the file, accept this warning",
 			"On %s, the seal %q needs %s, which is in memory and would not survive a power cut", nodes, fault.seal, fault.detail)
 	case sealFilePipe:
-		c.add(Warning, "seal_file_pipe", editConfig+"  # name a regular file, and restart. If each start fills the pipe, accept this warning",
+		c.add(Warning, "seal_file_pipe",
+			editConfig+"  # name a regular file, and restart. If each start fills the pipe, accept this warning",
 			"On %s, the seal %q reads the pipe %s, so the next start cannot be checked", nodes, fault.seal, fault.detail)
 	case sealFailing:
 		switch len(stranded) {
 		case 0:
 			c.add(Warning, "seal_unhealthy", sealsStatus, "The seal %q fails on %s (%s)", fault.seal, nodes, fault.detail)
 		case len(members):
-			c.add(Critical, "seal_unhealthy", sealsStatus, "The seal %q fails (%s), so %s would stay sealed", fault.seal, fault.detail, nodes)
+			c.add(Critical, "seal_unhealthy", sealsStatus,
+				"The seal %q fails (%s), so %s would stay sealed", fault.seal, fault.detail, nodes)
 		default:
-			c.add(Critical, "seal_unhealthy", sealsStatus, "The seal %q fails on %s (%s), so %s would stay sealed", fault.seal, nodes, fault.detail, nameNodes(stranded))
+			c.add(Critical, "seal_unhealthy", sealsStatus,
+				"The seal %q fails on %s (%s), so %s would stay sealed", fault.seal, nodes, fault.detail, nameNodes(stranded))
 		}
 	}
 }
