@@ -55,7 +55,8 @@ func (m Member) access() *NodeAccess {
 }
 
 // describeRootGeneration says what the key holders need besides their shares. Any node may become active, and it accepts a
-// forwarded request without a token only if all its listeners would. The shares alone are therefore enough only if no listener needs a token.
+// forwarded request without a token only if all its listeners would. The shares alone are therefore enough only if no
+// listener needs a token.
 func (f Facts) describeRootGeneration() string {
 	var guarded, overriding, unchecked []Member
 	for _, m := range f.Members {

@@ -36,7 +36,8 @@ func (f Facts) checkCertificates(c *Check, members []Member) {
 }
 
 func (c commands) replaceCertificate(m Member) string {
-	pod := "kubectl create secret tls <TLS_SECRET> -n {ns} --cert=<CERT_FILE> --key=<KEY_FILE> --dry-run=client -o yaml | kubectl apply -f -" +
+	pod := "kubectl create secret tls <TLS_SECRET> -n {ns} --cert=<CERT_FILE> --key=<KEY_FILE> --dry-run=client -o yaml " +
+		"| kubectl apply -f -" +
 		"  # with cert-manager, repair its Certificate instead"
 	if c.hasChartCertificate(m) {
 		pod = "kubectl delete job renew-tls -n {ns} --ignore-not-found\n" +

@@ -10,7 +10,8 @@ const (
 	rerun       = "vault operator doctor"
 	applySeals  = "vault operator seals apply  # once per key holder"
 	sealsStatus = "vault operator seals status"
-	addSchedule = "vault write sys/storage/raft/snapshot-auto/config/offsite storage_type=aws-s3 interval=1h on_change=10s path_prefix=strongroom" +
+	addSchedule = "vault write sys/storage/raft/snapshot-auto/config/offsite " +
+		"storage_type=aws-s3 interval=1h on_change=10s path_prefix=strongroom" +
 		" aws_s3_endpoint=<ENDPOINT> aws_s3_bucket=<BUCKET> aws_access_key_id=<ACCESS_KEY_ID> aws_secret_access_key=<SECRET_ACCESS_KEY>"
 )
 
@@ -25,7 +26,8 @@ func (c commands) choose(m Member, pod, machine string) string {
 	template, node := machine, cmp.Or(quote(host), "<HOST>")
 	if c.namespace != "" {
 		name, _, _ := strings.Cut(host, ".")
-		if template, node = pod, quote(name); host == "" || net.ParseIP(host) != nil {
+		template, node = pod, quote(name)
+		if host == "" || net.ParseIP(host) != nil {
 			node = "<POD>"
 		}
 	}

@@ -15,7 +15,8 @@ const (
 // checkData reports the members whose data differs, or cannot be read. One that was not compared has no finding,
 // because that is normal after a start and during an upgrade. describeComparison names it instead.
 func (f Facts) checkData(c *Check) {
-	cmd, active := f.commands(), f.active()
+	cmd := f.commands()
+	active := f.active()
 	hasMismatch := slices.ContainsFunc(f.Members, Member.hasMismatch)
 
 	for _, m := range f.Members {
@@ -165,7 +166,8 @@ func (c commands) download(m Member) string {
 	}
 
 	name := m.ID + "-" + path.Base(saved.States[len(saved.States)-1]) + ".tar" // replaces no archive of another mismatch
-	return fmt.Sprintf("(umask 077; %[3]s > %[2]s && mv -f %[2]s %[1]s)", quote(name), quote(name+".part"), c.remote(m)+tar)
+	final, partial := quote(name), quote(name+".part")
+	return fmt.Sprintf("(umask 077; %s > %s && mv -f %s %s)", c.remote(m)+tar, partial, partial, final)
 }
 
 func (c commands) deleteCopies(m Member) string {

@@ -24,7 +24,9 @@ type Files struct {
 }
 
 func (f Facts) checkFiles(c *Check, m Member) {
-	switch cmd, files := f.commands(), m.Local.Files; {
+	cmd := f.commands()
+	files := m.Local.Files
+	switch {
 	case m.Local.DataMissing: // has its own finding
 	case files == nil:
 		c.addEffect("version_mismatch", Unknown, "node_not_checked", cmd.upgrade(m),

@@ -80,7 +80,8 @@ func (f Facts) findHeartbeatMistake() (_ Member, cause string) {
 
 func (c commands) editHeartbeat(m Member) string {
 	if c.recommended != "" {
-		return "kubectl apply -f recovery-kit.yaml  # after correcting HEARTBEAT_URL or HEARTBEAT_FAILURE_URL in its last Secret; the pods notice within two minutes"
+		return "kubectl apply -f recovery-kit.yaml  " +
+			"# after correcting HEARTBEAT_URL or HEARTBEAT_FAILURE_URL in its last Secret; the pods notice within two minutes"
 	}
 	return c.configure(m,
 		"-f <VALUES_FILE>  # after correcting the heartbeat block in it\nkubectl delete pod -n {ns} <POD>  # each pod in turn",

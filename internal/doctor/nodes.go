@@ -7,14 +7,14 @@ import (
 )
 
 func (f Facts) checkNodes(c *Check) {
-	voters, ready, wanted := 0, 0, 0
+	var voters, ready, wanted int
 	for _, m := range f.Members {
 		if m.Voter || m.WantsVote {
 			wanted++
 		}
 		if m.Voter {
 			voters++
-			if m.Responds && !m.Sealed && m.Autopilot != Warning && m.defect() == "" && !m.Data.Diverged {
+			if m.isReady() {
 				ready++
 			}
 		}
@@ -45,6 +45,11 @@ func (f Facts) checkNodes(c *Check) {
 	if voters >= 3 {
 		f.checkMachines(c, voters)
 	}
+}
+
+func (m Member) isReady() bool {
+	isUp := m.Responds && !m.Sealed
+	return isUp && m.Autopilot != Warning && m.defect() == "" && !m.Data.Diverged
 }
 
 func (f Facts) adviseMoreNodes() string {

@@ -20,7 +20,8 @@ const NeedsReport = "This needs the active node's report."
 
 // Report returns the findings of the outage. Every other question is unknown.
 func (o Outage) Report(now time.Time) Report {
-	r, address := newReport(now), " -address="+quote(o.Address)
+	r := newReport(now)
+	address := " -address=" + quote(o.Address)
 	nodes, power := r.Check(Nodes), r.Check(Power)
 
 	switch {
@@ -81,7 +82,8 @@ func (o Outage) Report(now time.Time) Report {
 		}
 	}
 
-	if r = r.summarize(); r.Status == Unknown {
+	r = r.summarize()
+	if r.Status == Unknown {
 		r.Summary = "The cluster could not be checked."
 	}
 	return r
@@ -99,6 +101,7 @@ func ForDevelopment(now time.Time) Report {
 
 // ForTrial returns the report of a server in trial mode. Its backups, revocations and rotations are off on purpose.
 func ForTrial(now time.Time) Report {
-	const summary = "This cluster is a trial, so nothing was checked. It takes no backups, revokes no leases and rotates no passwords. Do not use it for production."
+	const summary = "This cluster is a trial, so nothing was checked. " +
+		"It takes no backups, revokes no leases and rotates no passwords. Do not use it for production."
 	return Report{Status: Trial, Summary: summary, CheckedAt: now.UTC(), Checks: []Check{}}
 }

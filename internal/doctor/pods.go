@@ -68,7 +68,8 @@ func sortedUnion(a, b []string) []string {
 }
 
 func (f Facts) checkPods(c *Check) {
-	cmd, problems := f.commands(), f.podProblems()
+	cmd := f.commands()
+	problems := f.podProblems()
 	staysSealed := f.checkSealKeys(c)
 	canRestart := !staysSealed && !slices.ContainsFunc(problems, (*podProblem).isBroken)
 
@@ -256,7 +257,8 @@ func (f Facts) applyValuesFix(p *podProblem) string {
 		return restart
 	}
 
-	const undo = "# To undo a mistake, apply the recovery kit. Its line \"data: null\", which older kits lack, removes added keys. Otherwise:\n"
+	const undo = "# To undo a mistake, apply the recovery kit. " +
+		"Its line \"data: null\", which older kits lack, removes added keys. Otherwise:\n"
 	return undo + restart + "\n" + f.rerunSetup()
 }
 

@@ -131,7 +131,8 @@ func (f Facts) reportOwnCluster(c *Check, name string, m Member, isStranded bool
 
 	fix := f.commands().configure(m, "--set-json 'server.seals=<PREVIOUS_SEALS>'  # then replace one pod at a time",
 		"ssh -t {node} sudoedit <CONFIG_FILE>  # on every node: restore the previous seal blocks\n"+reloadNodes)
-	if _, isEnrolled := f.findSeal(func(s Seal) bool { return s.OwnCluster && s.Name == name && s.Enrolled }); isEnrolled {
+	_, isEnrolled := f.findSeal(func(s Seal) bool { return s.OwnCluster && s.Name == name && s.Enrolled })
+	if isEnrolled {
 		fix = f.commands().removeSeal(m)
 	}
 
