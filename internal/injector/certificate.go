@@ -36,6 +36,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			c.last.Store(&pair)
 		}
 	}
+
 	if last := c.last.Load(); last != nil {
 		return last, nil
 	}
@@ -52,17 +53,21 @@ func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlss
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err
 	}
+
 	secret, err := client.Secret(ctx, r.Namespace, r.Name)
 	if err != nil {
 		return false, err
 	}
 	pair, err := tls.X509KeyPair(secret.Data["tls.crt"], secret.Data["tls.key"])
 	if err != nil {
-		return false, fmt.Errorf("the certificate in Secret %s/%s cannot be used: delete the Secret so that it is recreated", r.Namespace, r.Name)
+		return false, fmt.Errorf("the certificate in Secret %s/%s cannot be used: delete the Secret so that it is recreated",
+			r.Namespace, r.Name)
 	}
+
 	if changed, err = client.SetWebhookCA(ctx, webhook, secret.Data["ca.crt"]); err != nil {
 		return false, err
 	}
+
 	if last := c.last.Load(); last == nil || !bytes.Equal(last.Certificate[0], pair.Certificate[0]) {
 		c.last.Store(&pair)
 		changed = true

@@ -67,6 +67,7 @@ func Main(ctx context.Context, args []string, lookup func(name string) (string, 
 		fmt.Fprintf(stderr, "The injector cannot start: %v\n", err)
 		return 1
 	}
+
 	if err := i.run(ctx); err != nil {
 		fmt.Fprintf(stderr, "The injector stopped: %v\n", err)
 		return 1
@@ -88,9 +89,15 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 	if client.Namespace() == "" && o.certFile == "" {
 		return nil, errors.New("the namespace for the webhook's TLS Secret is unknown: set a namespace in the kubeconfig context")
 	}
+
 	return &Injector{
-		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),
-		certificate: certificate{certFile: o.certFile, keyFile: o.keyFile},
+		options:      o,
+		client:       client,
+		events:       client,
+		logger:       logger,
+		metrics:      newMetrics(),
+		certRejected: make(chan struct{}, 1),
+		certificate:  certificate{certFile: o.certFile, keyFile: o.keyFile},
 	}, nil
 }
 
@@ -99,18 +106,29 @@ func (i *Injector) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
 	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // the TLS handshake already proves that a certificate is loaded
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}
+
 	server := &http.Server{
-		Handler: httplog.Recovering(i.logger, i.whenReady(mux)), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
-		ErrorLog:  i.logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
-		TLSConfig: &tls.Config{MinVersion: i.options.minVersion, CipherSuites: i.options.suites, GetCertificate: i.certificate.get, NextProtos: []string{"h2", "http/1.1"}},
+		Handler:           httplog.Recovering(i.logger, i.whenReady(mux)),
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       30 * time.Second,
+		IdleTimeout:       5 * time.Minute,
+		ErrorLog:          i.logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		TLSConfig: &tls.Config{
+			MinVersion:     i.options.minVersion,
+			CipherSuites:   i.options.suites,
+			GetCertificate: i.certificate.get,
+			NextProtos:     []string{"h2", "http/1.1"},
+		},
 	}
 	server.ErrorLog.SetOutput(io.MultiWriter(server.ErrorLog.Writer(), i))
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	i.running.Go(func() { i.refreshLoop(ctx) })
@@ -120,6 +138,7 @@ func (i *Injector) run(ctx context.Context) error {
 		defer done()
 		_ = server.Shutdown(shutdownCtx) // requests still in flight at the timeout are cut off
 	})
+
 	i.logger.Info("listening", "address", listener.Addr())
 	err = server.ServeTLS(listener, "", "")
 	cancel()
@@ -158,9 +177,11 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
-			i.logger.Error("failed to refresh the webhook's certificate, the agents' CA file or the Kubernetes version: retrying", "error", err)
+			i.logger.Error("failed to refresh the webhook's certificate, the agents' CA file or the Kubernetes version: retrying",
+				"error", err)
 			wait = retryInterval
 		}
+
 		select { // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
 		case <-ctx.Done():
 		case <-time.After(retryInterval):
@@ -177,7 +198,13 @@ func (i *Injector) refresh(ctx context.Context) error {
 	o := i.options
 	if o.certFile == "" {
 		names := tlssecret.Names{DNS: o.hosts}
-		r := tlssecret.Request{Namespace: i.client.Namespace(), Name: o.secret, Names: names, Valid: certificateLifetime, RenewBefore: renewBefore}
+		r := tlssecret.Request{
+			Namespace:   i.client.Namespace(),
+			Name:        o.secret,
+			Names:       names,
+			Valid:       certificateLifetime,
+			RenewBefore: renewBefore,
+		}
 		changed, err := i.certificate.reconcile(ctx, i.client, r, o.webhook)
 		if err != nil {
 			return err
@@ -186,6 +213,7 @@ func (i *Injector) refresh(ctx context.Context) error {
 			i.logger.Info("updated the webhook's certificate or CA bundle")
 		}
 	}
+
 	cluster, err := o.cluster()
 	if err != nil {
 		return err
@@ -197,6 +225,7 @@ func (i *Injector) refresh(ctx context.Context) error {
 		}
 		cluster.Native = major > 1 || minor >= nativeSidecarMinor
 	}
+
 	i.cluster.Store(&cluster)
 	return nil
 }

@@ -24,12 +24,25 @@ func newMetrics() *metrics {
 		registry: prometheus.NewRegistry(),
 		queue:    prometheus.NewGauge(prometheus.GaugeOpts{Namespace: prefix, Name: "request_queue_length", Help: "Requests in flight"}),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: prefix, Name: "request_processing_duration_ms", Help: "Request duration in milliseconds", Buckets: prometheus.ExponentialBuckets(0.1, 3, 10),
+			Namespace: prefix,
+			Name:      "request_processing_duration_ms",
+			Help:      "Request duration in milliseconds",
+			Buckets:   prometheus.ExponentialBuckets(0.1, 3, 10),
 		}),
-		injections: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "injections_by_namespace_total", Help: "Pods that had an agent injected"}, []string{"namespace", "injection_type"}),
-		failures:   prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: prefix, Name: "failed_injections_by_namespace_total", Help: "Pods that were rejected"}, []string{"namespace"}),
+		injections: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: prefix,
+			Name:      "injections_by_namespace_total",
+			Help:      "Pods that had an agent injected",
+		}, []string{"namespace", "injection_type"}),
+		failures: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: prefix,
+			Name:      "failed_injections_by_namespace_total",
+			Help:      "Pods that were rejected",
+		}, []string{"namespace"}),
 	}
-	m.registry.MustRegister(m.queue, m.duration, m.injections, m.failures, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+
+	m.registry.MustRegister(m.queue, m.duration, m.injections, m.failures,
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
 
@@ -56,6 +69,7 @@ func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	format := expfmt.NewFormat(expfmt.TypeTextPlain)
 	w.Header().Set("Content-Type", string(format))
 	encoder := expfmt.NewEncoder(w, format)

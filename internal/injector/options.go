@@ -80,23 +80,36 @@ func (o *options) agentOptions() []option {
 		o.annotationOption("proxy-address", "PROXY_ADDR", "proxy-address", "`URL` of an HTTP proxy between agents and the server"),
 		o.annotationOption("run-as-user", "RUN_AS_USER", "agent-run-as-user", "user `ID` that agents run as"),
 		o.annotationOption("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "group `ID` that agents run as"),
-		o.annotationBoolOption("run-as-same-user", "RUN_AS_SAME_USER", "agent-run-as-same-user", "run agents as the user of the pod's first container"),
-		o.annotationBoolOption("set-security-context", "SET_SECURITY_CONTEXT", "agent-set-security-context", "give agents a security context"),
-		o.annotationBoolOption("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown", "make agents revoke their token when their pod stops"),
+		o.annotationBoolOption("run-as-same-user", "RUN_AS_SAME_USER", "agent-run-as-same-user",
+			"run agents as the user of the pod's first container"),
+		o.annotationBoolOption("set-security-context", "SET_SECURITY_CONTEXT", "agent-set-security-context",
+			"give agents a security context"),
+		o.annotationBoolOption("revoke-on-shutdown", "REVOKE_ON_SHUTDOWN", "agent-revoke-on-shutdown",
+			"make agents revoke their token when their pod stops"),
 		o.annotationOption("cpu-request", "CPU_REQUEST", "agent-requests-cpu", "`amount` of CPU that agents request"),
 		o.annotationOption("cpu-limit", "CPU_LIMIT", "agent-limits-cpu", "maximum `amount` of CPU that agents can use"),
 		o.annotationOption("memory-request", "MEM_REQUEST", "agent-requests-mem", "`amount` of memory that agents request"),
 		o.annotationOption("memory-limit", "MEM_LIMIT", "agent-limits-mem", "maximum `amount` of memory that agents can use"),
-		o.annotationOption("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral", "`amount` of ephemeral storage that agents request"),
-		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "maximum `amount` of ephemeral storage that agents can use"),
-		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`format` for secrets that have no template: map or json"),
-		o.annotationBoolOption("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "make an agent exit when the server repeatedly rejects its request for a secret"),
-		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`interval` between reads of secrets that have no lease"),
-		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of server connections that an agent uses to render templates"),
+		o.annotationOption("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral",
+			"`amount` of ephemeral storage that agents request"),
+		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral",
+			"maximum `amount` of ephemeral storage that agents can use"),
+		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template",
+			"`format` for secrets that have no template: map or json"),
+		o.annotationBoolOption("template-config-exit-on-retry-failure",
+			"TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure",
+			"make an agent exit when the server repeatedly rejects its request for a secret"),
+		o.annotationOption("template-static-secret-render-interval",
+			"TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval",
+			"`interval` between reads of secrets that have no lease"),
+		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host",
+			"maximum `number` of server connections that an agent uses to render templates"),
 		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "minimum `delay` before retrying a failed login"),
 		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "maximum `delay` before retrying a failed login"),
-		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "agent `features`, such as templating, that must not keep idle connections open"),
-		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "agent `features`, such as templating, that must open a new connection for each request"),
+		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections",
+			"agent `features`, such as templating, that must not keep idle connections open"),
+		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives",
+			"agent `features`, such as templating, that must open a new connection for each request"),
 	}
 }
 
@@ -109,25 +122,51 @@ func (o *options) injectorOptions() []option {
 		{name: "log-format", usage: "log `format`: standard or json", set: log["log_format"]},
 		{name: "tls-cert-file", usage: "PEM `file` with the certificate of the webhook", set: settings.Text(&o.certFile)},
 		{name: "tls-key-file", usage: "PEM `file` with the private key of the webhook", set: settings.Text(&o.keyFile)},
-		{name: "tls-auto", usage: "create and renew the certificate, and add its CA to the MutatingWebhookConfiguration with this `name`", set: settings.Text(&o.webhook)},
+		{
+			name:  "tls-auto",
+			usage: "create and renew the certificate, and add its CA to the MutatingWebhookConfiguration with this `name`",
+			set:   settings.Text(&o.webhook),
+		},
 		{name: "tls-auto-hosts", usage: "comma-separated DNS `names` for the -tls-auto certificate", set: settings.Texts(&o.hosts)},
-		{name: "tls-auto-secret", usage: "`name` of the Secret that stores the -tls-auto certificate; the CA is stored in a second Secret, NAME-ca", set: settings.Text(&o.secret)},
+		{
+			name:  "tls-auto-secret",
+			usage: "`name` of the Secret that stores the -tls-auto certificate; the CA is stored in a second Secret, NAME-ca",
+			set:   settings.Text(&o.secret),
+		},
 		{name: "tls-min-version", usage: "minimum TLS `version`: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
 		{name: "tls-cipher-suites", usage: "comma-separated cipher `suites` for TLS 1.2", set: settings.CipherSuites(&o.suites)},
-		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` (only if every node supports native sidecars)", set: settings.OneOf(&o.native, "auto", "true", "false")},
-		{name: "skip-image-check", usage: "accept an agent image even if its name suggests that it is a Vault or OpenBao image", set: settings.Boolean(&o.skipImageCheck), isBool: true},
+		{
+			name:  "native-sidecars",
+			usage: "run agents as native sidecars: true, false, or `auto` (only if every node supports native sidecars)",
+			set:   settings.OneOf(&o.native, "auto", "true", "false"),
+		},
+		{
+			name:   "skip-image-check",
+			usage:  "accept an agent image even if its name suggests that it is a Vault or OpenBao image",
+			set:    settings.Boolean(&o.skipImageCheck),
+			isBool: true,
+		},
 		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
 		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
-		{name: "vault-cacert-bytes", usage: "PEM `string` with the CAs that agents use to verify the server; it may be base64-encoded", set: settings.Text(&o.ca)},
+		{
+			name:  "vault-cacert-bytes",
+			usage: "PEM `string` with the CAs that agents use to verify the server; it may be base64-encoded",
+			set:   settings.Text(&o.ca),
+		},
 	}
 }
 
 // parse reads the options from the environment and from args. A flag overrides its environment variable.
 func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*options, error) {
 	o := &options{
-		listen: ":8080", minVersion: tls.VersionTLS12, native: "auto", secret: "vault-injector-certs",
-		log: logs.Options{Level: "info", Format: "standard"}, annotations: map[string]string{"agent-image": "strongroom"},
+		listen:      ":8080",
+		minVersion:  tls.VersionTLS12,
+		native:      "auto",
+		secret:      "vault-injector-certs",
+		log:         logs.Options{Level: "info", Format: "standard"},
+		annotations: map[string]string{"agent-image": "strongroom"},
 	}
+
 	flags := flag.NewFlagSet("injector", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	var errs []error
@@ -136,15 +175,18 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 		apply := func(origin, text string) error {
 			return opt.set(settings.Field{Name: opt.name, At: settings.Position{File: origin}, Value: text})
 		}
+
 		if text, ok := lookup(variable); text != "" || ok && opt.allowEmpty {
 			errs = append(errs, apply(variable, text))
 		}
+
 		declare := flags.Func
 		if opt.isBool {
 			declare = flags.BoolFunc
 		}
 		declare(opt.name, opt.usage+" ("+variable+")", func(text string) error { return apply("command line", text) })
 	}
+
 	err := spelling.ParseFlags(flags, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(help, usage)
@@ -152,6 +194,7 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 		flags.PrintDefaults()
 		return nil, err
 	}
+
 	if o.native == "false" {
 		o.annotations["agent-native-sidecar"] = "false"
 	}
@@ -184,6 +227,7 @@ func (o *options) cluster() (patch.Cluster, error) {
 	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // plain PEM never decodes as base64, so this value was base64-encoded
 		c.CA = decoded
 	}
+
 	if o.caFile != "" {
 		var err error
 		if c.CA, err = os.ReadFile(o.caFile); err != nil {

@@ -47,12 +47,14 @@ type status struct {
 func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 	done := i.metrics.begin()
 	defer done()
+
 	incoming := review{}
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReview)).Decode(&incoming)
 	if err != nil || incoming.Request == nil {
 		http.Error(w, "the body must be an AdmissionReview with a request", http.StatusBadRequest)
 		return
 	}
+
 	resp := i.admit(r.Context(), incoming.Request)
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(review{APIVersion: incoming.APIVersion, Kind: incoming.Kind, Response: resp}); err != nil {
@@ -63,8 +65,10 @@ func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 func (i *Injector) admit(ctx context.Context, r *request) *response {
 	change, err := patch.Build(r.Object, *i.cluster.Load())
 	if system := r.Namespace == "kube-system" || r.Namespace == "kube-public"; system && (err != nil || change != nil) {
-		err = fmt.Errorf("the injector does not modify pods in %s: remove the annotation %sagent-inject, or use another namespace", r.Namespace, patch.Prefix)
+		err = fmt.Errorf("the injector does not modify pods in %s: remove the annotation %sagent-inject, or use another namespace",
+			r.Namespace, patch.Prefix)
 	}
+
 	object := owner(r)
 	switch {
 	case err != nil:
@@ -77,6 +81,7 @@ func (i *Injector) admit(ctx context.Context, r *request) *response {
 	case change == nil:
 		return &response{UID: r.UID, Allowed: true}
 	}
+
 	i.metrics.countInjection(r.Namespace, change.Kind)
 	i.logger.Debug("injecting an agent into a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "type", change.Kind)
 	if len(change.Warnings) > 0 && !r.DryRun {
@@ -110,12 +115,14 @@ func owner(r *request) kube.Object {
 		}
 	}
 	_ = json.Unmarshal(r.Object, &pod) // treat a malformed pod as having no owner
+
 	for _, o := range pod.Metadata.OwnerReferences {
 		if o.Controller {
 			o.Namespace = r.Namespace
 			return o.Object
 		}
 	}
+
 	name := pod.Metadata.Name
 	if name == "" {
 		name = strings.TrimSuffix(pod.Metadata.GenerateName, "-")

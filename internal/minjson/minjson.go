@@ -19,6 +19,7 @@ func Fit(data []byte, limit int) []byte {
 	if len(data) <= limit || json.Compact(&compact, data) != nil {
 		return data
 	}
+
 	rest := compact.Bytes()
 	out := rest[:0] // never overtakes rest
 	for {
@@ -27,6 +28,7 @@ func Fit(data []byte, limit int) []byte {
 			return append(out, rest...)
 		}
 		out, rest = append(out, rest[:i]...), rest[i:]
+
 		r, n := decodeEscape(rest)
 		if r < ' ' || r == '"' || r == '\\' {
 			out = append(out, rest[:n]...)
@@ -47,6 +49,7 @@ func decodeEscape(text []byte) (r rune, n int) {
 	case !utf16.IsSurrogate(r):
 		return r, escapeLen
 	}
+
 	if r = utf16.DecodeRune(r, codeUnit(text[escapeLen:])); r == utf8.RuneError {
 		return 0, escapeLen
 	}

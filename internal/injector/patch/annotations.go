@@ -15,11 +15,22 @@ const Prefix = "vault.hashicorp.com/"
 // Defaults returns the documented default values of annotations, keyed by name without the prefix.
 func Defaults() map[string]string {
 	return map[string]string{
-		"agent-pre-populate": "true", "agent-inject-default-template": "map", "template-config-exit-on-retry-failure": "true",
-		"secret-volume-path": "/vault/secrets", "auth-type": "kubernetes", "auth-path": "auth/kubernetes",
-		"agent-run-as-user": "100", "agent-run-as-group": "1000", "agent-set-security-context": "true",
-		"agent-limits-cpu": "500m", "agent-limits-mem": "128Mi", "agent-requests-cpu": "250m", "agent-requests-mem": "64Mi",
-		"agent-cache-listener-port": "8200", "agent-revoke-grace": "5", "agent-native-sidecar": "true",
+		"agent-pre-populate":                    "true",
+		"agent-inject-default-template":         "map",
+		"template-config-exit-on-retry-failure": "true",
+		"secret-volume-path":                    "/vault/secrets",
+		"auth-type":                             "kubernetes",
+		"auth-path":                             "auth/kubernetes",
+		"agent-run-as-user":                     "100",
+		"agent-run-as-group":                    "1000",
+		"agent-set-security-context":            "true",
+		"agent-limits-cpu":                      "500m",
+		"agent-limits-mem":                      "128Mi",
+		"agent-requests-cpu":                    "250m",
+		"agent-requests-mem":                    "64Mi",
+		"agent-cache-listener-port":             "8200",
+		"agent-revoke-grace":                    "5",
+		"agent-native-sidecar":                  "true",
 	}
 }
 
@@ -70,6 +81,7 @@ func parseAnnotation[T any](n *annotationSet, name string, parse func(string) (T
 	if text == "" {
 		return value
 	}
+
 	value, err := parse(text)
 	if err != nil {
 		n.fail(name, "%q is not %s", text, wanted)
@@ -115,8 +127,17 @@ func (n *annotationSet) keyFor(family, name string) string {
 // perSecretPrefixes returns the prefixes of the per-secret annotations. A full annotation name ends with the secret's name.
 func perSecretPrefixes() []string {
 	return []string{
-		"agent-inject-secret", "agent-inject-template-file", "agent-inject-template", "agent-inject-file", "agent-inject-command", "agent-inject-perms",
-		"agent-template-left-delim", "agent-template-right-delim", "error-on-missing-key", "secret-volume-path", "preserve-secret-case",
+		"agent-inject-secret",
+		"agent-inject-template-file",
+		"agent-inject-template",
+		"agent-inject-file",
+		"agent-inject-command",
+		"agent-inject-perms",
+		"agent-template-left-delim",
+		"agent-template-right-delim",
+		"error-on-missing-key",
+		"secret-volume-path",
+		"preserve-secret-case",
 	}
 }
 
@@ -126,7 +147,10 @@ func (n *annotationSet) check() error {
 		if n.read[key] {
 			continue
 		}
-		index := slices.IndexFunc(perSecretPrefixes(), func(family string) bool { return key == family || strings.HasPrefix(key, family+"-") })
+
+		index := slices.IndexFunc(perSecretPrefixes(), func(family string) bool {
+			return key == family || strings.HasPrefix(key, family+"-")
+		})
 		switch {
 		case index < 0:
 			n.fail(key, "unknown annotation: correct its name, or remove it")
@@ -137,6 +161,7 @@ func (n *annotationSet) check() error {
 			n.fail(key, "there is no secret %q in the annotations: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}
+
 	// The init container and the sidecar are built from the same annotations, so an error can be recorded twice.
 	seen := map[string]bool{}
 	return errors.Join(slices.DeleteFunc(n.errs, func(err error) bool {

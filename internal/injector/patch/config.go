@@ -19,22 +19,32 @@ const (
 // written.
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
-	d.secretDir("secret-volume-path")         // mount this directory even if nothing is written to it
+	d.secretDir("secret-volume-path") // mount this directory even if nothing is written to it
+
 	render := object{"revoke_on_exit": false} // any revocation is done by revokeScript, not by the agent
 	for key, annotation := range map[string]string{
-		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
-		"max_connections_per_host": "template-max-connections-per-host", "lease_renewal_threshold": "template-lease-renewal-threshold",
+		"exit_on_retry_failure":         "template-config-exit-on-retry-failure",
+		"static_secret_render_interval": "template-static-secret-render-interval",
+		"max_connections_per_host":      "template-max-connections-per-host",
+		"lease_renewal_threshold":       "template-lease-renewal-threshold",
 	} {
 		if value := n.get(annotation); value != "" {
 			render[key] = value
 		}
 	}
+
 	auth := object{"method": d.method()}
 	sidecarConfig = object{
-		"auto_auth": auth, "template_config": render, "template": d.templates(), "pid_file": home + "/.pid",
+		"auto_auth":       auth,
+		"template_config": render,
+		"template":        d.templates(),
+		"pid_file":        home + "/.pid",
 		// The startup probe prints the last warning or error from this log file.
-		"log_file": home + "/agent.log", "log_rotate_bytes": 1 << 20, "log_rotate_max_files": -1,
+		"log_file":             home + "/agent.log",
+		"log_rotate_bytes":     1 << 20,
+		"log_rotate_max_files": -1,
 	}
+
 	tokens := []string{tokenFile}
 	if n.getBool("agent-inject-token") {
 		tokens = append(tokens, d.secretDir("secret-volume-path")+"/token")
@@ -45,6 +55,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	}
 	// The agent opens its listener before it logs in. The listener is therefore ready by the time the token file exists.
 	auth["sink"], d.files = sinks, append(d.files, tokens...)
+
 	initConfig = maps.Clone(sidecarConfig)
 	initConfig["exit_after_auth"] = true
 	maps.Copy(sidecarConfig, listener(n, d.pod))
@@ -60,6 +71,7 @@ func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
 	exit, reason := n.getBool(annotation), ""
+
 	switch {
 	case revokesOnShutdown(n):
 		reason = "agent-revoke-on-shutdown turns the persistent cache off"
@@ -69,9 +81,14 @@ func (d *builder) cache() object {
 		reason = "the pod has no service account token, which is needed to encrypt the persistent cache"
 	default:
 		return object{"persist": object{
-			"type": "kubernetes", "path": home + "/cache", "service_account_token_file": d.tokenPath, "keep_after_import": true, "exit_on_err": exit,
+			"type":                       "kubernetes",
+			"path":                       home + "/cache",
+			"service_account_token_file": d.tokenPath,
+			"keep_after_import":          true,
+			"exit_on_err":                exit,
 		}}
 	}
+
 	if exit {
 		n.warn(annotation, "has no effect: %s", reason)
 	}
@@ -84,6 +101,7 @@ func (d *builder) method() object {
 	if n.explicit["auth-path"] == "" && kind != n.defaults["auth-type"] {
 		mount = "auth/" + kind // the default auth-path applies only to the default auth-type
 	}
+
 	settings := object{}
 	switch kind { // Secret volumes are read-only, so the agent cannot delete credential files
 	case "approle":
@@ -95,6 +113,7 @@ func (d *builder) method() object {
 	case "kubernetes":
 		settings["token_path"] = d.tokenPath
 	}
+
 	role, key := n.get("role"), map[string]string{"kubernetes": "role", "jwt": "role", "cert": "name"}[kind]
 	if role != "" && key != "" {
 		settings[key] = role
@@ -102,6 +121,7 @@ func (d *builder) method() object {
 	for name, value := range n.withPrefix("auth-config") {
 		settings[strings.ReplaceAll(name, "-", "_")] = value
 	}
+
 	if key == "" {
 		n.warn("role", "has no effect: the auth method %s takes no role", kind)
 	} else if settings[key] != role {
@@ -110,8 +130,13 @@ func (d *builder) method() object {
 	if key == "role" && settings[key] == nil {
 		n.fail("role", "the annotation is missing: set it to the name of the role that the agent uses to log in at %s", mount)
 	}
+
 	method := object{"type": kind, "mount_path": mount, "config": settings}
-	for key, annotation := range map[string]string{"min_backoff": "auth-min-backoff", "max_backoff": "auth-max-backoff", "exit_on_err": "agent-auto-auth-exit-on-err"} {
+	for key, annotation := range map[string]string{
+		"min_backoff": "auth-min-backoff",
+		"max_backoff": "auth-max-backoff",
+		"exit_on_err": "agent-auto-auth-exit-on-err",
+	} {
 		if value := n.get(annotation); value != "" {
 			method[key] = value
 		}

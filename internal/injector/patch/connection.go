@@ -39,12 +39,14 @@ func (d *builder) connection() (config object, variables []object) {
 	set := func(variable, value string) {
 		variables = append(variables, object{"name": variable, "value": escapeVariables(value)})
 	}
+
 	hasConfigMap := n.get("agent-configmap") != ""
 	for _, s := range settings() {
 		value := n.get(s.annotation)
 		if value == "" || s.annotation == "ca-key" && n.get("ca-cert") != "" || hasConfigMap && n.explicit[s.annotation] == "" {
 			continue
 		}
+
 		set(s.variable, value)
 		switch {
 		case s.block != "":
@@ -53,6 +55,7 @@ func (d *builder) connection() (config object, variables []object) {
 			config[s.key] = value
 		}
 	}
+
 	parseInt := func(text string) (int, error) { return strconv.Atoi(text) }
 	if n.get("client-max-retries") != "" {
 		// VAULT_MAX_RETRIES cannot turn retries off: 0 selects the agent's default number of retries, and the client library rejects -1.
@@ -67,12 +70,14 @@ func (d *builder) connection() (config object, variables []object) {
 		set("VAULT_CLIENT_TIMEOUT", timeout.String())
 	}
 	parseAnnotation(n, "go-max-procs", parseInt, "a number")
+
 	if n.get("ca-cert") != "" {
 		n.warn("ca-key", "has no effect: ca-cert takes precedence")
 	}
 	if len(d.cluster.CA) > 0 && n.get("ca-cert")+n.get("ca-key") == "" {
 		set("VAULT_CACERT_BYTES", string(d.cluster.CA))
 	}
+
 	for _, v := range [][2]string{{"NAMESPACE", "metadata.namespace"}, {"HOST_IP", "status.hostIP"}, {"POD_IP", "status.podIP"}} {
 		variables = append(variables, object{"name": v[0], "valueFrom": object{"fieldRef": object{"fieldPath": v[1]}}})
 	}
@@ -84,6 +89,7 @@ func parseTimeout(text string) (time.Duration, error) {
 	if strings.Trim(text, "0123456789") == "" {
 		text += "s"
 	}
+
 	timeout, err := time.ParseDuration(text)
 	if err == nil && timeout <= 0 {
 		err = fmt.Errorf("%s is not a positive duration", text)

@@ -44,8 +44,10 @@ if test "$stopped"; then code=0; until wait; do :; done; fi
 	if shared {
 		script += "test $code = 0 || exit $code\n"
 	}
+
 	// A failed revocation must not fail a Job, nor hold up the pod's deletion.
-	return script + "test ! -s " + tokenFile + " || VAULT_TOKEN=`cat " + tokenFile + "` VAULT_CLIENT_TIMEOUT=5s vault token revoke -self || true\nexit $code"
+	return script + "test ! -s " + tokenFile +
+		" || VAULT_TOKEN=`cat " + tokenFile + "` VAULT_CLIENT_TIMEOUT=5s vault token revoke -self || true\nexit $code"
 }
 
 // commands returns the command, arguments and environment of the init container and the sidecar. The startup script goes in the
@@ -58,23 +60,31 @@ func (d *builder) commands() (initContainer, sidecar object) {
 		if d.annotations.get("agent-configmap") != "" {
 			position = len(variables)
 		}
-		return object{"command": []string{"/bin/sh", "-ec"}, "args": []string{script}, "env": slices.Insert(slices.Clone(variables), position, variable)}
+		return object{
+			"command": []string{"/bin/sh", "-ec"},
+			"args":    []string{script},
+			"env":     slices.Insert(slices.Clone(variables), position, variable),
+		}
 	}
+
 	server := object{} // connection settings that cannot be passed in an environment variable
 	if retry := connection["vault"].(object)["retry"]; retry != nil {
 		server["retry"] = retry
 	}
+
 	if d.annotations.get("agent-configmap") == "" {
 		initConfig, sidecarConfig := d.configs()
 		if len(server) > 0 {
 			initConfig["vault"], sidecarConfig["vault"] = server, server
 		}
+
 		script := startScript
 		if revokesOnShutdown(d.annotations) {
 			script = revokeScript(d.annotations.getBool("agent-inject-token"))
 		}
 		return run(startScript, d.encode(initConfig, connection)), run(script, d.encode(sidecarConfig, connection))
 	}
+
 	d.warnOfConfigMapConflicts()
 	// The agent reads the ConfigMap's file after these defaults, so a server address in the ConfigMap takes precedence.
 	server["address"] = cmp.Or(d.annotations.get("service"), d.annotations.defaults["service"])
@@ -93,6 +103,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 	d.configs()
 	n.errs, n.warnings, d.files, d.secretDirs = errs, warnings, files, nil
 	d.secretDir("secret-volume-path")
+
 	for name := range n.explicit {
 		switch {
 		case !n.read[name] || before[name] || name == "secret-volume-path":
@@ -114,6 +125,7 @@ func (d *builder) container(name string, c object, patch string) any {
 	if context := d.securityContext(); context != nil {
 		c["securityContext"] = context
 	}
+
 	text := n.get(patch)
 	if text == "" {
 		return c
@@ -123,6 +135,7 @@ func (d *builder) container(name string, c object, patch string) any {
 		n.fail(patch, "%w", err)
 		return c
 	}
+
 	var patched struct{ Image string }
 	if json.Unmarshal(encoded, &patched) == nil && patched.Image != c["image"] {
 		checkImage(n, d.cluster, patch, patched.Image)
@@ -139,6 +152,7 @@ func (d *builder) resourceList(kind string) object {
 		if text == "" {
 			continue
 		}
+
 		if _, err := resource.ParseQuantity(text); err != nil {
 			d.annotations.fail(annotation, "%q is not a quantity such as 500m or 128Mi", text)
 		}
@@ -154,6 +168,7 @@ func (d *builder) securityContext() object {
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
+
 	// If the pod sets the agent's user or group, the agent needs a security context, whatever the injector's default is. Only the
 	// pod's own agent-set-security-context annotation can then disable the security context.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
@@ -164,20 +179,28 @@ func (d *builder) securityContext() object {
 		}
 		return nil
 	}
+
 	if same {
 		const annotation = "agent-run-as-same-user"
 		switch first := d.pod.Spec.Containers[0]; {
 		case first.SecurityContext.RunAsUser == nil:
 			n.fail(annotation, "the container %s has no securityContext.runAsUser: add it", first.Name)
 		case *first.SecurityContext.RunAsUser == 0:
-			n.fail(annotation, "the container %s runs as root, but the agent must not run as root: use %sagent-run-as-user instead", first.Name, Prefix)
+			n.fail(annotation, "the container %s runs as root, but the agent must not run as root: use %sagent-run-as-user instead",
+				first.Name, Prefix)
 		default:
 			user = *first.SecurityContext.RunAsUser
 		}
 	}
+
 	return object{
-		"runAsUser": user, "runAsGroup": group, "runAsNonRoot": user != 0, "readOnlyRootFilesystem": true, "allowPrivilegeEscalation": false,
-		"capabilities": object{"drop": []string{"ALL"}}, "seccompProfile": object{"type": "RuntimeDefault"},
+		"runAsUser":                user,
+		"runAsGroup":               group,
+		"runAsNonRoot":             user != 0,
+		"readOnlyRootFilesystem":   true,
+		"allowPrivilegeEscalation": false,
+		"capabilities":             object{"drop": []string{"ALL"}},
+		"seccompProfile":           object{"type": "RuntimeDefault"},
 	}
 }
 

@@ -27,6 +27,7 @@ func patchContainer(c object, text string) ([]byte, error) {
 		}
 		return steps.ApplyWithOptions(encoded, options)
 	}
+
 	patched, err := apply(c)
 	if err == nil && runsScript(patched) {
 		return patched, nil
@@ -44,6 +45,7 @@ func runsScript(container []byte) bool {
 	if json.Unmarshal(container, &c) != nil || len(c.Command) == 0 || len(c.Args) == 0 {
 		return false
 	}
+
 	last := c.Command[len(c.Command)-1]
 	return strings.HasPrefix(last, "-") && strings.HasSuffix(last, "c") && !strings.Contains(last, "=") && !strings.HasPrefix(c.Args[0], "-")
 }
@@ -54,6 +56,7 @@ func withoutArgs(c object) object {
 	script := c["args"].([]string)[0]
 	c = maps.Clone(c)
 	delete(c, "args")
+
 	c["command"] = []string{"/bin/sh", "-ec", script}
 	if flag, ok := strings.CutPrefix(script, startScript+" "); ok {
 		c["command"] = []string{"vault", "agent", flag}

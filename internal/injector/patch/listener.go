@@ -10,11 +10,13 @@ import (
 // these features.
 func listener(n *annotationSet, p *pod) object {
 	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
+
 	blocks := object{}
 	l := object{"type": "tcp", "address": "127.0.0.1:" + n.get("agent-cache-listener-port"), "tls_disable": true}
 	if settings := telemetry(n); len(settings) > 0 {
 		blocks["telemetry"], l["role"] = settings, "metrics_only"
 	}
+
 	useToken := useAutoAuthToken(n, p, cache)
 	if cache || quit {
 		blocks["cache"], l["role"] = object{}, "default"
@@ -27,6 +29,7 @@ func listener(n *annotationSet, p *pod) object {
 	if quit {
 		l["agent_api"] = object{"enable_quit": true}
 	}
+
 	if len(blocks) > 0 {
 		blocks["listener"] = []object{l}
 	} else {
@@ -43,6 +46,7 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 	if value := n.get(annotation); value != "" || !cache {
 		return value
 	}
+
 	if p.Spec.HostNetwork {
 		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. The pod uses hostNetwork, so adding the token would let every process on the node use it. Set %s to true or false", annotation)
 		return ""

@@ -36,6 +36,7 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n := newAnnotationSet(p.Metadata.Annotations, cluster.Defaults)
 	if wanted := n.getBool("agent-inject"); n.errs == nil && (!wanted || n.get(statusAnnotation) == injected) {
 		return nil, nil
@@ -49,6 +50,7 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 	if err := n.check(); err != nil {
 		return nil, err
 	}
+
 	patched, err := json.Marshal(steps)
 	slices.Sort(n.warnings)
 	return &Change{patched, kind, slices.Compact(n.warnings)}, err
@@ -74,6 +76,7 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 	if initOnly && !prePopulate {
 		n.fail("agent-pre-populate-only", "this annotation removes the sidecar, and agent-pre-populate=false removes the init container, so no agent would run: remove one of the two annotations")
 	}
+
 	d.addAgentVolumes()
 	initContainer, sidecarBase := d.commands()
 	shared := d.secretMounts()
@@ -82,16 +85,19 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 	patched := n.get("agent-init-json-patch") != ""
 	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
 	warnOfMissingContainer(n, prePopulate, initOnly)
+
 	var initContainers, containers []any
 	if prePopulate && !singleAgent {
 		initContainers = append(initContainers, d.container("vault-agent-init", initContainer, "agent-init-json-patch"))
 	}
+
 	kind = "init_only"
 	if !initOnly {
 		kind = "init_and_sidecar"
 		if !prePopulate {
 			kind = "sidecar_only"
 		}
+
 		sidecar := sidecarBase
 		if native {
 			sidecar["restartPolicy"] = "Always"
@@ -106,6 +112,7 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 			containers = append(containers, c)
 		}
 	}
+
 	steps = append(steps, appendOps("/spec/volumes", len(spec.Volumes), d.volumes...)...)
 	steps = append(steps, d.mountSecrets(shared)...)
 	steps = append(steps, d.addInitContainers(initContainers)...)
@@ -122,6 +129,7 @@ func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	if !onlyInit {
 		return
 	}
+
 	const warning = "has no effect: agent-pre-populate-only is true, so there is no sidecar"
 	if n.get("agent-json-patch") != "" {
 		n.warn("agent-json-patch", warning)
@@ -141,6 +149,7 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	if n.get(annotation) == "" {
 		return nil
 	}
+
 	share := n.getBool(annotation)
 	if set := p.Spec.ShareProcessNamespace; share && set != nil && !*set {
 		n.fail(annotation, "the pod sets shareProcessNamespace to false: remove that field or this annotation")
@@ -154,6 +163,7 @@ func (d *builder) addInitContainers(containers []any) (steps []operation) {
 	if !d.annotations.getBool("agent-init-first") || existing == 0 {
 		return appendOps("/spec/initContainers", existing, containers...)
 	}
+
 	for _, c := range slices.Backward(containers) {
 		steps = append(steps, operation{"add", "/spec/initContainers/0", c})
 	}
@@ -168,6 +178,7 @@ func (d *builder) mountSecrets(mounts []object) (steps []operation) {
 			d.annotations.fail("agent-inject-containers", "the pod has no container %q", name)
 		}
 	}
+
 	mount := func(list string, containers []container) {
 		for i, c := range containers {
 			if len(wanted) == 0 || slices.Contains(wanted, c.Name) {

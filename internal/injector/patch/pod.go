@@ -79,6 +79,7 @@ func appendOps[T any](path string, length int, values ...T) (steps []operation) 
 	if length == 0 {
 		return []operation{{"add", path, values}}
 	}
+
 	for _, value := range values {
 		steps = append(steps, operation{"add", path + "/-", value})
 	}

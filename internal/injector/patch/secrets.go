@@ -26,12 +26,14 @@ func (d *builder) templates() (blocks []object) {
 			names[name] = true
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		block := object{"destination": d.destination(name)}
 		left, right := n.get(n.keyFor("agent-template-left-delim", name)), n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
 		case sources[name] != "" && texts[name] != "":
-			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s already sets the template: remove one of the two annotations", name)
+			n.fail("agent-inject-template-file-"+name,
+				"agent-inject-template-%s already sets the template: remove one of the two annotations", name)
 		case sources[name] != "":
 			block["source"] = sources[name]
 		case texts[name] != "":
@@ -42,6 +44,7 @@ func (d *builder) templates() (blocks []object) {
 		default:
 			block["contents"], left, right = d.defaultTemplate(paths[name]), "", ""
 		}
+
 		set := func(key, value string) {
 			if value != "" {
 				block[key] = value
@@ -88,6 +91,7 @@ func (d *builder) checkTemplate(name, text, left, right string) {
 func (d *builder) destination(name string) string {
 	n := d.annotations
 	dir := d.secretDir(n.keyFor("secret-volume-path", name))
+
 	file := name
 	if !n.getBool(n.keyFor("preserve-secret-case", name)) {
 		file = strings.ToLower(name)
@@ -98,6 +102,7 @@ func (d *builder) destination(name string) string {
 			n.fail(key, "%q is not a file path inside %s", custom, dir)
 		}
 	}
+
 	file = path.Join(dir, file)
 	d.files = append(d.files, file)
 	return file
@@ -110,6 +115,7 @@ func (d *builder) secretDir(annotation string) string {
 	if !path.IsAbs(dir) || dir == "/" {
 		d.annotations.fail(annotation, "%q is not a valid directory: use an absolute path such as /vault/secrets", text)
 	}
+
 	if !slices.Contains(d.secretDirs, dir) {
 		d.secretDirs = append(d.secretDirs, dir)
 	}
@@ -126,6 +132,7 @@ func (d *builder) secretMounts() (mounts []object) {
 		d.volumes = append(d.volumes, memoryVolume(name))
 		mounts = append(mounts, object{"name": name, "mountPath": dir})
 	}
+
 	d.mounts = append(d.mounts, mounts...)
 	return mounts
 }

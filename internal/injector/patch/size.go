@@ -26,7 +26,8 @@ func checkSize(p *pod, n *annotationSet) error {
 		}
 	}
 	if total > maxAnnotations {
-		return fmt.Errorf("the %s annotations exceed %d KiB: move the templates to a ConfigMap, and set agent-configmap", Prefix, maxAnnotations>>10)
+		return fmt.Errorf("the %s annotations exceed %d KiB: move the templates to a ConfigMap, and set agent-configmap",
+			Prefix, maxAnnotations>>10)
 	}
 
 	perSecret := len(n.explicit["agent-inject-default-template"])

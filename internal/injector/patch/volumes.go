@@ -18,6 +18,7 @@ func (d *builder) addAgentVolumes() {
 	n := d.annotations
 	d.volumes = append(d.volumes, memoryVolume("vault-agent-home"))
 	d.mounts = append(d.mounts, object{"name": "vault-agent-home", "mountPath": home})
+
 	for _, v := range []struct{ annotation, name, path, kind, key string }{
 		{"agent-configmap", "vault-config", "/vault/configs", "configMap", "name"},
 		{"tls-secret", "vault-tls-secrets", "/vault/tls", "secret", "secretName"},
@@ -28,6 +29,7 @@ func (d *builder) addAgentVolumes() {
 			d.mounts = append(d.mounts, object{"name": v.name, "mountPath": v.path, "readOnly": true})
 		}
 	}
+
 	d.mountServiceAccountToken()
 	d.copyMounts()
 }
@@ -47,10 +49,12 @@ func (d *builder) copyMounts() {
 	if name == "" {
 		return
 	}
+
 	for _, c := range d.pod.allContainers() {
 		if c.Name != name {
 			continue
 		}
+
 		for _, m := range c.VolumeMounts {
 			if m["subPathExpr"] != nil {
 				d.annotations.fail(annotation, "a volume mount of the container %s cannot be copied: its subPathExpr depends on that container's environment variables", name)
@@ -72,12 +76,14 @@ func (d *builder) mountServiceAccountToken() {
 	if defaultMount != nil {
 		d.tokenPath, d.mounts = serviceAccountDir+"/token", append(d.mounts, defaultMount)
 	}
+
 	if name := d.annotations.get(annotation); name != "" {
 		file := d.pod.tokenPathIn(name)
 		if file == "" {
 			d.annotations.fail(annotation, "the pod has no projected volume %q with a serviceAccountToken", name)
 			return
 		}
+
 		mount := d.pod.findMount("name", name)
 		if mount == nil {
 			mount = object{"name": name, "mountPath": vaultTokenDir, "readOnly": true}
@@ -87,6 +93,7 @@ func (d *builder) mountServiceAccountToken() {
 		d.mounts = appendMount(d.mounts, mount)
 		return
 	}
+
 	if defaultMount == nil && d.annotations.get("auth-type") == "kubernetes" {
 		const name = "vault-agent-token"
 		d.tokenPath = serviceAccountDir + "/token"
