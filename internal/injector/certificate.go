@@ -32,7 +32,8 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var err error
 	if c.certFile != "" {
 		var pair tls.Certificate
-		if pair, err = usertext.KeyPair(c.certFile, c.keyFile); err == nil {
+		pair, err = usertext.KeyPair(c.certFile, c.keyFile)
+		if err == nil {
 			c.last.Store(&pair)
 		}
 	}
@@ -40,10 +41,10 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if last := c.last.Load(); last != nil {
 		return last, nil
 	}
-	if err == nil {
-		err = errors.New("there is no certificate yet")
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	return nil, errors.New("there is no certificate yet")
 }
 
 // reconcile ensures that the Secret has a valid certificate, that the API server trusts the certificate, and that this
@@ -64,7 +65,8 @@ func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlss
 			r.Namespace, r.Name)
 	}
 
-	if changed, err = client.SetWebhookCA(ctx, webhook, secret.Data["ca.crt"]); err != nil {
+	changed, err = client.SetWebhookCA(ctx, webhook, secret.Data["ca.crt"])
+	if err != nil {
 		return false, err
 	}
 

@@ -51,21 +51,26 @@ type Injector struct {
 
 // Main runs the injector until ctx is done, and returns the exit code. lookup reads the environment, like os.LookupEnv.
 func Main(ctx context.Context, args []string, lookup func(name string) (string, bool), stdout, stderr io.Writer) int {
+	cannotStart := func(err error) int {
+		fmt.Fprintf(stderr, "The injector cannot start: %v\n", err)
+		return 1
+	}
+
 	o, err := parse(args, lookup, stdout)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
 	}
-	var logger hclog.Logger
-	if err == nil {
-		logger, _, err = logs.New(o.log, "injector.log", stderr)
-	}
-	var i *Injector
-	if err == nil {
-		i, err = newInjector(o, logger)
-	}
 	if err != nil {
-		fmt.Fprintf(stderr, "The injector cannot start: %v\n", err)
-		return 1
+		return cannotStart(err)
+	}
+
+	logger, _, err := logs.New(o.log, "injector.log", stderr)
+	if err != nil {
+		return cannotStart(err)
+	}
+	i, err := newInjector(o, logger)
+	if err != nil {
+		return cannotStart(err)
 	}
 
 	if err := i.run(ctx); err != nil {
@@ -109,7 +114,8 @@ func (i *Injector) run(ctx context.Context) error {
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
-	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // the TLS handshake already proves that a certificate is loaded
+	// The TLS handshake already proves that a certificate is loaded.
+	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {})
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}

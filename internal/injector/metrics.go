@@ -74,7 +74,7 @@ func (m *metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", string(format))
 	encoder := expfmt.NewEncoder(w, format)
 	for _, f := range families {
-		if encoder.Encode(f) != nil {
+		if err := encoder.Encode(f); err != nil {
 			return // the client has disconnected
 		}
 	}

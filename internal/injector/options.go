@@ -66,7 +66,8 @@ func (o *options) annotationOption(name, variable, annotation, usage string) opt
 
 func (o *options) annotationBoolOption(name, variable, annotation, usage string) option {
 	opt := o.annotationOption(name, variable, annotation, usage)
-	opt.isBool, opt.allowEmpty = true, false
+	opt.isBool = true
+	opt.allowEmpty = false
 	return opt
 }
 
@@ -176,7 +177,9 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 			return opt.set(settings.Field{Name: opt.name, At: settings.Position{File: origin}, Value: text})
 		}
 
-		if text, ok := lookup(variable); text != "" || ok && opt.allowEmpty {
+		text, isSet := lookup(variable)
+		emptyApplies := isSet && opt.allowEmpty
+		if text != "" || emptyApplies {
 			errs = append(errs, apply(variable, text))
 		}
 
@@ -198,10 +201,12 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 	if o.native == "false" {
 		o.annotations["agent-native-sidecar"] = "false"
 	}
-	if err = errors.Join(append(errs, err)...); err == nil {
-		err = o.check(flags.Args())
+
+	errs = append(errs, err)
+	if err := errors.Join(errs...); err != nil {
+		return o, err
 	}
-	return o, err
+	return o, o.check(flags.Args())
 }
 
 func (o *options) check(rest []string) error {
@@ -211,26 +216,31 @@ func (o *options) check(rest []string) error {
 	case (o.certFile == "") != (o.keyFile == ""):
 		return errors.New("-tls-cert-file and -tls-key-file must be set together")
 	case o.certFile == "" && o.webhook == "":
-		return errors.New("no certificate: set -tls-cert-file and -tls-key-file, or set -tls-auto to the name of the MutatingWebhookConfiguration")
+		return errors.New("no certificate: set -tls-cert-file and -tls-key-file, " +
+			"or set -tls-auto to the name of the MutatingWebhookConfiguration")
 	case o.certFile == "" && len(o.hosts) == 0:
-		return errors.New("-tls-auto needs -tls-auto-hosts: the DNS names that the API server uses to reach the webhook, such as vault-agent-injector-svc.vault.svc")
+		return errors.New("-tls-auto needs -tls-auto-hosts: " +
+			"the DNS names that the API server uses to reach the webhook, such as vault-agent-injector-svc.vault.svc")
 	case o.annotations["service"] == "":
 		return errors.New("-vault-address is missing: set it to the URL of the server that agents connect to")
 	case !o.skipImageCheck && patch.IsForeignImage(o.annotations["agent-image"]):
-		return fmt.Errorf("-vault-image: the agent in %s cannot read the configuration that this injector generates. Use Strongroom's image, or add -skip-image-check if this image contains Strongroom", o.annotations["agent-image"])
+		return fmt.Errorf("-vault-image: the agent in %s cannot read the configuration that this injector generates. "+
+			"Use Strongroom's image, or add -skip-image-check if this image contains Strongroom", o.annotations["agent-image"])
 	}
 	return nil
 }
 
 func (o *options) cluster() (patch.Cluster, error) {
 	c := patch.Cluster{Defaults: o.annotations, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
-	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // plain PEM never decodes as base64, so this value was base64-encoded
+	// Plain PEM never decodes as base64, so a value that does was base64-encoded.
+	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil {
 		c.CA = decoded
 	}
 
 	if o.caFile != "" {
 		var err error
-		if c.CA, err = os.ReadFile(o.caFile); err != nil {
+		c.CA, err = os.ReadFile(o.caFile)
+		if err != nil {
 			return c, fmt.Errorf("-vault-ca-file: %w", err)
 		}
 	}

@@ -64,21 +64,23 @@ func (i *Injector) mutate(w http.ResponseWriter, r *http.Request) {
 
 func (i *Injector) admit(ctx context.Context, r *request) *response {
 	change, err := patch.Build(r.Object, *i.cluster.Load())
-	if system := r.Namespace == "kube-system" || r.Namespace == "kube-public"; system && (err != nil || change != nil) {
+	isSystem := r.Namespace == "kube-system" || r.Namespace == "kube-public"
+	wantsAgent := change != nil || err != nil
+	if isSystem && wantsAgent {
 		err = fmt.Errorf("the injector does not modify pods in %s: remove the annotation %sagent-inject, or use another namespace",
 			r.Namespace, patch.Prefix)
 	}
 
 	object := owner(r)
-	switch {
-	case err != nil:
+	if err != nil {
 		i.metrics.countFailure(r.Namespace)
 		i.logger.Warn("rejected a pod", "namespace", r.Namespace, "of", object.Kind+"/"+object.Name, "error", err)
 		if !r.DryRun {
 			i.warn(ctx, object, "FailedInjection", "Cannot inject an agent into the pod: "+err.Error())
 		}
 		return &response{UID: r.UID, Status: &status{http.StatusBadRequest, err.Error()}}
-	case change == nil:
+	}
+	if change == nil {
 		return &response{UID: r.UID, Allowed: true}
 	}
 

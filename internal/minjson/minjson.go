@@ -15,8 +15,11 @@ const escapeLen = len(`\u003c`)
 // Fit returns data unchanged if it has at most limit bytes, or is not JSON. Otherwise it returns the same value without white space and
 // optional escapes, which may still exceed limit.
 func Fit(data []byte, limit int) []byte {
+	if len(data) <= limit {
+		return data
+	}
 	var compact bytes.Buffer
-	if len(data) <= limit || json.Compact(&compact, data) != nil {
+	if err := json.Compact(&compact, data); err != nil {
 		return data
 	}
 
@@ -27,7 +30,8 @@ func Fit(data []byte, limit int) []byte {
 		if i < 0 {
 			return append(out, rest...)
 		}
-		out, rest = append(out, rest[:i]...), rest[i:]
+		out = append(out, rest[:i]...)
+		rest = rest[i:]
 
 		r, n := decodeEscape(rest)
 		if r < ' ' || r == '"' || r == '\\' {
@@ -41,7 +45,8 @@ func Fit(data []byte, limit int) []byte {
 
 // decodeEscape decodes the valid escape that starts text, and returns its length. r is 0 for one such as \n, and for a lone surrogate.
 func decodeEscape(text []byte) (r rune, n int) {
-	switch r = codeUnit(text); {
+	r = codeUnit(text)
+	switch {
 	case text[1] == '/':
 		return '/', 2
 	case text[1] != 'u':
@@ -50,7 +55,8 @@ func decodeEscape(text []byte) (r rune, n int) {
 		return r, escapeLen
 	}
 
-	if r = utf16.DecodeRune(r, codeUnit(text[escapeLen:])); r == utf8.RuneError {
+	r = utf16.DecodeRune(r, codeUnit(text[escapeLen:]))
+	if r == utf8.RuneError {
 		return 0, escapeLen
 	}
 	return r, 2 * escapeLen

@@ -66,7 +66,7 @@ func (n *annotationSet) warn(name, format string, args ...any) {
 	}
 }
 
-// get returns the value of an annotation, or its default.
+// get returns the value of an annotation, or its default. It marks the annotation as read, so that check accepts it.
 func (n *annotationSet) get(name string) string {
 	n.read[name] = true
 	if value, ok := n.explicit[name]; ok {
@@ -95,7 +95,8 @@ func (n *annotationSet) getBool(name string) bool {
 
 func (n *annotationSet) getList(name string) (values []string) {
 	for value := range strings.SplitSeq(n.get(name), ",") {
-		if value = strings.TrimSpace(value); value != "" {
+		value = strings.TrimSpace(value)
+		if value != "" {
 			values = append(values, value)
 		}
 	}
@@ -164,9 +165,12 @@ func (n *annotationSet) check() error {
 
 	// The init container and the sidecar are built from the same annotations, so an error can be recorded twice.
 	seen := map[string]bool{}
-	return errors.Join(slices.DeleteFunc(n.errs, func(err error) bool {
-		repeated := seen[err.Error()]
-		seen[err.Error()] = true
-		return repeated
-	})...)
+	var distinct []error
+	for _, err := range n.errs {
+		if !seen[err.Error()] {
+			seen[err.Error()] = true
+			distinct = append(distinct, err)
+		}
+	}
+	return errors.Join(distinct...)
 }

@@ -53,8 +53,9 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	for _, file := range tokens {
 		sinks = append(sinks, object{"type": "file", "config": object{"path": file}})
 	}
+	auth["sink"] = sinks
 	// The agent opens its listener before it logs in. The listener is therefore ready by the time the token file exists.
-	auth["sink"], d.files = sinks, append(d.files, tokens...)
+	d.files = append(d.files, tokens...)
 
 	initConfig = maps.Clone(sidecarConfig)
 	initConfig["exit_after_auth"] = true
@@ -70,8 +71,9 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
-	exit, reason := n.getBool(annotation), ""
+	exit := n.getBool(annotation)
 
+	var reason string
 	switch {
 	case revokesOnShutdown(n):
 		reason = "agent-revoke-on-shutdown turns the persistent cache off"
@@ -114,20 +116,21 @@ func (d *builder) method() object {
 		settings["token_path"] = d.tokenPath
 	}
 
-	role, key := n.get("role"), map[string]string{"kubernetes": "role", "jwt": "role", "cert": "name"}[kind]
-	if role != "" && key != "" {
-		settings[key] = role
+	role := n.get("role")
+	roleKey := map[string]string{"kubernetes": "role", "jwt": "role", "cert": "name"}[kind]
+	if role != "" && roleKey != "" {
+		settings[roleKey] = role
 	}
 	for name, value := range n.withPrefix("auth-config") {
 		settings[strings.ReplaceAll(name, "-", "_")] = value
 	}
 
-	if key == "" {
+	if roleKey == "" {
 		n.warn("role", "has no effect: the auth method %s takes no role", kind)
-	} else if settings[key] != role {
-		n.warn("role", "has no effect: auth-config-%s takes precedence", key)
+	} else if settings[roleKey] != role {
+		n.warn("role", "has no effect: auth-config-%s takes precedence", roleKey)
 	}
-	if key == "role" && settings[key] == nil {
+	if roleKey == "role" && settings[roleKey] == nil {
 		n.fail("role", "the annotation is missing: set it to the name of the role that the agent uses to log in at %s", mount)
 	}
 
@@ -148,19 +151,34 @@ func (d *builder) method() object {
 // during pod admission, before the agent starts.
 func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)
-	if err == nil && len(d.annotations.errs) == 0 {
-		merged := maps.Clone(c)
-		maps.Copy(merged, connection)
-		delete(merged, "log_file")
-		var probe []byte
-		if probe, err = json.Marshal(merged); err == nil {
-			err = config.Check("annotations", probe)
+	if err != nil {
+		d.failConfig(err)
+		return ""
+	}
+
+	if len(d.annotations.errs) == 0 {
+		if err := checkConfig(c, connection); err != nil {
+			d.failConfig(err)
 		}
 	}
-	if err != nil {
-		d.annotations.errs = append(d.annotations.errs, fmt.Errorf("the annotations produce an invalid agent configuration: %s", positionPattern.ReplaceAllString(err.Error(), "")))
-	}
 	return string(text)
+}
+
+func checkConfig(c, connection object) error {
+	merged := maps.Clone(c)
+	maps.Copy(merged, connection)
+	delete(merged, "log_file")
+
+	text, err := json.Marshal(merged)
+	if err != nil {
+		return err
+	}
+	return config.Check("annotations", text)
+}
+
+func (d *builder) failConfig(err error) {
+	reason := positionPattern.ReplaceAllString(err.Error(), "")
+	d.annotations.errs = append(d.annotations.errs, fmt.Errorf("the annotations produce an invalid agent configuration: %s", reason))
 }
 
 // positionPattern matches line and column numbers in errors. They refer to the generated configuration, so they mean nothing to

@@ -34,7 +34,8 @@ func settings() []setting {
 // commands in the agent's container reach the server. If the pod sets agent-configmap, connection uses only the pod's own
 // annotations and ignores the injector's defaults.
 func (d *builder) connection() (config object, variables []object) {
-	n, vault := d.annotations, object{}
+	n := d.annotations
+	vault := object{}
 	config = object{"vault": vault}
 	set := func(variable, value string) {
 		variables = append(variables, object{"name": variable, "value": escapeVariables(value)})
@@ -43,7 +44,12 @@ func (d *builder) connection() (config object, variables []object) {
 	hasConfigMap := n.get("agent-configmap") != ""
 	for _, s := range settings() {
 		value := n.get(s.annotation)
-		if value == "" || s.annotation == "ca-key" && n.get("ca-cert") != "" || hasConfigMap && n.explicit[s.annotation] == "" {
+		if value == "" {
+			continue
+		}
+		isOverridden := s.annotation == "ca-key" && n.get("ca-cert") != ""
+		isIgnoredDefault := hasConfigMap && n.explicit[s.annotation] == ""
+		if isOverridden || isIgnoredDefault {
 			continue
 		}
 
@@ -56,10 +62,9 @@ func (d *builder) connection() (config object, variables []object) {
 		}
 	}
 
-	parseInt := func(text string) (int, error) { return strconv.Atoi(text) }
 	if n.get("client-max-retries") != "" {
 		// VAULT_MAX_RETRIES cannot turn retries off: 0 selects the agent's default number of retries, and the client library rejects -1.
-		if retries := parseAnnotation(n, "client-max-retries", parseInt, "a number"); retries > 0 {
+		if retries := parseAnnotation(n, "client-max-retries", strconv.Atoi, "a number"); retries > 0 {
 			set("VAULT_MAX_RETRIES", strconv.Itoa(retries))
 		} else {
 			vault["retry"] = object{"num_retries": -1}
@@ -69,7 +74,7 @@ func (d *builder) connection() (config object, variables []object) {
 		timeout := parseAnnotation(n, "client-timeout", parseTimeout, "a duration such as 60s")
 		set("VAULT_CLIENT_TIMEOUT", timeout.String())
 	}
-	parseAnnotation(n, "go-max-procs", parseInt, "a number")
+	parseAnnotation(n, "go-max-procs", strconv.Atoi, "a number") // only validates it
 
 	if n.get("ca-cert") != "" {
 		n.warn("ca-key", "has no effect: ca-cert takes precedence")
@@ -78,8 +83,12 @@ func (d *builder) connection() (config object, variables []object) {
 		set("VAULT_CACERT_BYTES", string(d.cluster.CA))
 	}
 
-	for _, v := range [][2]string{{"NAMESPACE", "metadata.namespace"}, {"HOST_IP", "status.hostIP"}, {"POD_IP", "status.podIP"}} {
-		variables = append(variables, object{"name": v[0], "valueFrom": object{"fieldRef": object{"fieldPath": v[1]}}})
+	for _, v := range []struct{ name, field string }{
+		{"NAMESPACE", "metadata.namespace"},
+		{"HOST_IP", "status.hostIP"},
+		{"POD_IP", "status.podIP"},
+	} {
+		variables = append(variables, object{"name": v.name, "valueFrom": object{"fieldRef": object{"fieldPath": v.field}}})
 	}
 	return config, variables
 }
@@ -91,8 +100,11 @@ func parseTimeout(text string) (time.Duration, error) {
 	}
 
 	timeout, err := time.ParseDuration(text)
-	if err == nil && timeout <= 0 {
-		err = fmt.Errorf("%s is not a positive duration", text)
+	if err != nil {
+		return timeout, err
 	}
-	return timeout, err
+	if timeout <= 0 {
+		return timeout, fmt.Errorf("%s is not a positive duration", text)
+	}
+	return timeout, nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,21 +96,28 @@ func (d *builder) commands() (initContainer, sidecar object) {
 
 // warnOfConfigMapConflicts warns about annotations that the ConfigMap overrides. It rejects secret and template annotations.
 func (d *builder) warnOfConfigMapConflicts() {
-	n, files := d.annotations, d.files
-	before, errs, warnings := map[string]bool{}, n.errs, n.warnings
-	for name := range n.read {
-		before[name] = true
-	}
+	n := d.annotations
+
+	// Build the configurations only to learn which annotations they read. Then undo the other effects.
+	readBefore := maps.Clone(n.read)
+	errs, warnings := n.errs, n.warnings
+	files := d.files
 	d.configs()
-	n.errs, n.warnings, d.files, d.secretDirs = errs, warnings, files, nil
+	n.errs, n.warnings = errs, warnings
+	d.files = files
+	d.secretDirs = nil
 	d.secretDir("secret-volume-path")
 
 	for name := range n.explicit {
-		switch {
-		case !n.read[name] || before[name] || name == "secret-volume-path":
-		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
-			n.fail(name, "conflicts with %sagent-configmap, which requires the templates to come from the ConfigMap: remove one of the two annotations", Prefix)
-		default:
+		isOverridden := n.read[name] && !readBefore[name] && name != "secret-volume-path"
+		if !isOverridden {
+			continue
+		}
+
+		if strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-") {
+			n.fail(name, "conflicts with %sagent-configmap, which requires the templates to come from the ConfigMap: "+
+				"remove one of the two annotations", Prefix)
+		} else {
 			n.warn(name, "has no effect: the ConfigMap named in %sagent-configmap takes precedence", Prefix)
 		}
 	}
@@ -118,7 +126,9 @@ func (d *builder) warnOfConfigMapConflicts() {
 // container adds the fields that both agent containers share to c. It then applies the JSON patch in the annotation named patch.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
-	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
+	c["name"] = name
+	c["image"] = n.get("agent-image")
+	c["volumeMounts"] = d.mounts
 	checkImage(n, d.cluster, "agent-image", n.get("agent-image"))
 	c["resources"] = object{"requests": d.resourceList("requests"), "limits": d.resourceList("limits")}
 	c["terminationMessagePolicy"] = "FallbackToLogsOnError"
@@ -137,7 +147,7 @@ func (d *builder) container(name string, c object, patch string) any {
 	}
 
 	var patched struct{ Image string }
-	if json.Unmarshal(encoded, &patched) == nil && patched.Image != c["image"] {
+	if err := json.Unmarshal(encoded, &patched); err == nil && patched.Image != c["image"] {
 		checkImage(n, d.cluster, patch, patched.Image)
 	}
 	return json.RawMessage(encoded)
@@ -166,15 +176,18 @@ func (d *builder) resourceList(kind string) object {
 func (d *builder) securityContext() object {
 	n := d.annotations
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
+	user := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID")
+	group := parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
 
 	// If the pod sets the agent's user or group, the agent needs a security context, whatever the injector's default is. Only the
 	// pod's own agent-set-security-context annotation can then disable the security context.
-	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
-	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
-	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
-		for _, name := range users {
+	podSetsID := n.explicit["agent-run-as-user"] != "" || n.explicit["agent-run-as-group"] != ""
+	podSetsSameUser := same && n.explicit["agent-run-as-same-user"] != ""
+	podChoosesUser := podSetsID || podSetsSameUser
+	isImplied := podChoosesUser && n.explicit["agent-set-security-context"] == ""
+	if !n.getBool("agent-set-security-context") && !isImplied {
+		for _, name := range []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"} {
 			n.warn(name, "has no effect: agent-set-security-context is false")
 		}
 		return nil
@@ -228,7 +241,8 @@ func revokesOnShutdown(n *annotationSet) bool {
 // Kubernetes stops it after the application. lifecycle never returns nil, so that a user's JSON patch can add hooks to the
 // returned object.
 func lifecycle(n *annotationSet, native bool) object {
-	grace := parseAnnotation(n, "agent-revoke-grace", func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }, "a number of seconds")
+	parseSeconds := func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }
+	grace := parseAnnotation(n, "agent-revoke-grace", parseSeconds, "a number of seconds")
 	if native || grace <= 0 || !revokesOnShutdown(n) || n.get("agent-configmap") != "" {
 		return object{}
 	}

@@ -18,6 +18,8 @@ func IsForeignImage(image string) bool { return foreignImage.MatchString(image) 
 // supplies the configuration in a ConfigMap.
 func checkImage(n *annotationSet, c Cluster, annotation, image string) {
 	if !c.SkipImageCheck && IsForeignImage(image) && n.get("agent-configmap") == "" {
-		n.fail(annotation, "the agent in %s cannot read the configuration that this injector generates. Remove the image setting to use Strongroom's image, or give the agent its own configuration with %sagent-configmap", image, Prefix)
+		n.fail(annotation, "the agent in %s cannot read the configuration that this injector generates. "+
+			"Remove the image setting to use Strongroom's image, "+
+			"or give the agent its own configuration with %sagent-configmap", image, Prefix)
 	}
 }

@@ -42,12 +42,16 @@ func patchContainer(c object, text string) ([]byte, error) {
 // -c, and the first element of args is the script.
 func runsScript(container []byte) bool {
 	var c struct{ Command, Args []string }
-	if json.Unmarshal(container, &c) != nil || len(c.Command) == 0 || len(c.Args) == 0 {
+	if err := json.Unmarshal(container, &c); err != nil {
+		return false
+	}
+	if len(c.Command) == 0 || len(c.Args) == 0 {
 		return false
 	}
 
 	last := c.Command[len(c.Command)-1]
-	return strings.HasPrefix(last, "-") && strings.HasSuffix(last, "c") && !strings.Contains(last, "=") && !strings.HasPrefix(c.Args[0], "-")
+	isScriptFlag := strings.HasPrefix(last, "-") && strings.HasSuffix(last, "c") && !strings.Contains(last, "=")
+	return isScriptFlag && !strings.HasPrefix(c.Args[0], "-")
 }
 
 // withoutArgs returns the container with its whole command line in the command field. If the pod sets agent-configmap, that

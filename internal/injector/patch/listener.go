@@ -9,17 +9,20 @@ import (
 // listener returns the configuration blocks for the sidecar's cache, metrics and quit endpoint. The pod's other containers use
 // these features.
 func listener(n *annotationSet, p *pod) object {
-	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
+	cache := n.getBool("agent-cache-enable")
+	quit := n.getBool("agent-enable-quit")
 
 	blocks := object{}
 	l := object{"type": "tcp", "address": "127.0.0.1:" + n.get("agent-cache-listener-port"), "tls_disable": true}
 	if settings := telemetry(n); len(settings) > 0 {
-		blocks["telemetry"], l["role"] = settings, "metrics_only"
+		blocks["telemetry"] = settings
+		l["role"] = "metrics_only"
 	}
 
 	useToken := useAutoAuthToken(n, p, cache)
 	if cache || quit {
-		blocks["cache"], l["role"] = object{}, "default"
+		blocks["cache"] = object{}
+		l["role"] = "default"
 		if useToken != "" {
 			blocks["api_proxy"] = object{"use_auto_auth_token": useToken}
 		}
@@ -48,11 +51,15 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 	}
 
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. The pod uses hostNetwork, so adding the token would let every process on the node use it. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. "+
+			"The pod uses hostNetwork, so adding the token would let every process on the node use it. "+
+			"Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {
-		n.warn("agent-cache-enable", "lets all containers use the agent's token, including containers that agent-inject-containers does not list. Set %s to false to prevent this, or to true to silence this warning", annotation)
+		n.warn("agent-cache-enable", "lets all containers use the agent's token, "+
+			"including containers that agent-inject-containers does not list. "+
+			"Set %s to false to prevent this, or to true to silence this warning", annotation)
 	}
 	return "true"
 }
@@ -62,13 +69,20 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 func telemetry(n *annotationSet) object {
 	settings := object{}
 	for name, text := range n.withPrefix("agent-telemetry") {
-		var value any = text
-		if list := []string{}; strings.HasPrefix(text, "[") && json.Unmarshal([]byte(text), &list) == nil {
-			value = list
-		} else if unquoted, err := strconv.Unquote(text); err == nil {
-			value = unquoted
-		}
-		settings[strings.ReplaceAll(name, "-", "_")] = value
+		settings[strings.ReplaceAll(name, "-", "_")] = parseTelemetryValue(text)
 	}
 	return settings
+}
+
+func parseTelemetryValue(text string) any {
+	if strings.HasPrefix(text, "[") {
+		list := []string{}
+		if err := json.Unmarshal([]byte(text), &list); err == nil {
+			return list
+		}
+	}
+	if unquoted, err := strconv.Unquote(text); err == nil {
+		return unquoted
+	}
+	return text
 }

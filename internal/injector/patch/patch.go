@@ -38,8 +38,11 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 	}
 
 	n := newAnnotationSet(p.Metadata.Annotations, cluster.Defaults)
-	if wanted := n.getBool("agent-inject"); n.errs == nil && (!wanted || n.get(statusAnnotation) == injected) {
-		return nil, nil
+	wanted := n.getBool("agent-inject")
+	if n.errs == nil { // an invalid value is reported below
+		if !wanted || n.get(statusAnnotation) == injected {
+			return nil, nil
+		}
 	}
 	if err := checkSize(p, n); err != nil {
 		return nil, err
@@ -71,14 +74,19 @@ type builder struct {
 
 // patchOperations returns the patch operations and the value for [Change.Kind].
 func (d *builder) patchOperations() (steps []operation, kind string) {
-	n, spec := d.annotations, d.pod.Spec
-	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
+	n := d.annotations
+	spec := d.pod.Spec
+	prePopulate := n.getBool("agent-pre-populate")
+	initOnly := n.getBool("agent-pre-populate-only")
+	native := n.getBool("agent-native-sidecar") && d.cluster.Native
 	if initOnly && !prePopulate {
-		n.fail("agent-pre-populate-only", "this annotation removes the sidecar, and agent-pre-populate=false removes the init container, so no agent would run: remove one of the two annotations")
+		n.fail("agent-pre-populate-only", "this annotation removes the sidecar, "+
+			"and agent-pre-populate=false removes the init container, so no agent would run: "+
+			"remove one of the two annotations")
 	}
 
 	d.addAgentVolumes()
-	initContainer, sidecarBase := d.commands()
+	initContainer, sidecar := d.commands()
 	shared := d.secretMounts()
 
 	// A native sidecar can replace the init container. One agent then obtains the leases at startup and goes on renewing them.
@@ -98,7 +106,6 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 			kind = "sidecar_only"
 		}
 
-		sidecar := sidecarBase
 		if native {
 			sidecar["restartPolicy"] = "Always"
 		}
@@ -106,7 +113,9 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 			sidecar["startupProbe"] = d.probe()
 		}
 		sidecar["lifecycle"] = lifecycle(n, native)
-		if c := d.container("vault-agent", sidecar, "agent-json-patch"); native {
+
+		c := d.container("vault-agent", sidecar, "agent-json-patch")
+		if native {
 			initContainers = append(initContainers, c)
 		} else {
 			containers = append(containers, c)
@@ -118,15 +127,16 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 	steps = append(steps, d.addInitContainers(initContainers)...)
 	steps = append(steps, appendOps("/spec/containers", len(spec.Containers), containers...)...)
 	steps = append(steps, shareProcesses(n, d.pod)...)
-	return append(steps, operation{"add", "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation, injected}), kind
+	statusPath := "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation
+	return append(steps, operation{"add", statusPath, injected}), kind
 }
 
 // warnOfMissingContainer warns about annotations that have no effect because the init container or the sidecar is not injected.
-func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
-	if !init {
+func warnOfMissingContainer(n *annotationSet, prePopulate, initOnly bool) {
+	if !prePopulate {
 		n.warn("agent-init-json-patch", "has no effect: agent-pre-populate is false, so there is no init container")
 	}
-	if !onlyInit {
+	if !initOnly {
 		return
 	}
 
@@ -134,7 +144,7 @@ func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	if n.get("agent-json-patch") != "" {
 		n.warn("agent-json-patch", warning)
 	}
-	n.get("agent-revoke-grace")
+	n.get("agent-revoke-grace") // marks it as read
 	for _, name := range []string{"agent-cache-enable", "agent-enable-quit", "agent-revoke-on-shutdown"} {
 		if n.getBool(name) {
 			n.warn(name, warning)
@@ -151,7 +161,8 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	}
 
 	share := n.getBool(annotation)
-	if set := p.Spec.ShareProcessNamespace; share && set != nil && !*set {
+	podForbids := p.Spec.ShareProcessNamespace != nil && !*p.Spec.ShareProcessNamespace
+	if share && podForbids {
 		n.fail(annotation, "the pod sets shareProcessNamespace to false: remove that field or this annotation")
 	}
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}

@@ -14,13 +14,20 @@ import (
 // templates returns the agent's template blocks, one for each secret in the annotations.
 func (d *builder) templates() (blocks []object) {
 	n := d.annotations
-	paths, texts, sources, names := n.withPrefix("agent-inject-secret"), n.withPrefix("agent-inject-template"), n.withPrefix("agent-inject-template-file"), map[string]bool{}
-	n.read["agent-inject-default-template"], n.read["preserve-secret-case"] = true, true // these annotations are valid even if no secret needs them
+	// These annotations are valid even if no secret needs them.
+	n.read["agent-inject-default-template"] = true
+	n.read["preserve-secret-case"] = true
+
+	paths := n.withPrefix("agent-inject-secret")
+	texts := n.withPrefix("agent-inject-template")
+	sources := n.withPrefix("agent-inject-template-file")
 	for name := range texts {
 		if strings.HasPrefix(name, "file-") { // this is agent-inject-template-file-NAME, not a secret named file-NAME
 			delete(texts, name)
 		}
 	}
+
+	names := map[string]bool{}
 	for _, byName := range []map[string]string{paths, texts, sources} {
 		for name := range byName {
 			names[name] = true
@@ -29,7 +36,8 @@ func (d *builder) templates() (blocks []object) {
 
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		block := object{"destination": d.destination(name)}
-		left, right := n.get(n.keyFor("agent-template-left-delim", name)), n.get(n.keyFor("agent-template-right-delim", name))
+		left := n.get(n.keyFor("agent-template-left-delim", name))
+		right := n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
 		case sources[name] != "" && texts[name] != "":
 			n.fail("agent-inject-template-file-"+name,
@@ -42,7 +50,8 @@ func (d *builder) templates() (blocks []object) {
 		case paths[name] == "":
 			n.fail("agent-inject-secret-"+name, "the path of the secret is missing")
 		default:
-			block["contents"], left, right = d.defaultTemplate(paths[name]), "", ""
+			block["contents"] = d.defaultTemplate(paths[name])
+			left, right = "", ""
 		}
 
 		set := func(key, value string) {
@@ -98,7 +107,8 @@ func (d *builder) destination(name string) string {
 	}
 	key := "agent-inject-file-" + name
 	if custom := n.get(key); custom != "" {
-		if file = strings.TrimLeft(custom, "/"); !filepath.IsLocal(file) || strings.HasSuffix(file, "/") {
+		file = strings.TrimLeft(custom, "/")
+		if !filepath.IsLocal(file) || strings.HasSuffix(file, "/") {
 			n.fail(key, "%q is not a file path inside %s", custom, dir)
 		}
 	}

@@ -39,7 +39,8 @@ func checkSize(p *pod, n *annotationSet) error {
 		perContainer += len(dir) + mountBytes
 	}
 	if secrets*perSecret+len(p.allContainers())*perContainer > maxRepeated {
-		return fmt.Errorf("the %s annotations exceed %d MiB when repeated for each secret and container: shorten them, or inject fewer secrets",
+		return fmt.Errorf("the %s annotations exceed %d MiB when repeated for each secret and container: "+
+			"shorten them, or inject fewer secrets",
 			Prefix, maxRepeated>>20)
 	}
 	return nil

@@ -57,7 +57,8 @@ func (d *builder) copyMounts() {
 
 		for _, m := range c.VolumeMounts {
 			if m["subPathExpr"] != nil {
-				d.annotations.fail(annotation, "a volume mount of the container %s cannot be copied: its subPathExpr depends on that container's environment variables", name)
+				d.annotations.fail(annotation, "a volume mount of the container %s cannot be copied: "+
+					"its subPathExpr depends on that container's environment variables", name)
 			}
 			if m["mountPath"] != serviceAccountDir {
 				d.mounts = appendMount(d.mounts, m)
@@ -74,7 +75,8 @@ func (d *builder) mountServiceAccountToken() {
 	const annotation = "agent-service-account-token-volume-name"
 	defaultMount := d.pod.findMount("mountPath", serviceAccountDir)
 	if defaultMount != nil {
-		d.tokenPath, d.mounts = serviceAccountDir+"/token", append(d.mounts, defaultMount)
+		d.tokenPath = serviceAccountDir + "/token"
+		d.mounts = append(d.mounts, defaultMount)
 	}
 
 	if name := d.annotations.get(annotation); name != "" {
