@@ -12,6 +12,7 @@ func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State
 	if err := initialize(ctx, tx, j.key); err != nil { // an in-place import runs before any active node has initialized the state
 		return err
 	}
+
 	var s State
 	if _, err := storage.GetJSON(ctx, tx, j.key, &s); err != nil {
 		return err
@@ -29,6 +30,7 @@ func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) 
 		return invalidf("%v", err)
 	}
 	device.Options = LowercaseKeywords(device.Options)
+
 	return j.change(ctx, tx, func(s *State) error {
 		if other, taken := overlap(s.Devices, device.Path); taken {
 			return invalidf("another audit device is enabled at %s", other)
@@ -36,6 +38,7 @@ func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) 
 		if err := j.log.try(device); err != nil {
 			return &Invalid{err.Error()}
 		}
+
 		s.Devices = append(s.Devices, device)
 		return nil
 	})
@@ -55,6 +58,7 @@ func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, 
 	if err := checkHeader(name, &h); err != nil {
 		return false, err
 	}
+
 	err = j.change(ctx, tx, func(s *State) error {
 		if s.Headers == nil {
 			s.Headers = map[string]Header{}

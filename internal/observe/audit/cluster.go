@@ -111,6 +111,7 @@ func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan
 	if len(k.state.Key) == 0 || !hmac.Equal(r.Proof, k.state.searchProof(j.log.options.Node)) {
 		return Scan{Failure: Unreachable}, nil
 	}
+
 	s, err := k.devices.scan(ctx, r.Query)
 	j.logScanError(err)
 
@@ -137,6 +138,7 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if err != nil {
 		return nil, err
 	}
+
 	if q.Limit = cmp.Or(q.Limit, 100); q.Limit < 1 || q.Limit > maxFound {
 		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
@@ -147,6 +149,7 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if q.Scope == nil {
 		return j.searchNodes(ctx, k.devices, k.state.searchProof, q)
 	}
+
 	aead, err := k.state.cursorCipher()
 	if err != nil {
 		return nil, err
@@ -158,10 +161,12 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 		}
 		q.Cursor = string(raw)
 	}
+
 	p, err := j.searchNodes(ctx, k.devices, k.state.searchProof, q)
 	if err != nil {
 		return nil, err
 	}
+
 	p.Device, p.Scanned = "", 0 // they describe the shared file. So does Skipped, but those lines may be this tenant's
 	if p.Next != "" {
 		p.Next = base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, []byte(p.Next), []byte(q.Scope.Path)))
@@ -175,6 +180,7 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	if err != nil {
 		return nil, err
 	}
+
 	self, ids := j.log.options.Node, slices.Sorted(maps.Keys(from))
 	scans := make([]Scan, len(ids))
 	var localErr error
@@ -195,6 +201,7 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 				scans[i] = Scan{Failure: cmp.Or(scans[i].Failure, Unsupported)}
 			}
 		}
+
 		switch at, nanos, deferred := parseDeferred(from[id]); {
 		case part.Cursor == finished:
 		case explanations[Reason(part.Cursor)] != "":
@@ -206,6 +213,7 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 		}
 	}
 	done.Wait()
+
 	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Starts: []LogStart{}, Searched: []string{}}
 	p.summarize(ids, scans, q.Scope != nil)
 
@@ -233,6 +241,7 @@ func (j *Journal) startCursor(q Query) (c cursor, err error) {
 	if j.Peers != nil {
 		members = append(members, j.Peers.PeerIDs()...)
 	}
+
 	c, initial := cursor{}, ""
 	if q.Cursor != "" {
 		if c, err = parseCursor(q.Cursor, j.log.options.Node); err != nil {
@@ -243,6 +252,7 @@ func (j *Journal) startCursor(q Query) (c cursor, err error) {
 	for _, id := range members {
 		c[id] = cmp.Or(c[id], initial)
 	}
+
 	if q.Node == "" {
 		return c, nil
 	}
@@ -268,6 +278,7 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 			scans[i] = Scan{}
 		}
 	}
+
 	var taken []hit
 	for len(taken) < limit {
 		var newest *Scan
@@ -277,6 +288,7 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 				newest, latest = &scans[i], at.Time
 			}
 		}
+
 		if newest != nil && newest.deferred != nil {
 			newest.deferred()
 			continue
@@ -286,6 +298,7 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 		}
 		taken, newest.Matches = append(taken, newest.Matches[0]), newest.Matches[1:]
 	}
+
 	// Concurrent requests reach a file slightly out of order.
 	slices.SortStableFunc(taken, func(a, b hit) int { return cmp.Compare(b.Time, a.Time) })
 	records := make([]json.RawMessage, len(taken))
@@ -305,6 +318,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 			p.Missing = append(p.Missing, MissingNode{id, s.Failure, fmt.Sprintf("Node %s was not searched: %s.", id, explanations[s.Failure])})
 			continue
 		}
+
 		next[id] = finished
 		at, ok := s.resumePoint()
 		if ok {
@@ -315,6 +329,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 		if s.deferred != nil || len(s.Matches) > 0 && at.Offset == s.Start { // the next page would repeat this scan
 			next[id] += fmt.Sprintf("@%x", at.Time)
 		}
+
 		if p.Device == "" || id == p.Node {
 			p.Device = cmp.Or(s.Device, p.Device)
 		}
@@ -322,6 +337,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 		p.Scanned += s.Start - at.Offset
 		p.Skipped += at.Skipped
 	}
+
 	if more {
 		p.Next = next.String()
 	}

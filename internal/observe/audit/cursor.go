@@ -31,11 +31,13 @@ func parseCursor(text, self string) (cursor, error) {
 	if _, err := parsePosition(text); err == nil {
 		return cursor{self: text}, nil
 	}
+
 	var c cursor
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || json.Unmarshal(raw, &c) != nil || len(c) == 0 || len(c) > maxCursorNodes {
 		return nil, errCursor
 	}
+
 	for _, state := range c {
 		if _, _, ok := parseDeferred(state); ok {
 			continue

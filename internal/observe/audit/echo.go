@@ -36,6 +36,7 @@ func (r *recorder) redactMessages(q *Request, messages ...string) []string {
 	if r.settings.raw || len(messages) == 0 {
 		return messages
 	}
+
 	joined := strings.Join(messages, "")
 	if len(joined) <= maxMessage {
 		f := echoFilter{index: suffixarray.New([]byte(joined)), matches: make([]match, len(joined))}
@@ -46,10 +47,12 @@ func (r *recorder) redactMessages(q *Request, messages ...string) []string {
 				f.find(value)
 			}
 		})
+
 		if out, ok := f.replace(r.hash, messages); ok {
 			return out
 		}
 	}
+
 	return []string{string(r.hash.append(nil, strings.Join(messages, "\n")))}
 }
 
@@ -99,6 +102,7 @@ func quotedForms(value string) []string {
 	}
 	slices.Sort(forms)
 	forms = slices.Compact(forms)
+
 	for _, form := range forms {
 		if quoted := strconv.Quote(form); len(quoted) > len(form)+2 {
 			forms = append(forms, quoted[1:len(quoted)-1])
@@ -123,10 +127,12 @@ func (f *echoFilter) replace(h *hasher, messages []string) ([]string, bool) {
 			} else if offset >= hiddenUntil {
 				b = append(b, c)
 			}
+
 			if offset++; size+len(b) > maxMessage {
 				return nil, false
 			}
 		}
+
 		out[i], size = string(b), size+len(b)
 	}
 	return out, true

@@ -27,6 +27,7 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 	if d == nil {
 		return nil
 	}
+
 	all := make([]Health, 0, len(d.list))
 	var tests sync.WaitGroup
 	for _, r := range d.list {
@@ -35,6 +36,7 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 			all = append(all, h)
 			continue
 		}
+
 		switch s := r.device.sink.(type) {
 		case *file:
 			h.File = s.path
@@ -42,6 +44,7 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 			h.UDP = strings.HasPrefix(s.network, "udp")
 		}
 		all = append(all, h)
+
 		if result := &all[len(all)-1].Err; !r.device.wroteSince(since) {
 			tests.Go(func() { *result = r.writeTest(ctx) })
 		}
@@ -84,6 +87,7 @@ func isNullDevice(info os.FileInfo) bool {
 func (d *device) wroteSince(t time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	return d.succeeded.After(t) && (d.began.IsZero() || time.Since(d.began) < d.settings.timeout)
 }
 
@@ -92,6 +96,7 @@ func (r *recorder) writeTest(ctx context.Context) (err error) {
 	now := time.Now()
 	x := &Exchange{Request: Request{ID: uuid.NewString(), Operation: "update", Path: "sys/audit/test", NamespaceID: "root"}}
 	defer x.release()
+
 	h := handed{line: new(r.record(nil, x, nil, "", now))}
 	if h.batch, h.room, err = r.device.submit(*h.line, 0); err != nil {
 		return err

@@ -35,6 +35,7 @@ func (l *listings) append(dst, data []byte, w *walker) []byte {
 	if text := l.find(data, w); text != nil {
 		return append(slices.Grow(dst, len(text)+1<<10), text...) // with room for the rest of the record
 	}
+
 	begin := len(dst)
 	dst = w.append(dst, data)
 	if text := dst[begin:]; max(len(text), len(data)) <= longestRecorded {
@@ -47,6 +48,7 @@ func (l *listings) find(data []byte, w *walker) []byte {
 	l.mu.Lock()
 	kept := l.kept
 	l.mu.Unlock()
+
 	for _, k := range kept {
 		if bytes.Equal(k.data, data) && slices.Equal(k.plain, w.plain) && k.numbers == w.keepNumbers { // O(1) for the same slice
 			return k.text

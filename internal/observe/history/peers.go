@@ -35,6 +35,7 @@ func (p *Peers) get(id string) peer {
 func (p *Peers) update(id string, change func(*peer)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.byID == nil {
 		p.byID = map[string]peer{}
 	}
@@ -104,6 +105,7 @@ func (r *Recorder) Poll(ctx context.Context, collect func()) {
 			return true
 		}
 	}
+
 	for wait(clocktick.Next(r.interval)) && wait(clocktick.Next(r.gaugeTimeout())) {
 		collect()
 	}

@@ -90,6 +90,7 @@ func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 			return
 		case <-clocktick.Next(r.interval):
 		}
+
 		// A timer can fire slightly early by the wall clock, and so fire twice for one interval.
 		if end := time.Now().Add(r.interval / 10).Truncate(r.interval).Unix(); end != last {
 			last = end
@@ -102,7 +103,14 @@ func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 func (r *Recorder) gaugeTimeout() time.Duration { return max(r.interval/10, 500*time.Millisecond) }
 
 func (r *Recorder) sample(ctx context.Context, end int64, read func(context.Context) Gauges) Sample {
-	s := Sample{Time: end, Denied: r.denied.Swap(0), ClientErrors: r.clientErrors.Swap(0), ServerErrors: r.serverErrors.Swap(0), Latency: r.latency.Drain()}
+	s := Sample{
+		Time:         end,
+		Denied:       r.denied.Swap(0),
+		ClientErrors: r.clientErrors.Swap(0),
+		ServerErrors: r.serverErrors.Swap(0),
+		Latency:      r.latency.Drain(),
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, r.gaugeTimeout())
 	defer cancel()
 	s.Gauges = read(ctx)
@@ -113,6 +121,7 @@ func (r *Recorder) sample(ctx context.Context, end int64, read func(context.Cont
 func (r *Recorder) add(s Sample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.samples = slices.DeleteFunc(r.samples, func(old Sample) bool { return old.Time >= s.Time })
 	if len(r.samples) == capacity {
 		r.samples = slices.Delete(r.samples, 0, 1)

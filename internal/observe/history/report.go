@@ -58,6 +58,7 @@ func (r *Recorder) Merge(nodes []Node) Report {
 	for _, n := range nodes {
 		m.nodes[n.ID] = NodeReport{ID: n.ID, State: n.State, Requests: make([]*uint64, points), Lag: make([]*uint64, points)}
 	}
+
 	for _, n := range nodes {
 		skew := n.Received.Sub(time.UnixMilli(n.Series.Now)).Round(r.interval)
 		for _, s := range n.Series.Samples {
@@ -78,9 +79,16 @@ type merger struct {
 
 func newMerger(start, interval int64) *merger {
 	return &merger{nodes: map[string]NodeReport{}, Report: Report{
-		Start: start, Interval: interval,
-		Requests: make([]*uint64, points), Denied: make([]*uint64, points), ClientErrors: make([]*uint64, points), ServerErrors: make([]*uint64, points),
-		P50: make([]*float64, points), P99: make([]*float64, points), Leases: make([]*int, points), Tokens: make([]*int, points),
+		Start:        start,
+		Interval:     interval,
+		Requests:     make([]*uint64, points),
+		Denied:       make([]*uint64, points),
+		ClientErrors: make([]*uint64, points),
+		ServerErrors: make([]*uint64, points),
+		P50:          make([]*float64, points),
+		P99:          make([]*float64, points),
+		Leases:       make([]*int, points),
+		Tokens:       make([]*int, points),
 	}}
 }
 
@@ -90,11 +98,13 @@ func (m *merger) addRequests(i int, nodeID string, s Sample) {
 	if s.Sealed && requests == 0 {
 		return
 	}
+
 	addTo(m.nodes[nodeID].Requests, i, requests)
 	addTo(m.Requests, i, requests)
 	addTo(m.Denied, i, s.Denied)
 	addTo(m.ClientErrors, i, s.ClientErrors)
 	addTo(m.ServerErrors, i, s.ServerErrors)
+
 	if m.latency[i] == nil {
 		m.latency[i] = metrics.Histogram{}
 	}
@@ -122,6 +132,7 @@ func (m *merger) finish() Report {
 			m.P50[i], m.P99[i] = new(roundToMicroseconds(p50)), new(roundToMicroseconds(p99))
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(m.nodes)) {
 		m.Nodes = append(m.Nodes, m.nodes[id])
 	}

@@ -17,6 +17,7 @@ func LogPanic(logger hclog.Logger, value any, args ...any) {
 	if err, ok := value.(runtime.Error); ok {
 		cause = err.Error()
 	}
+
 	var stack strings.Builder
 	calls := make([]uintptr, 40)
 	frames := runtime.CallersFrames(calls[:runtime.Callers(3, calls)])
@@ -26,6 +27,7 @@ func LogPanic(logger hclog.Logger, value any, args ...any) {
 			break
 		}
 	}
+
 	logger.Error("a request handler panicked; please report this bug", append(args, "panic", cause, "stack", stack.String())...)
 }
 
@@ -36,12 +38,14 @@ func Recover(logger hclog.Logger, w http.ResponseWriter) {
 	if value == nil {
 		return
 	}
+
 	if value != http.ErrAbortHandler {
 		LogPanic(logger, value)
 	}
 	if value == http.ErrAbortHandler || w.Header().Get("Content-Type") != "" {
 		panic(http.ErrAbortHandler)
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusInternalServerError)
 	_, _ = io.WriteString(w, `{"errors":["internal error: the log has the details"]}`+"\n") // the client may be gone

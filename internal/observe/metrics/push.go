@@ -45,6 +45,7 @@ func (p *pusher) run(ctx context.Context, warn func(error)) {
 	defer p.disconnect()
 	ticker := time.NewTicker(flushInterval)
 	defer ticker.Stop()
+
 	var gaugesSent, warned time.Time
 	for last := false; !last; {
 		select {
@@ -52,10 +53,12 @@ func (p *pusher) run(ctx context.Context, warn func(error)) {
 			last = true
 		case <-ticker.C:
 		}
+
 		lines := p.encoder.changes()
 		if !last && time.Since(gaugesSent) >= gaugeInterval-flushInterval/2 {
 			lines, gaugesSent = append(lines, p.encoder.gauges()...), time.Now()
 		}
+
 		if err := p.send(lines); err != nil {
 			p.disconnect()
 			if time.Since(warned) >= warnInterval {
@@ -77,6 +80,7 @@ func (p *pusher) send(lines []string) error {
 	if len(lines) == 0 {
 		return nil
 	}
+
 	if p.sink.Network != "tcp" && time.Since(p.dialed) >= redialInterval {
 		p.disconnect()
 	}
@@ -90,6 +94,7 @@ func (p *pusher) send(lines []string) error {
 	if err := p.conn.SetWriteDeadline(time.Now().Add(sendTimeout)); err != nil {
 		return err
 	}
+
 	var packet []byte
 	for i, line := range lines {
 		packet = append(append(packet, line...), '\n')

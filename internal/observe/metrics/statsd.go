@@ -44,6 +44,7 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 	}
 	before := e.timed[s.summary]
 	now, _, _ := s.summary.totals()
+
 	var fresh [ranges]uint64
 	var total uint64
 	for i := range now {
@@ -51,10 +52,12 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 		total += fresh[i]
 	}
 	*before = now
+
 	step, rate := max(1, (total+maxSamples-1)/maxSamples), ""
 	if step > 1 {
 		rate = "|@" + formatValue(math.Floor(1e9/float64(step))/1e9) // rounded down: some receivers truncate 1/rate
 	}
+
 	next, seen := step/2, uint64(0)
 	for i, n := range fresh {
 		for seen += n; next < seen; next += step {
@@ -73,6 +76,7 @@ func (e *statsdEncoder) gauges() (lines []string) {
 	} else if o.Host == "" {
 		o.Host, o.HostInName = o.StatsdHost, true
 	}
+
 	for _, g := range e.registry.allGauges(&o) {
 		if math.IsNaN(g.value) || math.IsInf(g.value, 0) {
 			continue
@@ -93,6 +97,7 @@ func (e *statsdEncoder) line(name string, labels []Label, value string) string {
 		}
 		return escape(name, ":") + ":" + value
 	}
+
 	tags := slices.Clone(e.registry.options.Tags)
 	for _, l := range labels {
 		tags = append(tags, strings.TrimSuffix(l.Name+":"+l.Value, ":"))
@@ -100,6 +105,7 @@ func (e *statsdEncoder) line(name string, labels []Label, value string) string {
 	for i := range tags {
 		tags[i] = escape(tags[i], "")
 	}
+
 	if len(tags) > 0 {
 		value += "|#" + strings.Join(tags, ",")
 	}
