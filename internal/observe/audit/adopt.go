@@ -26,7 +26,8 @@ func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State
 // AdoptDevice enables a device that another server used on this machine. device.ID must be set. Unlike Enable, it accepts every type,
 // because no API client chose it. Files must still be in Options.Folders. It returns an *Invalid if this node cannot use the device.
 func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) (err error) {
-	if device.Path, err = CleanPath(device.Path); err != nil {
+	device.Path, err = CleanPath(device.Path)
+	if err != nil {
 		return invalidf("%v", err)
 	}
 	device.Options = LowercaseKeywords(device.Options)
@@ -64,7 +65,8 @@ func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, 
 			s.Headers = map[string]Header{}
 		}
 		h.HMAC = h.HMAC || s.Headers[name].HMAC
-		if s.Headers[name] = h; len(s.Headers) > maxHeaders {
+		s.Headers[name] = h
+		if len(s.Headers) > maxHeaders {
 			return invalidf("at most %d headers can be recorded", maxHeaders)
 		}
 		return nil

@@ -62,8 +62,11 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 	}
 
 	line, err := json.Marshal(record)
-	if err != nil || !isOthers {
+	if err != nil {
 		return line, err
+	}
+	if !isOthers {
+		return line, nil
 	}
 	return anyHash.ReplaceAllLiteral(line, []byte(redacted)), nil // a tenant's own requests show it the hashes of its guesses
 }

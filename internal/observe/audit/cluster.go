@@ -139,10 +139,13 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 		return nil, err
 	}
 
-	if q.Limit = cmp.Or(q.Limit, 100); q.Limit < 1 || q.Limit > maxFound {
+	q.Limit = cmp.Or(q.Limit, 100)
+	if q.Limit < 1 || q.Limit > maxFound {
 		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
-	if filters := []byte(" " + q.PathPrefix + " " + q.Name); len(redactTokens(filters)) < len(filters) {
+	filters := []byte(" " + q.PathPrefix + " " + q.Name)
+	containsToken := len(redactTokens(filters)) < len(filters)
+	if containsToken {
 		return nil, invalidf("a filter contains text in the form of a token, which the log hashes: search for a shorter part")
 	}
 
@@ -155,8 +158,12 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 		return nil, err
 	}
 	if q.Cursor != "" {
-		raw, decodeErr := base64.RawURLEncoding.DecodeString(q.Cursor)
-		if raw, err = aead.Open(nil, nil, raw, []byte(q.Scope.Path)); decodeErr != nil || err != nil {
+		encrypted, err := base64.RawURLEncoding.DecodeString(q.Cursor)
+		if err != nil {
+			return nil, errCursor
+		}
+		raw, err := aead.Open(nil, nil, encrypted, []byte(q.Scope.Path))
+		if err != nil {
 			return nil, errCursor
 		}
 		q.Cursor = string(raw)
@@ -181,7 +188,8 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 		return nil, err
 	}
 
-	self, ids := j.log.options.Node, slices.Sorted(maps.Keys(from))
+	self := j.log.options.Node
+	ids := slices.Sorted(maps.Keys(from))
 	scans := make([]Scan, len(ids))
 	var localErr error
 	var done sync.WaitGroup
@@ -242,9 +250,11 @@ func (j *Journal) startCursor(q Query) (c cursor, err error) {
 		members = append(members, j.Peers.PeerIDs()...)
 	}
 
-	c, initial := cursor{}, ""
+	c = cursor{}
+	initial := ""
 	if q.Cursor != "" {
-		if c, err = parseCursor(q.Cursor, j.log.options.Node); err != nil {
+		c, err = parseCursor(q.Cursor, j.log.options.Node)
+		if err != nil {
 			return nil, err
 		}
 		initial = string(notIncluded)
@@ -284,7 +294,11 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 		var newest *Scan
 		var latest int64
 		for i := range scans {
-			if at, ok := scans[i].resumePoint(); ok && (newest == nil || at.Time > latest) {
+			at, ok := scans[i].resumePoint()
+			if !ok {
+				continue
+			}
+			if newest == nil || at.Time > latest {
 				newest, latest = &scans[i], at.Time
 			}
 		}
@@ -296,7 +310,8 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 		if newest == nil || len(newest.Matches) == 0 { // the next record may be in the part that this node has not read yet
 			break
 		}
-		taken, newest.Matches = append(taken, newest.Matches[0]), newest.Matches[1:]
+		taken = append(taken, newest.Matches[0])
+		newest.Matches = newest.Matches[1:]
 	}
 
 	// Concurrent requests reach a file slightly out of order.
@@ -310,23 +325,29 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 
 // summarize sets p's nodes, counts and cursor from what mergeScans left in scans.
 func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
-	next, more := cursor{}, false
+	next := cursor{}
+	more := false
 	for i, id := range ids {
 		s := &scans[i]
 		if s.Failure != "" {
 			next[id] = string(s.Failure)
-			p.Missing = append(p.Missing, MissingNode{id, s.Failure, fmt.Sprintf("Node %s was not searched: %s.", id, explanations[s.Failure])})
+			message := fmt.Sprintf("Node %s was not searched: %s.", id, explanations[s.Failure])
+			p.Missing = append(p.Missing, MissingNode{id, s.Failure, message})
 			continue
 		}
 
 		next[id] = finished
 		at, ok := s.resumePoint()
 		if ok {
-			next[id], more = position{s.File, at.Offset}.String(), true
+			next[id] = position{s.File, at.Offset}.String()
+			more = true
 		} else if s.Short {
-			p.Starts = append(p.Starts, LogStart{id, fmt.Sprintf("The log of node %s %s. Rotated files are not searched.", id, s.describeStart(scoped))})
+			message := fmt.Sprintf("The log of node %s %s. Rotated files are not searched.", id, s.describeStart(scoped))
+			p.Starts = append(p.Starts, LogStart{id, message})
 		}
-		if s.deferred != nil || len(s.Matches) > 0 && at.Offset == s.Start { // the next page would repeat this scan
+
+		madeNoProgress := len(s.Matches) > 0 && at.Offset == s.Start
+		if s.deferred != nil || madeNoProgress { // the next page would repeat this scan
 			next[id] += fmt.Sprintf("@%x", at.Time)
 		}
 

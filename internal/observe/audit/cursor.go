@@ -32,9 +32,15 @@ func parseCursor(text, self string) (cursor, error) {
 		return cursor{self: text}, nil
 	}
 
-	var c cursor
 	raw, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || json.Unmarshal(raw, &c) != nil || len(c) == 0 || len(c) > maxCursorNodes {
+	if err != nil {
+		return nil, errCursor
+	}
+	var c cursor
+	if err := json.Unmarshal(raw, &c); err != nil {
+		return nil, errCursor
+	}
+	if len(c) == 0 || len(c) > maxCursorNodes {
 		return nil, errCursor
 	}
 
@@ -42,7 +48,10 @@ func parseCursor(text, self string) (cursor, error) {
 		if _, _, ok := parseDeferred(state); ok {
 			continue
 		}
-		if _, err := parsePosition(state); err != nil && state != finished && explanations[Reason(state)] == "" {
+		if state == finished || explanations[Reason(state)] != "" {
+			continue
+		}
+		if _, err := parsePosition(state); err != nil {
 			return nil, errCursor
 		}
 	}
@@ -58,11 +67,21 @@ type position struct {
 func (p position) String() string { return fmt.Sprintf("%x-%x", p.file, p.offset) }
 
 func parsePosition(text string) (position, error) {
-	a, b, ok := strings.Cut(text, "-")
-	id, err := strconv.ParseUint(a, 16, 64)
-	offset, oerr := strconv.ParseInt(b, 16, 64)
+	fileText, offsetText, ok := strings.Cut(text, "-")
+	if !ok {
+		return position{}, errCursor
+	}
+	id, err := strconv.ParseUint(fileText, 16, 64)
+	if err != nil {
+		return position{}, errCursor
+	}
+	offset, err := strconv.ParseInt(offsetText, 16, 64)
+	if err != nil || offset < 0 {
+		return position{}, errCursor
+	}
+
 	p := position{id, offset}
-	if !ok || err != nil || oerr != nil || offset < 0 || p.String() != text {
+	if p.String() != text {
 		return position{}, errCursor
 	}
 	return p, nil

@@ -115,7 +115,8 @@ func quotedForms(value string) []string {
 // Matches that overlap each get a hash, so that no part of either remains.
 func (f *echoFilter) replace(h *hasher, messages []string) ([]string, bool) {
 	out := make([]string, len(messages))
-	offset, hiddenUntil, size := 0, 0, 0
+	offset, hiddenUntil := 0, 0 // in the joined messages
+	size := 0                   // of the output
 	for i, message := range messages {
 		var b []byte
 		for _, c := range []byte(message) {
@@ -123,17 +124,20 @@ func (f *echoFilter) replace(h *hasher, messages []string) ([]string, bool) {
 				if m.value.hash == "" {
 					m.value.hash = string(h.append(nil, m.value.text))
 				}
-				b, hiddenUntil = append(b, m.value.hash...), offset+m.length
+				b = append(b, m.value.hash...)
+				hiddenUntil = offset + m.length
 			} else if offset >= hiddenUntil {
 				b = append(b, c)
 			}
 
-			if offset++; size+len(b) > maxMessage {
+			offset++
+			if size+len(b) > maxMessage {
 				return nil, false
 			}
 		}
 
-		out[i], size = string(b), size+len(b)
+		out[i] = string(b)
+		size += len(b)
 	}
 	return out, true
 }

@@ -45,7 +45,8 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 		}
 		all = append(all, h)
 
-		if result := &all[len(all)-1].Err; !r.device.wroteSince(since) {
+		if !r.device.wroteSince(since) {
+			result := &all[len(all)-1].Err
 			tests.Go(func() { *result = r.writeTest(ctx) })
 		}
 	}
@@ -88,7 +89,11 @@ func (d *device) wroteSince(t time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	return d.succeeded.After(t) && (d.began.IsZero() || time.Since(d.began) < d.settings.timeout)
+	if !d.succeeded.After(t) {
+		return false
+	}
+	isStuck := !d.began.IsZero() && time.Since(d.began) >= d.settings.timeout
+	return !isStuck
 }
 
 // writeTest uses the path of Vault's test record.
@@ -98,7 +103,8 @@ func (r *recorder) writeTest(ctx context.Context) (err error) {
 	defer x.release()
 
 	h := handed{line: new(r.record(nil, x, nil, "", now))}
-	if h.batch, h.room, err = r.device.submit(*h.line, 0); err != nil {
+	h.batch, h.room, err = r.device.submit(*h.line, 0)
+	if err != nil {
 		return err
 	}
 	return r.device.wait(ctx, &h, now)

@@ -53,7 +53,8 @@ func (p *Peers) Series(id string) Series {
 // Add stores what a member has just sent about itself.
 func (p *Peers) Add(id string, s Series) {
 	p.update(id, func(c *peer) {
-		c.offset, c.lastIndex = s.Now-time.Now().UnixMilli(), cmp.Or(s.LastIndex, c.lastIndex)
+		c.offset = s.Now - time.Now().UnixMilli()
+		c.lastIndex = cmp.Or(s.LastIndex, c.lastIndex)
 		c.samples = union(s.Samples, c.samples, s.Now)
 	})
 }
@@ -65,13 +66,17 @@ func (p *Peers) Restore(id string, s Series) {
 		if len(c.samples) == 0 {
 			c.offset = s.Now - now
 		}
-		c.samples, c.lastIndex = union(c.samples, s.Samples, now+c.offset), max(c.lastIndex, s.LastIndex)
+		c.samples = union(c.samples, s.Samples, now+c.offset)
+		c.lastIndex = max(c.lastIndex, s.LastIndex)
 	})
 }
 
 // RestoreOnce calls restore, unless it has already succeeded for that member.
 func (p *Peers) RestoreOnce(id string, restore func() bool) {
-	if !p.get(id).restored && restore() {
+	if p.get(id).restored {
+		return
+	}
+	if ok := restore(); ok {
 		p.update(id, func(c *peer) { c.restored = true })
 	}
 }
@@ -97,16 +102,14 @@ func (r *Recorder) Restore(s Series) {
 
 // Poll calls collect once in each interval, when all nodes have stored their samples, until ctx is done.
 func (r *Recorder) Poll(ctx context.Context, collect func()) {
-	wait := func(c <-chan time.Time) bool {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-c:
-			return true
+	for {
+		for _, period := range []time.Duration{r.interval, r.gaugeTimeout()} {
+			select {
+			case <-ctx.Done():
+				return
+			case <-clocktick.Next(period):
+			}
 		}
-	}
-
-	for wait(clocktick.Next(r.interval)) && wait(clocktick.Next(r.gaugeTimeout())) {
 		collect()
 	}
 }

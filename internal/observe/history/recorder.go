@@ -1,4 +1,5 @@
-// Package history records the last hour of a node's requests, leases and replication lag. Each node keeps all members' samples in memory, and
+// Package history records the last hour of a node's requests, leases and replication lag.
+// Each node keeps all members' samples in memory, and
 // Merge combines them into a cluster report. The samples do not depend on the telemetry settings, which only control what is exported.
 package history
 

@@ -21,7 +21,8 @@ func LogPanic(logger hclog.Logger, value any, args ...any) {
 	var stack strings.Builder
 	calls := make([]uintptr, 40)
 	frames := runtime.CallersFrames(calls[:runtime.Callers(3, calls)])
-	for frame, more := frames.Next(); ; frame, more = frames.Next() {
+	for {
+		frame, more := frames.Next()
 		fmt.Fprintf(&stack, "%s (%s:%d)\n", frame.Function, frame.File, frame.Line)
 		if !more {
 			break

@@ -28,7 +28,10 @@ const (
 func (r *Registry) Push(ctx context.Context, warn func(error)) {
 	var sinks sync.WaitGroup
 	for _, sink := range r.options.Sinks {
-		sinks.Go(func() { (&pusher{sink: sink, encoder: newStatsdEncoder(r, sink)}).run(ctx, warn) })
+		sinks.Go(func() {
+			p := &pusher{sink: sink, encoder: newStatsdEncoder(r, sink)}
+			p.run(ctx, warn)
+		})
 	}
 	sinks.Wait()
 }
@@ -56,7 +59,8 @@ func (p *pusher) run(ctx context.Context, warn func(error)) {
 
 		lines := p.encoder.changes()
 		if !last && time.Since(gaugesSent) >= gaugeInterval-flushInterval/2 {
-			lines, gaugesSent = append(lines, p.encoder.gauges()...), time.Now()
+			lines = append(lines, p.encoder.gauges()...)
+			gaugesSent = time.Now()
 		}
 
 		if err := p.send(lines); err != nil {

@@ -53,14 +53,17 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 	}
 	*before = now
 
-	step, rate := max(1, (total+maxSamples-1)/maxSamples), ""
+	step := max(1, (total+maxSamples-1)/maxSamples)
+	rate := ""
 	if step > 1 {
 		rate = "|@" + formatValue(math.Floor(1e9/float64(step))/1e9) // rounded down: some receivers truncate 1/rate
 	}
 
-	next, seen := step/2, uint64(0)
+	next := step / 2 // the rank of the next sample to report
+	var seen uint64
 	for i, n := range fresh {
-		for seen += n; next < seen; next += step {
+		seen += n
+		for ; next < seen; next += step {
 			lines = append(lines, e.line(name, s.labels, formatValue(milliseconds(middle(i)))+"|ms"+rate))
 		}
 	}
