@@ -53,6 +53,7 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 	if err := ctx.Err(); err != nil {
 		return &CallError{NotSent: true, Err: err}
 	}
+
 	start := time.Now()
 	deadline := start.Add(a.timeouts.Call)
 	if own, ok := ctx.Deadline(); ok && own.Before(deadline) {
@@ -60,12 +61,14 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 	}
 	ctx, cancel := context.WithDeadline(a.worker.ctx, deadline)
 	defer cancel()
+
 	var header, trailer metadata.MD
 	err := a.worker.process.Conn.Invoke(metadata.AppendToOutgoingContext(ctx, "multiplex_id", a.id), method, in, out,
 		grpc.MaxCallRecvMsgSize(maxMessage), grpc.Header(&header), grpc.Trailer(&trailer))
 	if err == nil {
 		return nil
 	}
+
 	return a.explain(status.Convert(err), len(header)+len(trailer) > 0, time.Since(start), !time.Now().Before(deadline))
 }
 
@@ -84,6 +87,7 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 	case replied && !slices.Contains([]codes.Code{codes.Unavailable, codes.Canceled}, s.Code()):
 		return &CallError{Responded: true, Err: errors.New(s.Message())}
 	}
+
 	select { // so that the next call does not go to a process that is about to exit
 	case <-a.worker.gone:
 		return &CallError{Err: errors.New("the plugin process exited before it responded")}
@@ -96,6 +100,7 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 func (a *Attachment) drain(cleanup string) {
 	ctx, cancel := context.WithTimeout(a.worker.ctx, a.timeouts.Drain)
 	defer cancel()
+
 	idle := make(chan struct{})
 	go func() {
 		a.calls.Wait()
@@ -105,6 +110,7 @@ func (a *Attachment) drain(cleanup string) {
 	case <-idle:
 	case <-ctx.Done():
 	}
+
 	if cleanup != "" && a.usable() {
 		_ = a.Call(ctx, cleanup, &pluginwire.Empty{}, &pluginwire.Empty{}) // the instance is dropped either way
 	}

@@ -40,6 +40,7 @@ func (a *Attachment) Serve(callbacks map[string]Callback) (uint32, error) {
 	if err != nil {
 		return 0, fmt.Errorf("listen for the plugin's callbacks: %w", err)
 	}
+
 	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(process.config.TLSConfig)),
 		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxConcurrentStreams(maxCallbacks), grpc.WaitForHandlers(true),
 		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
@@ -49,6 +50,7 @@ func (a *Attachment) Serve(callbacks map[string]Callback) (uint32, error) {
 			}
 			return status.Errorf(codes.Unimplemented, "this server does not offer %s to plugins", method)
 		}))
+
 	a.servers = append(a.servers, server)
 	go server.Serve(listener)
 	return id, nil

@@ -26,15 +26,18 @@ func (c *child) Start(context.Context) error {
 		return err
 	}
 	defer toStdout.Close()
+
 	stderr, toStderr, err := os.Pipe()
 	if err != nil {
 		return errors.Join(err, stdout.Close())
 	}
 	defer toStderr.Close()
+
 	c.stdout, c.stderr, c.cmd.Stdout, c.cmd.Stderr = stdout, stderr, toStdout, toStderr
 	if err := c.cmd.Start(); err != nil {
 		return errors.Join(err, stdout.Close(), stderr.Close())
 	}
+
 	go func() {
 		c.err = c.cmd.Wait()
 		_ = c.killGroup() // usually the group is empty

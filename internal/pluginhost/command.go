@@ -44,7 +44,9 @@ func (r FileRule) check(path string, info fs.FileInfo) error {
 		return fmt.Errorf("%w: user %d owns %s, but plugin_file_uid is %d; run \"chown %[4]d\" on it", ErrUntrusted, owner, path, *r.UID)
 	}
 	if mode := info.Mode().Perm(); r.Mode != 0 && mode&^r.Mode != 0 {
-		return fmt.Errorf("%w: %s has the mode %04o, which grants more permissions than plugin_file_permissions allows; run \"chmod %04o\" on it", ErrUntrusted, path, mode, mode&r.Mode)
+		return fmt.Errorf(
+			"%w: %s has the mode %04o, which grants more permissions than plugin_file_permissions allows; run \"chmod %04o\" on it",
+			ErrUntrusted, path, mode, mode&r.Mode)
 	}
 	return nil
 }
@@ -56,6 +58,7 @@ func (c Command) Verify() error {
 		return fmt.Errorf("%w: install the plugin there", err)
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	switch {
 	case err != nil:
@@ -74,9 +77,11 @@ func (c Command) Verify() error {
 	}
 	if sum := h.Sum(nil); subtle.ConstantTimeCompare(sum, c.SHA256) != 1 {
 		if c.Isolated {
-			return fmt.Errorf("%w: the SHA-256 of %s is %x, not the registered checksum; restore the binary, or register the new checksum", ErrUntrusted, c.Path, sum)
+			return fmt.Errorf("%w: the SHA-256 of %s is %x, not the registered checksum; restore the binary, or register the new checksum",
+				ErrUntrusted, c.Path, sum)
 		}
-		return fmt.Errorf("%w: the SHA-256 of %s is %x, not the configured sha256sum; restore the binary, or correct sha256sum", ErrUntrusted, c.Path, sum)
+		return fmt.Errorf("%w: the SHA-256 of %s is %x, not the configured sha256sum; restore the binary, or correct sha256sum",
+			ErrUntrusted, c.Path, sum)
 	}
 	return nil
 }
@@ -88,6 +93,7 @@ func (c Command) Environ() []string {
 	if c.Isolated {
 		inherited = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 	}
+
 	var env []string
 	for _, entry := range append(inherited, c.Env...) {
 		if strings.Contains(entry, "=") {

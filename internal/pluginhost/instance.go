@@ -50,6 +50,7 @@ type attempt struct {
 func (p *Pool) Open(spec Spec) *Instance {
 	i := &Instance{pool: p, spec: spec, stopped: make(chan struct{})}
 	close(i.stopped)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if i.closed = p.closed; !i.closed {
@@ -72,6 +73,7 @@ func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
 	if busy {
 		return &CallError{NotSent: true, Err: fmt.Errorf("%d requests are already waiting for the plugin", maxCalls)}
 	}
+
 	a, err := i.attach(ctx)
 	if err != nil {
 		return &CallError{NotSent: true, Err: err}
@@ -91,6 +93,7 @@ func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 		if pending == nil {
 			return a, err
 		}
+
 		select {
 		case <-pending.done:
 		case <-ctx.Done():
@@ -107,9 +110,11 @@ func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 func (i *Instance) attachmentOrAttempt() (*Attachment, *attempt, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if i.closed {
 		return nil, nil, ErrClosed
 	}
+
 	switch c := i.current; {
 	case c == nil:
 	case !isClosed(c.done):
@@ -120,6 +125,7 @@ func (i *Instance) attachmentOrAttempt() (*Attachment, *attempt, error) {
 		c.attachment.calls.Add(1)
 		return c.attachment, nil, nil
 	}
+
 	previous := i.stop()
 	c := &attempt{done: make(chan struct{})}
 	i.current = c
@@ -138,6 +144,7 @@ func (i *Instance) start() (*Attachment, error) {
 	if ctx.Err() != nil {
 		return nil, ErrClosed
 	}
+
 	command, err := i.spec.Command(ctx)
 	if err != nil {
 		return nil, err
@@ -146,6 +153,7 @@ func (i *Instance) start() (*Attachment, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a := &Attachment{Command: command, id: rand.Text(), worker: w, timeouts: i.pool.timeouts}
 	if err := i.spec.Setup(ctx, a); err != nil {
 		a.drain(i.spec.Cleanup)
@@ -161,6 +169,7 @@ func (i *Instance) stop() <-chan struct{} {
 	if c == nil {
 		return i.stopped
 	}
+
 	stopped := make(chan struct{})
 	i.current, i.stopped = nil, stopped
 	go func() {
@@ -189,6 +198,7 @@ func (i *Instance) Close() <-chan struct{} {
 	i.closed = true
 	stopped := i.stop()
 	i.mu.Unlock()
+
 	i.pool.mu.Lock()
 	defer i.pool.mu.Unlock()
 	delete(i.pool.instances, i)

@@ -26,7 +26,15 @@ type Timeouts struct {
 }
 
 func DefaultTimeouts() Timeouts {
-	return Timeouts{Start: time.Minute, Retry: 5 * time.Second, Call: time.Minute, Ping: 10 * time.Second, Hung: 20 * time.Second, Drain: 10 * time.Second, Close: time.Second}
+	return Timeouts{
+		Start: time.Minute,
+		Retry: 5 * time.Second,
+		Call:  time.Minute,
+		Ping:  10 * time.Second,
+		Hung:  20 * time.Second,
+		Drain: 10 * time.Second,
+		Close: time.Second,
+	}
 }
 
 // ErrClosed is returned when an instance is used after Close.
@@ -71,7 +79,9 @@ func (p *Pool) Close() {
 	instances := p.instances
 	p.instances = map[*Instance]bool{}
 	p.mu.Unlock()
+
 	defer time.AfterFunc(p.timeouts.Close, p.cancel).Stop()
+
 	var stopped []<-chan struct{}
 	for i := range instances {
 		stopped = append(stopped, i.Close())
@@ -79,6 +89,7 @@ func (p *Pool) Close() {
 	for _, done := range stopped {
 		<-done
 	}
+
 	p.cancel()
 	p.mu.Lock()
 	workers := p.workers
@@ -97,6 +108,7 @@ func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 		if first {
 			go p.run(w, c, protocol)
 		}
+
 		<-w.started
 		if w.err == nil && (first || w.shared) {
 			return w, nil
@@ -111,12 +123,14 @@ func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 func (p *Pool) joinWorker(key string) (w *worker, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for w := range p.workers {
 		if w.key == key && !w.retired.Load() && w.ctx.Err() == nil {
 			w.users++
 			return w, false
 		}
 	}
+
 	w = &worker{key: key, users: 1, started: make(chan struct{}), gone: make(chan struct{})}
 	w.ctx, w.kill = context.WithCancel(p.ctx)
 	p.workers[w] = true
@@ -139,17 +153,20 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 		delete(p.workers, w)
 		close(w.gone)
 	}()
+
 	ctx, cancel := context.WithTimeout(w.ctx, p.timeouts.Start)
 	if w.process, w.err = Start(ctx, c, protocol); w.err == nil {
 		defer w.process.Kill()
 		w.shared, w.err = multiplexes(ctx, w.process)
 	}
 	cancel()
+
 	w.retired.Store(!w.shared)
 	close(w.started)
 	if w.err != nil {
 		return
 	}
+
 	go p.ping(w, c)
 	select {
 	case <-w.ctx.Done():
@@ -157,7 +174,8 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 		killed := w.ctx.Err() != nil
 		w.kill()
 		if w.process.Kill(); !killed { // Kill waits for its last output
-			c.Log.Warn("the plugin exited; it will be restarted when it is needed", "status", w.process.child.cmd.ProcessState.String(), "output", w.process.Stderr())
+			c.Log.Warn("the plugin exited; it will be restarted when it is needed",
+				"status", w.process.child.cmd.ProcessState.String(), "output", w.process.Stderr())
 		}
 	}
 }
@@ -180,6 +198,7 @@ func (p *Pool) ping(w *worker, c Command) {
 			return
 		case <-clocktick.Next(p.timeouts.Ping):
 		}
+
 		ctx, cancel := context.WithTimeout(w.ctx, p.timeouts.Hung)
 		err := w.process.Conn.Invoke(ctx, "/grpc.health.v1.Health/Check", &pluginwire.Text{Value: "plugin"}, &pluginwire.Empty{})
 		cancel()

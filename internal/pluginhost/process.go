@@ -54,11 +54,13 @@ func Start(ctx context.Context, c Command, protocol Protocol) (*Process, error) 
 			return nil, fmt.Errorf("hide the server's memory from the plugin: %w", err)
 		}
 	}
+
 	running, kill := context.WithCancel(context.Background())
 	p := &Process{kill: kill, closed: make(chan struct{}), stderr: stderr{log: c.Log}}
 	p.child = child{cmd: exec.CommandContext(running, c.Path, c.Args...), exited: make(chan struct{})}
 	p.child.cmd.SysProcAttr, p.child.cmd.Cancel = processAttributes(), p.child.killGroup
 	p.configure(c, protocol)
+
 	connected := make(chan error, 1)
 	go p.run(running, protocol, connected)
 	var err error
@@ -88,6 +90,7 @@ func (p *Process) configure(c Command, protocol Protocol) {
 	for _, v := range protocol.Versions {
 		versions[v] = plugin.PluginSet{"broker": brokerPlugin{}}
 	}
+
 	p.config = &plugin.ClientConfig{
 		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: protocol.CookieKey, MagicCookieValue: protocol.CookieValue},
 		VersionedPlugins: versions,
@@ -121,20 +124,24 @@ const (
 // run owns the process until it is killed.
 func (p *Process) run(running context.Context, protocol Protocol, connected chan<- error) {
 	defer close(p.closed)
+
 	// Linux sends the parent-death signal when the starting thread exits, so this goroutine keeps that thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+
 	client := plugin.NewClient(p.config)
 	err := p.connect(client)
 	if p.dir == "" {
 		err = fmt.Errorf("%w: %w; set plugin_tmpdir to a writable directory", errNoSocketDir, err)
 	}
+
 	// With callbacks, a killed server leaves plugin-dirN in plugin_tmpdir. It is safe to delete.
 	if !protocol.Callbacks {
 		// The connection survives removing the socket file. Nobody else can then connect, and a killed server leaves no file behind.
 		os.RemoveAll(p.dir)
 	}
 	connected <- err
+
 	<-running.Done()
 	os.RemoveAll(p.dir)
 	client.Kill()
@@ -149,6 +156,7 @@ func (p *Process) connect(client *plugin.Client) error {
 	if err != nil {
 		return err
 	}
+
 	p.Conn, p.broker = rpc.(*plugin.GRPCClient).Conn, broker.(*plugin.GRPCBroker)
 	return rpc.Ping()
 }
@@ -162,12 +170,14 @@ func (p *Process) explain(path string, err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s exists but cannot run, because its dynamic loader or interpreter is missing: use a system or image with glibc", path)
 	}
+
 	reason := p.Stderr()
 	// The length is checked only after a failure, because shorter random numbers may still fit.
 	if len(p.dir) > maxSocketDir && (reason == "" || strings.Contains(reason, "bind: invalid argument")) {
 		return fmt.Errorf("%s did not start: %w in %s; set plugin_tmpdir to a directory whose path has at most %d bytes",
 			path, errSocketPathTooLong, filepath.Dir(p.dir), maxTempDir)
 	}
+
 	if reason == "" {
 		reason, _, _ = strings.Cut(err.Error(), "\n")
 	}

@@ -36,9 +36,11 @@ func (w *stderr) recordLine(line string) {
 	if w.log != nil {
 		w.log.Debug("plugin output", "line", line)
 	}
+
 	isCrash := func(line string) bool {
 		return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.reason == "" || isCrash(line) && !isCrash(w.reason) {
@@ -52,17 +54,20 @@ func (w *stderr) logEntry(line []byte) {
 	if w.log == nil || json.Unmarshal(line, &entry) != nil {
 		return
 	}
+
 	name, _ := entry["@level"].(string)
 	level := hclog.LevelFromString(name)
 	if level == hclog.NoLevel || level == hclog.Off {
 		level = hclog.Debug
 	}
+
 	var args []any
 	for _, key := range slices.Sorted(maps.Keys(entry)) {
 		if !strings.HasPrefix(key, "@") {
 			args = append(args, key, entry[key])
 		}
 	}
+
 	message, _ := entry["@message"].(string)
 	w.log.Log(level, strings.Join(strings.Fields(message), " "), args...) // on one line, so that it cannot forge another entry
 }

@@ -25,6 +25,7 @@ func (l Limit) Funcs(functions template.FuncMap) template.FuncMap {
 		"html": template.HTMLEscaper, "js": template.JSEscaper, "urlquery": template.URLQueryEscaper,
 	}
 	maps.Copy(all, functions)
+
 	for name, function := range all {
 		all[name] = Wrap(function, l.CheckArguments, func(_ []reflect.Value, result any) (any, error) {
 			return result, l.CheckResult(result)
@@ -59,10 +60,12 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 	if signature.IsVariadic() {
 		call = value.CallSlice
 	}
+
 	in := make([]reflect.Type, signature.NumIn())
 	for i := range in {
 		in[i] = signature.In(i)
 	}
+
 	fail := func(err error) []reflect.Value {
 		return []reflect.Value{reflect.Zero(signature.Out(0)), reflect.ValueOf(err)}
 	}
@@ -71,10 +74,12 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 		if err := before(arguments); err != nil {
 			return fail(err)
 		}
+
 		results := call(arguments)
 		if len(results) == 1 {
 			results = append(results, reflect.Zero(errorType))
 		}
+
 		if after != nil && results[1].IsNil() {
 			result, err := after(arguments, results[0].Interface())
 			if err != nil {
@@ -92,6 +97,7 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 // %[1]s repeats an argument, so the size of the arguments does not bound the result.
 func (l Limit) Printf(format string, arguments ...any) (string, error) {
 	const maxWidth = 1 << 24 // fmt ignores larger ones
+
 	largest, star := Size{Nodes: 1}, 0
 	for _, argument := range arguments {
 		size := SizeOf(argument)
@@ -102,6 +108,7 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 			star = max(star, int(v.Uint()))
 		}
 	}
+
 	length, indexed := 0, false
 	for _, directive := range strings.Split(format, "%")[1:] {
 		flags := directive[:len(directive)-len(strings.TrimLeft(directive, "+-# .*[]0123456789"))]
@@ -111,6 +118,7 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 			width += min(n, maxWidth)
 		}
 		length += min(width, maxWidth) * largest.Nodes
+
 		if indexed = indexed || strings.Contains(flags, "["); indexed {
 			length += largest.Memory()
 		}
@@ -118,5 +126,6 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 			return "", l.exceeded()
 		}
 	}
+
 	return fmt.Sprintf(format, arguments...), nil
 }

@@ -31,15 +31,18 @@ func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
 	if len(pattern) > maxPatternBytes || strings.Count(pattern, `\p`)+strings.Count(pattern, `\P`) > maxUnicodeClasses {
 		return nil, errors.New(`the regular expression is too large: shorten it, or use fewer classes such as \pL`)
 	}
+
 	tree, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
 		return nil, err
 	}
+
 	n := instructions(tree)
 	size := compiledSize(tree, n)
 	if n > maxInstructions || n*tree.MaxCap() > maxGroupSlots || size > maxRegexpMemory {
 		return nil, errors.New("the regular expression is too large: use fewer groups and classes, or smaller counts in {n,m}")
 	}
+
 	if b.used += size; b.used > maxRegexpMemory {
 		return nil, errors.New("the regular expressions are too large in total: use fewer of them, fewer Unicode classes, or smaller counts in {n,m}")
 	}
@@ -49,6 +52,7 @@ func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
 // compiledSize estimates the bytes of a compiled pattern of n instructions.
 func compiledSize(tree *syntax.Regexp, n int) int {
 	const baseBytes, instructionBytes, runeBytes, maxOnePass = 512, 128, 12, 1000
+
 	runes, copies := 0, 1
 	var visit func(*syntax.Regexp)
 	visit = func(node *syntax.Regexp) {
@@ -66,6 +70,7 @@ func compiledSize(tree *syntax.Regexp, n int) int {
 		}
 	}
 	visit(tree)
+
 	return baseBytes + n*instructionBytes + copies*runes*runeBytes
 }
 
@@ -92,11 +97,13 @@ func CheckSearch(re *regexp.Regexp, s string, all bool, checkTime func() error) 
 	if err != nil {
 		return err
 	}
+
 	steps := float64(instructions(tree)) * float64(len(s))
 	// Each match starts with the prefix, and its search may read the rest of s. The search for a literal stops at its match.
 	if prefix, isLiteral := re.LiteralPrefix(); all && !isLiteral {
 		steps *= float64(strings.Count(s, prefix) + 1)
 	}
+
 	if steps > quickSteps {
 		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s), checkTime: checkTime})
 		if all && match != nil {
@@ -105,6 +112,7 @@ func CheckSearch(re *regexp.Regexp, s string, all bool, checkTime func() error) 
 			}
 		}
 	}
+
 	if checkTime() != nil {
 		return errSlowSearch
 	}
@@ -117,6 +125,7 @@ func searchRest(tree *syntax.Regexp, s string, position int, checkTime func() er
 	if err != nil {
 		return err
 	}
+
 	for checkTime() == nil {
 		_, width := utf8.DecodeLastRuneInString(s[:position])
 		start := position - width
@@ -124,6 +133,7 @@ func searchRest(tree *syntax.Regexp, s string, position int, checkTime func() er
 		if match == nil || position == len(s) {
 			break
 		}
+
 		_, width = utf8.DecodeRuneInString(s[position:])
 		position = max(start+match[1], position+width)
 	}
@@ -147,6 +157,7 @@ func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, checkTime
 	if err := CheckSearch(re, s, true, checkTime); err != nil {
 		return "", err
 	}
+
 	// Each match may become the replacement, with the whole match for each reference to a group.
 	length, references := 0, strings.Count(replacement, "$")
 	if worst := (len(s)+1)*len(replacement) + references*len(s); worst > argumentFactor*int(l) {
@@ -158,6 +169,7 @@ func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, checkTime
 	if length > argumentFactor*int(l) {
 		return "", l.exceeded()
 	}
+
 	s = re.ReplaceAllString(s, replacement)
 	return s, l.Check(len(s))
 }

@@ -30,6 +30,7 @@ func (s *Size) add(v reflect.Value, depth int) {
 		v = v.Elem()
 	}
 	s.Nodes += 1 + depth
+
 	switch v.Kind() {
 	case reflect.String:
 		s.Bytes += v.Len()

@@ -38,6 +38,7 @@ func (l Limit) Expand(s string, pairs ...string) (string, error) {
 	if err := l.Check(length); err != nil {
 		return "", err
 	}
+
 	if len(pairs) == 2 { // a Replacer would split runes at an empty placeholder
 		return strings.ReplaceAll(s, pairs[0], pairs[1]), nil
 	}
@@ -51,6 +52,7 @@ func (l Limit) CheckGrowth(templates []string, expand func(string) (string, bool
 		if expand == nil || !strings.Contains(text, "{{") {
 			continue
 		}
+
 		expanded, _ := expand(text)
 		if growth += max(0, len(expanded)-len(text)); growth > int(l) {
 			return l.exceeded()

@@ -36,6 +36,7 @@ func Walk(t *testing.T, limit templatelimit.Limit, functions func() template.Fun
 			t.Errorf("the built-in function %s is not bounded", name)
 		}
 	}
+
 	// An unbounded function turns these into 1,000 times the limit: enough to notice, and little enough to survive.
 	long := strings.Repeat("<", int(limit)/2)
 	var deep any = slices.Repeat([]any{true}, int(limit)/8)
@@ -43,11 +44,13 @@ func Walk(t *testing.T, limit templatelimit.Limit, functions func() template.Fun
 		deep = []any{deep}
 	}
 	samples := []any{"<", long, strings.Repeat("%[1]s", 2000), 1000 * int(limit), deep, map[string]any{"<": long}}
+
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		for _, arguments := range combinations(reflect.TypeOf(all[name]), samples) {
 			function := reflect.ValueOf(functions()[name])
 			var results []reflect.Value
 			allocated := Allocated(func() { results = function.Call(arguments) })
+
 			result, _ := results[0].Interface().(string)
 			if failed := len(results) > 1 && !results[1].IsNil(); !failed && len(result) > int(limit) || allocated > allocationFactor*int(limit) {
 				t.Errorf("%s returns %d bytes and allocates %d, but the limit is %d", name, len(result), allocated, limit)
@@ -65,6 +68,7 @@ func combinations(signature reflect.Type, samples []any) [][]reflect.Value {
 		if signature.IsVariadic() && i == signature.NumIn()-1 {
 			parameter, counts = parameter.Elem(), []int{1, 2000}
 		}
+
 		var choices [][]reflect.Value
 		for _, sample := range samples {
 			for _, count := range counts {
@@ -76,6 +80,7 @@ func combinations(signature reflect.Type, samples []any) [][]reflect.Value {
 		if choices == nil {
 			choices = [][]reflect.Value{{reflect.Zero(parameter)}}
 		}
+
 		var longer [][]reflect.Value
 		for _, list := range lists {
 			for _, choice := range choices {
