@@ -69,7 +69,10 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 		return nil
 	}
 
-	return a.explain(status.Convert(err), len(header)+len(trailer) > 0, time.Since(start), !time.Now().Before(deadline))
+	replied := len(header)+len(trailer) > 0
+	took := time.Since(start)
+	late := !time.Now().Before(deadline)
+	return a.explain(status.Convert(err), replied, took, late)
 }
 
 // explain classifies a failed call, and marks a hung instance for restart.

@@ -33,7 +33,8 @@ func (c *child) Start(context.Context) error {
 	}
 	defer toStderr.Close()
 
-	c.stdout, c.stderr, c.cmd.Stdout, c.cmd.Stderr = stdout, stderr, toStdout, toStderr
+	c.stdout, c.stderr = stdout, stderr
+	c.cmd.Stdout, c.cmd.Stderr = toStdout, toStderr
 	if err := c.cmd.Start(); err != nil {
 		return errors.Join(err, stdout.Close(), stderr.Close())
 	}

@@ -60,16 +60,21 @@ func (c Command) Verify() error {
 	defer f.Close()
 
 	info, err := f.Stat()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
+	}
+	if !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
 		return fmt.Errorf("%s is not an executable file", c.Path)
-	case info.Mode()&0o002 != 0:
+	}
+	if info.Mode()&0o002 != 0 {
 		return fmt.Errorf("%w: every user can write to %s; run \"chmod o-w\" on it", ErrUntrusted, c.Path)
 	}
-	if err := c.File.check(c.Path, info); err != nil || c.SHA256 == nil {
+	if err := c.File.check(c.Path, info); err != nil {
 		return err
+	}
+
+	if c.SHA256 == nil {
+		return nil
 	}
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {

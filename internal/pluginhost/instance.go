@@ -53,7 +53,8 @@ func (p *Pool) Open(spec Spec) *Instance {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i.closed = p.closed; !i.closed {
+	i.closed = p.closed
+	if !i.closed {
 		p.instances[i] = true
 	}
 	return i
@@ -174,7 +175,8 @@ func (i *Instance) stop() <-chan struct{} {
 	i.current, i.stopped = nil, stopped
 	go func() {
 		defer close(stopped)
-		if <-c.done; c.err == nil {
+		<-c.done
+		if c.err == nil {
 			c.attachment.drain(i.spec.Cleanup)
 			i.pool.release(c.attachment.worker)
 		}

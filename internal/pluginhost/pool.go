@@ -80,7 +80,8 @@ func (p *Pool) Close() {
 	p.instances = map[*Instance]bool{}
 	p.mu.Unlock()
 
-	defer time.AfterFunc(p.timeouts.Close, p.cancel).Stop()
+	forceExit := time.AfterFunc(p.timeouts.Close, p.cancel)
+	defer forceExit.Stop()
 
 	var stopped []<-chan struct{}
 	for i := range instances {
@@ -110,12 +111,14 @@ func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 		}
 
 		<-w.started
-		if w.err == nil && (first || w.shared) {
-			return w, nil
-		}
-		if p.release(w); w.err != nil {
+		if w.err != nil {
+			p.release(w)
 			return nil, w.err
 		}
+		if first || w.shared {
+			return w, nil
+		}
+		p.release(w) // it serves only its first instance
 	}
 }
 
@@ -140,7 +143,8 @@ func (p *Pool) joinWorker(key string) (w *worker, first bool) {
 func (p *Pool) release(w *worker) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if w.users--; w.users == 0 {
+	w.users--
+	if w.users == 0 {
 		w.kill()
 	}
 }
@@ -155,7 +159,8 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 	}()
 
 	ctx, cancel := context.WithTimeout(w.ctx, p.timeouts.Start)
-	if w.process, w.err = Start(ctx, c, protocol); w.err == nil {
+	w.process, w.err = Start(ctx, c, protocol)
+	if w.err == nil {
 		defer w.process.Kill()
 		w.shared, w.err = multiplexes(ctx, w.process)
 	}
@@ -173,7 +178,8 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 	case <-w.process.child.exited:
 		killed := w.ctx.Err() != nil
 		w.kill()
-		if w.process.Kill(); !killed { // Kill waits for its last output
+		w.process.Kill() // waits for its last output
+		if !killed {
 			c.Log.Warn("the plugin exited; it will be restarted when it is needed",
 				"status", w.process.child.cmd.ProcessState.String(), "output", w.process.Stderr())
 		}

@@ -58,7 +58,8 @@ func Start(ctx context.Context, c Command, protocol Protocol) (*Process, error) 
 	running, kill := context.WithCancel(context.Background())
 	p := &Process{kill: kill, closed: make(chan struct{}), stderr: stderr{log: c.Log}}
 	p.child = child{cmd: exec.CommandContext(running, c.Path, c.Args...), exited: make(chan struct{})}
-	p.child.cmd.SysProcAttr, p.child.cmd.Cancel = processAttributes(), p.child.killGroup
+	p.child.cmd.SysProcAttr = processAttributes()
+	p.child.cmd.Cancel = p.child.killGroup
 	p.configure(c, protocol)
 
 	connected := make(chan error, 1)
@@ -96,7 +97,8 @@ func (p *Process) configure(c Command, protocol Protocol) {
 		VersionedPlugins: versions,
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
 		RunnerFunc: func(_ hclog.Logger, handshake *exec.Cmd, dir string) (runner.Runner, error) {
-			p.dir, p.child.cmd.Env = dir, slices.Concat(c.Environ(), protocol.Env, handshake.Env) // the last value of a variable wins
+			p.dir = dir
+			p.child.cmd.Env = slices.Concat(c.Environ(), protocol.Env, handshake.Env) // the last value of a variable wins
 			return &p.child, nil
 		},
 		UnixSocketConfig: &plugin.UnixSocketConfig{TempDir: c.TempDir},
@@ -157,7 +159,8 @@ func (p *Process) connect(client *plugin.Client) error {
 		return err
 	}
 
-	p.Conn, p.broker = rpc.(*plugin.GRPCClient).Conn, broker.(*plugin.GRPCBroker)
+	p.Conn = rpc.(*plugin.GRPCClient).Conn
+	p.broker = broker.(*plugin.GRPCBroker)
 	return rpc.Ping()
 }
 
@@ -168,12 +171,14 @@ func (p *Process) explain(path string, err error) error {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return fmt.Errorf("%s did not start: %w", path, err)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s exists but cannot run, because its dynamic loader or interpreter is missing: use a system or image with glibc", path)
+		return fmt.Errorf("%s exists but cannot run, because its dynamic loader or interpreter is missing: "+
+			"use a system or image with glibc", path)
 	}
 
 	reason := p.Stderr()
+	mayBeBindError := reason == "" || strings.Contains(reason, "bind: invalid argument")
 	// The length is checked only after a failure, because shorter random numbers may still fit.
-	if len(p.dir) > maxSocketDir && (reason == "" || strings.Contains(reason, "bind: invalid argument")) {
+	if len(p.dir) > maxSocketDir && mayBeBindError {
 		return fmt.Errorf("%s did not start: %w in %s; set plugin_tmpdir to a directory whose path has at most %d bytes",
 			path, errSocketPathTooLong, filepath.Dir(p.dir), maxTempDir)
 	}

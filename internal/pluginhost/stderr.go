@@ -43,15 +43,19 @@ func (w *stderr) recordLine(line string) {
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.reason == "" || isCrash(line) && !isCrash(w.reason) {
+	isFirstCrash := isCrash(line) && !isCrash(w.reason)
+	if w.reason == "" || isFirstCrash {
 		w.reason = line
 	}
 }
 
 // logEntry copies an entry in hclog's JSON format to the server's log.
 func (w *stderr) logEntry(line []byte) {
+	if w.log == nil {
+		return
+	}
 	var entry map[string]any
-	if w.log == nil || json.Unmarshal(line, &entry) != nil {
+	if err := json.Unmarshal(line, &entry); err != nil {
 		return
 	}
 

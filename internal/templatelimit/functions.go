@@ -55,8 +55,10 @@ func (l Limit) CheckArguments(arguments []reflect.Value) error {
 // Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil, or may replace
 // the result.
 func Wrap(function any, before func(arguments []reflect.Value) error, after func(arguments []reflect.Value, result any) (any, error)) any {
-	value, errorType := reflect.ValueOf(function), reflect.TypeFor[error]()
-	signature, call := value.Type(), value.Call
+	errorType := reflect.TypeFor[error]()
+	value := reflect.ValueOf(function)
+	signature := value.Type()
+	call := value.Call
 	if signature.IsVariadic() {
 		call = value.CallSlice
 	}
@@ -98,7 +100,8 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 func (l Limit) Printf(format string, arguments ...any) (string, error) {
 	const maxWidth = 1 << 24 // fmt ignores larger ones
 
-	largest, star := Size{Nodes: 1}, 0
+	largest := Size{Nodes: 1}
+	star := 0 // the largest width that an argument could give to a *
 	for _, argument := range arguments {
 		size := SizeOf(argument)
 		largest = Size{max(largest.Bytes, size.Bytes), max(largest.Nodes, size.Nodes)}
@@ -109,9 +112,11 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 		}
 	}
 
-	length, indexed := 0, false
+	length := 0
+	indexed := false
 	for _, directive := range strings.Split(format, "%")[1:] {
-		flags := directive[:len(directive)-len(strings.TrimLeft(directive, "+-# .*[]0123456789"))]
+		fromVerb := strings.TrimLeft(directive, "+-# .*[]0123456789")
+		flags := directive[:len(directive)-len(fromVerb)]
 		width := strings.Count(flags, "*") * star
 		for digits := range strings.FieldsFuncSeq(flags, func(r rune) bool { return r < '0' || r > '9' }) {
 			n, _ := strconv.Atoi(digits) // the largest int, if it is out of range
@@ -119,7 +124,8 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 		}
 		length += min(width, maxWidth) * largest.Nodes
 
-		if indexed = indexed || strings.Contains(flags, "["); indexed {
+		indexed = indexed || strings.Contains(flags, "[")
+		if indexed {
 			length += largest.Memory()
 		}
 		if length > printfFactor*int(l) {

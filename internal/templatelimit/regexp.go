@@ -43,15 +43,22 @@ func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
 		return nil, errors.New("the regular expression is too large: use fewer groups and classes, or smaller counts in {n,m}")
 	}
 
-	if b.used += size; b.used > maxRegexpMemory {
-		return nil, errors.New("the regular expressions are too large in total: use fewer of them, fewer Unicode classes, or smaller counts in {n,m}")
+	b.used += size
+	if b.used > maxRegexpMemory {
+		return nil, errors.New("the regular expressions are too large in total: " +
+			"use fewer of them, fewer Unicode classes, or smaller counts in {n,m}")
 	}
 	return regexp.Compile(pattern)
 }
 
 // compiledSize estimates the bytes of a compiled pattern of n instructions.
 func compiledSize(tree *syntax.Regexp, n int) int {
-	const baseBytes, instructionBytes, runeBytes, maxOnePass = 512, 128, 12, 1000
+	const (
+		baseBytes        = 512
+		instructionBytes = 128
+		runeBytes        = 12
+		maxOnePass       = 1000
+	)
 
 	runes, copies := 0, 1
 	var visit func(*syntax.Regexp)
@@ -159,7 +166,8 @@ func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, checkTime
 	}
 
 	// Each match may become the replacement, with the whole match for each reference to a group.
-	length, references := 0, strings.Count(replacement, "$")
+	length := 0
+	references := strings.Count(replacement, "$")
 	if worst := (len(s)+1)*len(replacement) + references*len(s); worst > argumentFactor*int(l) {
 		re.ReplaceAllStringFunc(s, func(match string) string {
 			length += len(replacement) + references*len(match)

@@ -54,7 +54,8 @@ func (l Limit) CheckGrowth(templates []string, expand func(string) (string, bool
 		}
 
 		expanded, _ := expand(text)
-		if growth += max(0, len(expanded)-len(text)); growth > int(l) {
+		growth += max(0, len(expanded)-len(text))
+		if growth > int(l) {
 			return l.exceeded()
 		}
 	}

@@ -52,7 +52,9 @@ func Walk(t *testing.T, limit templatelimit.Limit, functions func() template.Fun
 			allocated := Allocated(func() { results = function.Call(arguments) })
 
 			result, _ := results[0].Interface().(string)
-			if failed := len(results) > 1 && !results[1].IsNil(); !failed && len(result) > int(limit) || allocated > allocationFactor*int(limit) {
+			failed := len(results) > 1 && !results[1].IsNil()
+			isTooLong := !failed && len(result) > int(limit)
+			if isTooLong || allocated > allocationFactor*int(limit) {
 				t.Errorf("%s returns %d bytes and allocates %d, but the limit is %d", name, len(result), allocated, limit)
 				break
 			}
