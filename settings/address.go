@@ -19,10 +19,12 @@ func expandHost(s string) (string, error) {
 	if !strings.Contains(s, "{{") {
 		return s, nil
 	}
+
 	out, err := template.Parse(s)
 	if err != nil {
 		return "", fmt.Errorf("cannot evaluate the address template: %w", err)
 	}
+
 	out = strings.TrimSpace(out)
 	scheme, rest, isURL := strings.Cut(out, "://")
 	if scheme += "://"; !isURL {
@@ -32,11 +34,13 @@ func expandHost(s string) (string, error) {
 	if i := strings.LastIndexByte(rest, ':'); i >= 0 && !strings.HasSuffix(s, "}}") {
 		host, port = rest[:i], rest[i:]
 	}
+
 	switch addr, err := netip.ParseAddr(host); {
 	case strings.Trim(host, "[]/") == "" || host[0] == ':' && err != nil:
 		return "", fmt.Errorf("the template %q matches no address of this machine: check its interface name and filters", s)
 	case strings.ContainsAny(host, " ,"):
-		return "", fmt.Errorf("the template %q matches several addresses (%s): make it match only one, for example by adding \"| limit 1\"", s, host)
+		return "", fmt.Errorf("the template %q matches several addresses (%s): make it match only one, for example by adding \"| limit 1\"",
+			s, host)
 	case err == nil && addr.Is6():
 		host = "[" + host + "]"
 	}
@@ -49,6 +53,7 @@ func ParseHostPort(s string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	_, port, err := net.SplitHostPort(s)
 	if err != nil {
 		return "", fmt.Errorf("%q is not host:port: use a value such as 127.0.0.1:8200 or [::]:8200", s)
@@ -71,11 +76,13 @@ func ParseBaseURL(s string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
 	u, err := url.Parse(s)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
 		return "", errors.New("must be a full URL, such as https://vault-0.example.com:8200")
 	}
+
 	if port := u.Port(); port != "" {
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 			return "", errors.New("the port must be a number from 0 to 65535")

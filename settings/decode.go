@@ -40,6 +40,7 @@ func (d *Decoder) Decode(b *Block, known Setters) error {
 			d.Warnf("unknown or unsupported field %s found in configuration at %s", f.Name, f.At)
 			continue
 		}
+
 		if _, isBlock := f.Value.(*Block); !isBlock {
 			if first, twice := seen[name]; twice {
 				errs = append(errs, f.Errorf("set twice, first at %s: keep one of them", first))
@@ -47,6 +48,7 @@ func (d *Decoder) Decode(b *Block, known Setters) error {
 			}
 			seen[name] = f.At
 		}
+
 		errs = append(errs, set(f))
 	}
 	return errors.Join(errs...)
@@ -114,6 +116,7 @@ func Labelled(example string, take func(kind string, body *Block) error) Setter 
 		if !ok || len(b.Fields) == 0 {
 			return f.Errorf("expected a block with a type: %s %q { … }", f.Name, example)
 		}
+
 		for _, inner := range b.Fields {
 			body, ok := inner.Value.(*Block)
 			if !ok {
@@ -135,6 +138,7 @@ func Parsed[T any](to *T, parse func(string) (T, error)) Setter {
 		if !ok {
 			return f.Errorf("expected a single value, not a list or block")
 		}
+
 		v, err := parse(value)
 		if err != nil {
 			return f.Errorf("%w", err)
@@ -222,6 +226,7 @@ func Folders(to *[]string) Setter {
 		if err := Texts(&list)(f); err != nil {
 			return err
 		}
+
 		for _, path := range list {
 			if !filepath.IsAbs(path) || filepath.Clean(path) == "/" {
 				return f.Errorf("%q must be the absolute path of a directory other than /", path)
@@ -239,6 +244,7 @@ func Networks(to *[]netip.Prefix) Setter {
 		if err := Texts(&list)(f); err != nil {
 			return err
 		}
+
 		for _, item := range list {
 			prefix, err := netip.ParsePrefix(item)
 			if err != nil {
@@ -256,7 +262,13 @@ func Networks(to *[]netip.Prefix) Setter {
 
 // TLSVersion decodes tls10 to tls13. Like Vault, it accepts tls10 and tls11, but it warns about them.
 func (d *Decoder) TLSVersion(to *uint16) Setter {
-	versions := map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}
+	versions := map[string]uint16{
+		"tls10": tls.VersionTLS10,
+		"tls11": tls.VersionTLS11,
+		"tls12": tls.VersionTLS12,
+		"tls13": tls.VersionTLS13,
+	}
+
 	return func(f Field) error {
 		err := Parsed(to, func(s string) (uint16, error) {
 			v, ok := versions[s]

@@ -19,6 +19,7 @@ func Load(paths []string, take func(*Block) error) error {
 	if err != nil {
 		return err
 	}
+
 	written := false
 	for _, file := range files {
 		source, err := os.ReadFile(file)
@@ -26,6 +27,7 @@ func Load(paths []string, take func(*Block) error) error {
 			return fmt.Errorf("configuration: %w", err)
 		}
 		written = written || len(bytes.TrimSpace(source)) > 0
+
 		block, err := Parse(file, source)
 		if err != nil {
 			return err
@@ -34,6 +36,7 @@ func Load(paths []string, take func(*Block) error) error {
 			return err
 		}
 	}
+
 	if !written {
 		return fmt.Errorf("configuration: %s %w", strings.Join(paths, ", "), ErrEmpty)
 	}
@@ -49,11 +52,13 @@ func AllFiles(paths []string) (all []string, _ error) {
 		if err != nil {
 			return nil, err
 		}
+
 		for _, file := range files {
 			info, err := os.Stat(file)
 			if err != nil {
 				return nil, fmt.Errorf("configuration: %w", err)
 			}
+
 			if i := slices.IndexFunc(infos, func(seen os.FileInfo) bool { return os.SameFile(seen, info) }); i >= 0 {
 				all, infos = slices.Delete(all, i, i+1), slices.Delete(infos, i, i+1)
 			}
@@ -72,10 +77,12 @@ func Files(path string) ([]string, error) {
 	if !info.IsDir() {
 		return []string{path}, nil
 	}
+
 	entries, err := os.ReadDir(path) // sorted by name
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
+
 	var files []string
 	for _, entry := range entries {
 		if ext := filepath.Ext(entry.Name()); !entry.IsDir() && (ext == ".hcl" || ext == ".json") {

@@ -15,6 +15,7 @@ import (
 func ParseMode(text string, number bool) (mode fs.FileMode, guessed bool, err error) {
 	n, err := strconv.ParseUint(text, 0, 32)
 	guessed = number && err == nil && text[0] != '0' && (n > 0o777 || n == 400 || n == 440 || n == 444 || n == 500)
+
 	if !number || guessed {
 		n, err = strconv.ParseUint(strings.TrimPrefix(text, "0o"), 8, 32)
 	}

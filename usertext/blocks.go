@@ -38,6 +38,7 @@ func Blocks(text string) ([]Block, error) {
 	var blocks []Block
 	var first error
 	fail := func(n int, cause error) { first = cmp.Or(first, fmt.Errorf("PEM block %d %w", n, cause)) }
+
 	for n, part := range strings.Split(string(PEM(text)), pemBegin) {
 		after := []byte(part)
 		if n > 0 {
@@ -46,16 +47,19 @@ func Blocks(text string) ([]Block, error) {
 				fail(n, whyUnreadable(part))
 				continue
 			}
+
 			if b, err := normalizeBlock(read); err != nil {
 				fail(n, err)
 			} else if !strings.HasSuffix(b.Type, " PARAMETERS") {
 				blocks = append(blocks, b)
 			}
 		}
+
 		if remains.Match(after) {
 			fail(n+1, ErrDamaged)
 		}
 	}
+
 	if len(blocks) == 0 && first == nil {
 		first = errors.New("there is no PEM block: a PEM block starts with a line such as -----BEGIN CERTIFICATE-----")
 	}

@@ -29,6 +29,7 @@ func (b Block) TrustedFor(p Purpose) bool {
 	if len(b.trust) == 0 {
 		return true
 	}
+
 	var settings struct {
 		Trust  []asn1.ObjectIdentifier `asn1:"optional"`
 		Reject []asn1.ObjectIdentifier `asn1:"optional,tag:0"`
@@ -36,6 +37,7 @@ func (b Block) TrustedFor(p Purpose) bool {
 	if rest, err := asn1.Unmarshal(b.trust, &settings); err != nil || len(rest) > 0 {
 		return false
 	}
+
 	covers := func(id asn1.ObjectIdentifier) bool {
 		return Purpose(id.String()) == p || Purpose(id.String()) == AnyPurpose
 	}
@@ -49,6 +51,7 @@ func (b Block) TrustedFor(p Purpose) bool {
 // error about the first thing that it left out, such as a private key.
 func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
 	blocks, first := Blocks(text)
+
 	var certs []*x509.Certificate
 	for n, b := range blocks {
 		cert, err := x509.ParseCertificate(b.Bytes)
@@ -73,6 +76,7 @@ func CertPool(text string, p Purpose) (*x509.CertPool, error) {
 	if len(certs) == 0 {
 		return nil, fmt.Errorf("no PEM certificate can be used: %w", err)
 	}
+
 	pool := x509.NewCertPool()
 	for _, c := range certs {
 		pool.AddCert(c)
@@ -85,6 +89,7 @@ func ParseKeyPair(cert, key string) (tls.Certificate, error) {
 	certPEM, certErr := PlainPEM(cert)
 	keyPEM, keyErr := PlainPEM(key)
 	defer clear(keyPEM)
+
 	pair, err := tls.X509KeyPair(certPEM, keyPEM)
 	switch {
 	case err == nil:
@@ -127,6 +132,7 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lists []*x509.RevocationList
 	for _, b := range blocks {
 		if _, err := x509.ParseCertificate(b.Bytes); err == nil {
@@ -135,12 +141,14 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 		if b.Type != "X509 CRL" {
 			return nil, fmt.Errorf("the PEM has a %q block instead of an X509 CRL", b.Type)
 		}
+
 		list, err := parseCRL(b.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("CRL %d is malformed", len(lists)+1)
 		}
 		lists = append(lists, list)
 	}
+
 	if len(lists) == 0 {
 		return nil, errors.New("the PEM has certificates, but no X509 CRL")
 	}
@@ -156,6 +164,7 @@ func parseCRL(der []byte) (*x509.RevocationList, error) {
 	if signed.Body.Bytes[0] == asn1.TagInteger {
 		return x509.ParseRevocationList(der)
 	}
+
 	// Version 1 differs only in leaving out the version. Parse a copy that has one, and check signatures against the original.
 	original := signed.Body.FullBytes
 	signed.Body.FullBytes, signed.Body.Bytes = nil, slices.Concat([]byte{asn1.TagInteger, 1, 1}, signed.Body.Bytes)
@@ -163,6 +172,7 @@ func parseCRL(der []byte) (*x509.RevocationList, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list, err := x509.ParseRevocationList(versioned)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ package usertext
 func DropTrailingCommas(text string) string {
 	out := []byte(text)
 	inString, afterValue, comma := false, false, -1
+
 	for i := 0; i < len(out); i++ {
 		switch c := out[i]; {
 		case inString && c == '\\':

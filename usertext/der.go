@@ -16,9 +16,11 @@ func fromDER(text string) []byte {
 			return nil
 		}
 	}
+
 	if len(der) == 0 || der[0] != 0x30 {
 		return nil
 	}
+
 	label := derLabel(der)
 	if label == "" {
 		return nil

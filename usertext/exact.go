@@ -28,12 +28,14 @@ func CheckUnicode(json []byte) error {
 		_, err := Exact(json)
 		return err
 	}
+
 	for rest := json; ; {
 		at := bytes.IndexByte(rest, '\\')
 		if at < 0 {
 			return nil
 		}
 		rest = rest[at:]
+
 		first := escapedUnit(rest)
 		switch {
 		case !utf16.IsSurrogate(first):

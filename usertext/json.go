@@ -18,6 +18,7 @@ func Object(text string) (map[string]any, error) {
 	if err := CheckUnicode([]byte(text)); err != nil {
 		return nil, err
 	}
+
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	var object map[string]any
@@ -27,10 +28,12 @@ func Object(text string) (map[string]any, error) {
 	if object == nil {
 		return nil, errors.New("the input is null, but must be an object such as {\"key\": \"value\"}")
 	}
+
 	end := int(decoder.InputOffset())
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		end += len(text[end:]) - len(strings.TrimLeft(text[end:], " \t\r\n"))
-		return nil, fmt.Errorf("line %d: there is extra text after the object: %s", lastLineNumber(text[:end]), explainCharacter(text, end, "remove it"))
+		return nil, fmt.Errorf("line %d: there is extra text after the object: %s",
+			lastLineNumber(text[:end]), explainCharacter(text, end, "remove it"))
 	}
 	return object, nil
 }
@@ -42,7 +45,8 @@ func explainJSONError(text string, err error) error {
 	switch {
 	case errors.As(err, &syntax):
 		at := max(0, int(syntax.Offset)-1)
-		return fmt.Errorf("line %d: not JSON: %s", lastLineNumber(text[:min(at, len(text))]), explainCharacter(text, at, "a quote, comma or bracket is missing or misplaced"))
+		return fmt.Errorf("line %d: not JSON: %s",
+			lastLineNumber(text[:min(at, len(text))]), explainCharacter(text, at, "a quote, comma or bracket is missing or misplaced"))
 	case errors.As(err, &kind):
 		return fmt.Errorf("the input is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
 	case errors.Is(err, io.ErrUnexpectedEOF):
@@ -56,6 +60,7 @@ func explainCharacter(text string, at int, otherwise string) string {
 	if at >= len(text) {
 		return otherwise
 	}
+
 	before := strings.TrimRight(text[:at], " \t\r\n")
 	switch rest := text[at:]; {
 	case strings.HasPrefix(rest, "/"), strings.HasPrefix(rest, "#"):

@@ -29,6 +29,7 @@ func PEM[T ~string](text T) []byte {
 	if converted := fromDER(string(text)); converted != nil {
 		return converted
 	}
+
 	rest := Lines(string(text))
 	if trimmed := strings.TrimSpace(rest); strings.HasPrefix(trimmed, encoded) {
 		if decoded, err := base64.StdEncoding.DecodeString(trimmed); err == nil {
@@ -41,6 +42,7 @@ func PEM[T ~string](text T) []byte {
 	if strings.Contains(rest, "#") {
 		rest = commentedOut.ReplaceAllString(rest, "")
 	}
+
 	var out strings.Builder
 	for {
 		before, block, after := cutBlock(rest)
@@ -48,6 +50,7 @@ func PEM[T ~string](text T) []byte {
 			out.WriteString(rest)
 			return []byte(out.String())
 		}
+
 		before = strings.TrimRight(before, " \t")
 		out.WriteString(before)
 		if before != "" && !strings.HasSuffix(before, "\n") {
@@ -64,16 +67,19 @@ func cutBlock(text string) (before, block, after string) {
 	if begin < 0 {
 		return text, "", ""
 	}
+
 	label, _, closed := strings.Cut(text[begin+len(pemBegin):], pemRule)
 	last := pemEnd + label + pemRule
 	end := strings.Index(text[begin:], last)
 	if !closed || end < len(pemBegin+label+pemRule) {
 		return text, "", ""
 	}
+
 	block, after = text[begin:begin+end+len(last)], text[begin+end+len(last):]
 	if read, _ := pem.Decode([]byte(block)); read != nil {
 		return text[:begin], block, after
 	}
+
 	first := pemBegin + label + pemRule
 	body := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
@@ -90,12 +96,14 @@ func ReadPEM(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if converted := fromDER(string(content)); converted != nil {
 		return converted, nil
 	}
 	if bytes.Contains(content, []byte(pemBegin)) { // the text around the blocks may be in any encoding
 		return PEM(string(content)), nil
 	}
+
 	text, err := Decode(content)
 	if err == nil && strings.TrimSpace(text) == "" {
 		err = errors.New("the file is empty")

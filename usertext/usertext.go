@@ -47,10 +47,12 @@ func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
 	if len(content)%2 != 0 {
 		return "", errors.New("the UTF-16 text ends in the middle of a character: the file is cut off")
 	}
+
 	units := make([]uint16, len(content)/2)
 	for i := range units {
 		units[i] = order.Uint16(content[2*i:])
 	}
+
 	text := string(utf16.Decode(units))
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
 		return "", fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", lastLineNumber(text[:i]))
@@ -67,10 +69,12 @@ func notUTF8(content []byte) error {
 		}
 		at += size
 	}
+
 	if bytes.IndexByte(content, 0) >= 0 {
 		return errors.New("the input is binary, not text")
 	}
-	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)", lastLineNumber(string(content[:at])))
+	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)",
+		lastLineNumber(string(content[:at])))
 }
 
 // lastLineNumber returns the 1-based number of the line on which text ends.

@@ -42,6 +42,7 @@ func open(path, name string, r Rotation) (*logFile, error) {
 	if err == nil && info.IsDir() {
 		path = filepath.Join(path, name)
 	}
+
 	l := &logFile{path: path, rotation: r}
 	return l, l.open()
 }
@@ -55,6 +56,7 @@ func (l *logFile) open() error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
+
 	l.file, l.size, l.opened = f, info.Size(), time.Now()
 	return nil
 }
@@ -108,6 +110,7 @@ func (l *logFile) rotate() error {
 	if err := os.Rename(l.path, fmt.Sprintf("%s-%d%s", base, l.opened.UnixNano(), extension)); err != nil {
 		return err
 	}
+
 	old := l.file
 	if err := l.open(); err != nil {
 		return err // keep writing to the renamed file
@@ -120,6 +123,7 @@ func (l *logFile) prune(base, extension string) error {
 	if l.rotation.Files == 0 {
 		return nil
 	}
+
 	entries, err := os.ReadDir(filepath.Dir(base)) // sorted by name, and so by time
 	if err != nil {
 		return err
@@ -131,6 +135,7 @@ func (l *logFile) prune(base, extension string) error {
 			files = append(files, entry.Name())
 		}
 	}
+
 	var errs []error
 	for len(files) > max(0, l.rotation.Files) {
 		errs = append(errs, os.Remove(filepath.Join(filepath.Dir(base), files[0])))

@@ -33,6 +33,7 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 		}
 		out, close = tee{out, f}, f.Close
 	}
+
 	return hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(o.Level), JSONFormat: o.Format == "json", Output: out}), close, nil
 }
 
@@ -48,7 +49,9 @@ func (t tee) Write(p []byte) (int, error) {
 // Or fills the unset fields of o from other.
 func (o Options) Or(other Options) Options {
 	return Options{
-		Level: cmp.Or(o.Level, other.Level), Format: cmp.Or(o.Format, other.Format), File: cmp.Or(o.File, other.File),
+		Level:    cmp.Or(o.Level, other.Level),
+		Format:   cmp.Or(o.Format, other.Format),
+		File:     cmp.Or(o.File, other.File),
 		Rotation: Rotation{cmp.Or(o.Every, other.Every), cmp.Or(o.Bytes, other.Bytes), cmp.Or(o.Files, other.Files)},
 	}
 }
@@ -75,6 +78,7 @@ func (o *Options) Flags(flags *flag.FlagSet) {
 		o.Format, err = settings.Word(s, formats()...)
 		return err
 	})
+
 	flags.StringVar(&o.File, "log-file", "", "also append the log to the file at this `path`")
 	flags.Func("log-rotate-duration", "start a new log file after this `duration`, such as 24h", func(s string) (err error) {
 		o.Every, err = engine.ParseDuration(s)
@@ -90,6 +94,7 @@ func parseLevel(s string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("must be trace, debug, info, warn or error, not %q", s)
 	}
+
 	if i := slices.Index([]string{"notice", "warning", "err"}, word); i >= 0 {
 		return []string{"info", "warn", "error"}[i], nil
 	}

@@ -28,7 +28,11 @@ func OwnerOnly() Access { return Access{Mode: 0o600, Owner: -1, Group: -1} }
 
 // Settings returns the setters for a listener block's socket_* keys.
 func (a *Access) Settings(d *settings.Decoder) settings.Setters {
-	return settings.Setters{"socket_mode": d.Mode(&a.Mode), "socket_user": settings.Parsed(&a.Owner, userID), "socket_group": settings.Parsed(&a.Group, groupID)}
+	return settings.Setters{
+		"socket_mode":  d.Mode(&a.Mode),
+		"socket_user":  settings.Parsed(&a.Owner, userID),
+		"socket_group": settings.Parsed(&a.Group, groupID),
+	}
 }
 
 func userID(name string) (int, error) {
@@ -83,6 +87,7 @@ func Stale(path string) (bool, error) {
 	case info.Mode().Type() != fs.ModeSocket:
 		return false, errors.New("this path exists and is not a socket: move the file, or choose another address")
 	}
+
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	switch {
 	case err == nil:
@@ -103,6 +108,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// Linux gives the file the unbound socket's mode, whatever the umask, so nobody can connect before Chmod. Elsewhere Fchmod fails.
 	restrict := func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
@@ -111,6 +117,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; the socket's directory must exist and be writable", err)
 	}
+
 	if err = os.Lchown(path, a.Owner, a.Group); err != nil {
 		err = fmt.Errorf("%w; only root can set socket_user, and this process must be a member of socket_group", err)
 	} else {

@@ -26,13 +26,16 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 			o.Host, _ = os.Hostname()
 		}
 		o.HostInName = o.Host != "" && !hostLabel
+
 		if o.StatsdHost = ""; !hostChosen && len(o.Sinks) > 0 {
 			o.StatsdHost, _ = os.Hostname()
 		}
 	}
+
 	sink := func(s metrics.Sink) settings.Setter {
 		return func(f settings.Field) error { defer host(); return addSink(o, s, f) }
 	}
+
 	known := settings.Setters{
 		"metrics_prefix":            settings.Text(&o.Prefix),
 		"prometheus_retention_time": settings.Duration(&o.Retention),
@@ -63,12 +66,15 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 			return err
 		},
 	}
+
 	// A user who configures a destination expects metrics there, so these keys are errors. Keys that only tune it are ignored.
 	for _, name := range []string{"circonus_api_token", "circonus_submission_url", "stackdriver_project_id"} {
 		known[name] = rejectUnsupported(path)
 	}
+
 	d.Ignore(known, notYet, "lease_metrics_epsilon", "num_lease_metrics_buckets",
-		"add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics", "stackdriver_location", "stackdriver_namespace", "stackdriver_debug_logs")
+		"add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics",
+		"stackdriver_location", "stackdriver_namespace", "stackdriver_debug_logs")
 	for _, name := range []string{"api_app", "api_url", "submission_interval", "check_id", "check_force_metric_activation",
 		"check_instance_id", "check_search_tag", "check_tags", "check_display_name", "broker_id", "broker_select_tag"} {
 		known["circonus_"+name] = d.Ignored(notYet)
@@ -81,11 +87,13 @@ func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
 	if err := settings.Text(&s.Address)(f); err != nil || s.Address == "" {
 		return err
 	}
+
 	if path, ok := strings.CutPrefix(s.Address, "unix://"); ok && s.Dog {
 		s.Network, s.Address = "unixgram", path
 	} else if err := settings.Address(&s.Address)(f); err != nil {
 		return err
 	}
+
 	if !slices.Contains(o.Sinks, s) { // a duplicate would double every count
 		o.Sinks = append(o.Sinks, s)
 	}

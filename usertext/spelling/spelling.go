@@ -22,6 +22,7 @@ func Closest(typed string, names []string) (closest []string) {
 	if len(typed) > 64 { // the comparison needs quadratic memory
 		return nil
 	}
+
 	typed = strings.ReplaceAll(strings.ToLower(typed), "_", "-")
 	limit := min(len(typed)-1, 2+len(typed)/8)
 	for _, name := range names {
@@ -52,16 +53,19 @@ func ParseFlags(flags *flag.FlagSet, args []string) error {
 	if err == nil {
 		return nil
 	}
+
 	if arg, bad := strings.CutPrefix(err.Error(), "bad flag syntax: "); bad {
 		if name, _, _ := strings.Cut(arg, "="); IsName(name) {
 			return errors.New("bad flag syntax: " + name) // without its value, which may be a secret
 		}
 		return errors.New("bad flag syntax" + notShown)
 	}
+
 	typed, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -") // the flag package has no error types
 	if !unknown {
 		return err
 	}
+
 	var names []string
 	flags.VisitAll(func(f *flag.Flag) {
 		if f.Usage != "" { // not hidden

@@ -15,6 +15,7 @@ func MatchesWithTypo(text, typed string) bool {
 	if utf8.RuneCountInString(typed) < minTypoLength {
 		return false
 	}
+
 	inWord := false
 	for i, r := range text {
 		if !inWord && hasPrefixWithTypo(text[i:], typed) {
@@ -30,7 +31,8 @@ func hasPrefixWithTypo(text, typed string) bool {
 		want, textRest := cutRune(text)
 		got, typedRest := cutRune(typed)
 		if got != want {
-			swapped := strings.HasPrefix(textRest, got) && strings.HasPrefix(typedRest, want) && strings.HasPrefix(textRest[len(got):], typedRest[len(want):])
+			swapped := strings.HasPrefix(textRest, got) && strings.HasPrefix(typedRest, want) &&
+				strings.HasPrefix(textRest[len(got):], typedRest[len(want):])
 			return swapped || strings.HasPrefix(textRest, typedRest) || strings.HasPrefix(textRest, typed) || strings.HasPrefix(text, typedRest)
 		}
 		text, typed = textRest, typedRest
