@@ -26,22 +26,25 @@ func expandHost(s string) (string, error) {
 	}
 
 	out = strings.TrimSpace(out)
-	scheme, rest, isURL := strings.Cut(out, "://")
-	if scheme += "://"; !isURL {
-		scheme, rest = "", out
+	scheme, rest := "", out
+	if before, after, isURL := strings.Cut(out, "://"); isURL {
+		scheme, rest = before+"://", after
 	}
 	host, port := rest, ""
 	if i := strings.LastIndexByte(rest, ':'); i >= 0 && !strings.HasSuffix(s, "}}") {
 		host, port = rest[:i], rest[i:]
 	}
 
-	switch addr, err := netip.ParseAddr(host); {
-	case strings.Trim(host, "[]/") == "" || host[0] == ':' && err != nil:
+	addr, err := netip.ParseAddr(host)
+	isIP := err == nil
+	startsWithPort := strings.HasPrefix(host, ":") && !isIP
+	switch {
+	case strings.Trim(host, "[]/") == "" || startsWithPort:
 		return "", fmt.Errorf("the template %q matches no address of this machine: check its interface name and filters", s)
 	case strings.ContainsAny(host, " ,"):
 		return "", fmt.Errorf("the template %q matches several addresses (%s): make it match only one, for example by adding \"| limit 1\"",
 			s, host)
-	case err == nil && addr.Is6():
+	case isIP && addr.Is6():
 		host = "[" + host + "]"
 	}
 	return scheme + host + port, nil
@@ -79,7 +82,7 @@ func ParseBaseURL(s string) (string, error) {
 
 	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
 	u, err := url.Parse(s)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+	if err != nil || !isBaseURL(u) {
 		return "", errors.New("must be a full URL, such as https://vault-0.example.com:8200")
 	}
 
@@ -89,6 +92,12 @@ func ParseBaseURL(s string) (string, error) {
 		}
 	}
 	return s, nil
+}
+
+func isBaseURL(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasExtras := u.User != nil || u.RawQuery != "" || u.Fragment != ""
+	return isHTTP && u.Hostname() != "" && !hasExtras
 }
 
 // BaseURL decodes a node's address with ParseBaseURL.

@@ -21,7 +21,8 @@ func (d *Decoder) CipherSuites(to *[]uint16) Setter {
 			name = strings.TrimSpace(name)
 			named := func(s *tls.CipherSuite) bool {
 				// Before Go 1.14, the ChaCha20 suites had no hash in their names.
-				return s.Name == name || strings.HasSuffix(name, "_CHACHA20_POLY1305") && s.Name == name+"_SHA256"
+				isOldName := strings.HasSuffix(name, "_CHACHA20_POLY1305") && s.Name == name+"_SHA256"
+				return s.Name == name || isOldName
 			}
 
 			switch i := slices.IndexFunc(tls.CipherSuites(), named); {
@@ -30,14 +31,16 @@ func (d *Decoder) CipherSuites(to *[]uint16) Setter {
 			case slices.ContainsFunc(tls.InsecureCipherSuites(), named):
 				weak = append(weak, name)
 			case name != "":
-				return f.Errorf("%q is not a cipher suite this server offers; remove it, or remove the whole line to use the safe default", name)
+				return f.Errorf("%q is not a cipher suite this server offers; "+
+					"remove it, or remove the whole line to use the safe default", name)
 			}
 		}
 
 		switch {
 		case len(weak) == 0:
 		case len(*to) == 0: // an empty list would mean every default suite
-			return f.Errorf("all of these cipher suites are insecure: add a secure suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line to use the safe default")
+			return f.Errorf("all of these cipher suites are insecure: " +
+				"add a secure suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line to use the safe default")
 		default:
 			d.Warnf("%s at %s lists insecure cipher suites, which the server does not offer: remove %s",
 				f.Name, f.At, strings.Join(weak, ", "))

@@ -86,8 +86,11 @@ func Refused(reason string) Setter {
 func RefusedIfTrue(reason string) Setter {
 	return func(f Field) error {
 		var enabled bool
-		if err := Boolean(&enabled)(f); err != nil || !enabled {
+		if err := Boolean(&enabled)(f); err != nil {
 			return err
+		}
+		if !enabled {
+			return nil
 		}
 		return Refused(reason)(f)
 	}
@@ -269,18 +272,22 @@ func (d *Decoder) TLSVersion(to *uint16) Setter {
 		"tls13": tls.VersionTLS13,
 	}
 
+	set := Parsed(to, func(s string) (uint16, error) {
+		v, ok := versions[s]
+		if !ok {
+			return 0, errors.New("must be tls10, tls11, tls12 or tls13")
+		}
+		return v, nil
+	})
+
 	return func(f Field) error {
-		err := Parsed(to, func(s string) (uint16, error) {
-			v, ok := versions[s]
-			if !ok {
-				return 0, errors.New("must be tls10, tls11, tls12 or tls13")
-			}
-			return v, nil
-		})(f)
-		if err == nil && *to < tls.VersionTLS12 {
+		if err := set(f); err != nil {
+			return err
+		}
+		if *to < tls.VersionTLS12 {
 			d.Warnf("%s at %s allows an insecure TLS version: use tls12 or tls13", f.Name, f.At)
 		}
-		return err
+		return nil
 	}
 }
 

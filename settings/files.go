@@ -20,13 +20,13 @@ func Load(paths []string, take func(*Block) error) error {
 		return err
 	}
 
-	written := false
+	hasContent := false
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			return fmt.Errorf("configuration: %w", err)
 		}
-		written = written || len(bytes.TrimSpace(source)) > 0
+		hasContent = hasContent || len(bytes.TrimSpace(source)) > 0
 
 		block, err := Parse(file, source)
 		if err != nil {
@@ -37,7 +37,7 @@ func Load(paths []string, take func(*Block) error) error {
 		}
 	}
 
-	if !written {
+	if !hasContent {
 		return fmt.Errorf("configuration: %s %w", strings.Join(paths, ", "), ErrEmpty)
 	}
 	return nil
@@ -85,7 +85,9 @@ func Files(path string) ([]string, error) {
 
 	var files []string
 	for _, entry := range entries {
-		if ext := filepath.Ext(entry.Name()); !entry.IsDir() && (ext == ".hcl" || ext == ".json") {
+		ext := filepath.Ext(entry.Name())
+		isConfig := ext == ".hcl" || ext == ".json"
+		if isConfig && !entry.IsDir() {
 			files = append(files, filepath.Join(path, entry.Name()))
 		}
 	}

@@ -14,7 +14,9 @@ import (
 // 640 is not a mode at all. guessed reports this case.
 func ParseMode(text string, number bool) (mode fs.FileMode, guessed bool, err error) {
 	n, err := strconv.ParseUint(text, 0, 32)
-	guessed = number && err == nil && text[0] != '0' && (n > 0o777 || n == 400 || n == 440 || n == 444 || n == 500)
+	isDecimal := number && err == nil && text[0] != '0'
+	looksOctal := n > 0o777 || n == 400 || n == 440 || n == 444 || n == 500
+	guessed = isDecimal && looksOctal
 
 	if !number || guessed {
 		n, err = strconv.ParseUint(strings.TrimPrefix(text, "0o"), 8, 32)
@@ -33,7 +35,8 @@ func (d *Decoder) Mode(to *fs.FileMode) Setter {
 			if guessed {
 				d.Warnf("%s at %s is written as a decimal number, but is read as octal: write \"0%s\"", f.Name, f.At, text)
 			} else if f.Number && mode&0o022 != 0 && text[0] != '0' {
-				d.Warnf("%s at %s is read as decimal, not octal, and so gives other users write access: if that is intended, write \"%04o\"", f.Name, f.At, uint32(mode))
+				d.Warnf("%s at %s is read as decimal, not octal, and so gives other users write access: "+
+					"if that is intended, write \"%04o\"", f.Name, f.At, uint32(mode))
 			}
 			return mode, err
 		})(f)

@@ -43,7 +43,8 @@ func Blocks(text string) ([]Block, error) {
 		after := []byte(part)
 		if n > 0 {
 			var read *pem.Block
-			if read, after = pem.Decode([]byte(pemBegin + part)); read == nil {
+			read, after = pem.Decode([]byte(pemBegin + part))
+			if read == nil {
 				fail(n, whyUnreadable(part))
 				continue
 			}
@@ -93,7 +94,9 @@ func normalizeBlock(read *pem.Block) (Block, error) {
 		if err != nil {
 			return b, ErrDamaged
 		}
-		b.Type, b.Bytes, b.trust = certificateLabel, cert.FullBytes, trust
+		b.Type = certificateLabel
+		b.Bytes = cert.FullBytes
+		b.trust = trust
 	}
 	return b, nil
 }

@@ -41,7 +41,10 @@ func (b Block) TrustedFor(p Purpose) bool {
 	covers := func(id asn1.ObjectIdentifier) bool {
 		return Purpose(id.String()) == p || Purpose(id.String()) == AnyPurpose
 	}
-	if slices.ContainsFunc(settings.Reject, covers) || p == AnyPurpose && len(settings.Reject) > 0 {
+	if slices.ContainsFunc(settings.Reject, covers) {
+		return false
+	}
+	if p == AnyPurpose && len(settings.Reject) > 0 {
 		return false
 	}
 	return settings.Trust == nil || slices.ContainsFunc(settings.Trust, covers)
@@ -61,7 +64,8 @@ func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
 		case err != nil:
 			err = fmt.Errorf("certificate %d is malformed", n+1)
 		case !b.TrustedFor(p):
-			err = fmt.Errorf("the trust settings of certificate %d (TRUSTED CERTIFICATE) forbid this use: to remove those settings, pass the certificate through openssl x509", n+1)
+			err = fmt.Errorf("the trust settings of certificate %d (TRUSTED CERTIFICATE) forbid this use: "+
+				"to remove those settings, pass the certificate through openssl x509", n+1)
 		default:
 			certs = append(certs, cert)
 		}
@@ -91,12 +95,16 @@ func ParseKeyPair(cert, key string) (tls.Certificate, error) {
 	defer clear(keyPEM)
 
 	pair, err := tls.X509KeyPair(certPEM, keyPEM)
-	switch {
-	case err == nil:
-	case keyErr != nil:
-		err = fmt.Errorf("the key: %w", keyErr)
-	case certErr != nil:
-		err = fmt.Errorf("the certificate: %w", certErr)
+	if err == nil {
+		return pair, nil
+	}
+
+	// An unreadable block explains the failure better than crypto/tls does.
+	if keyErr != nil {
+		return pair, fmt.Errorf("the key: %w", keyErr)
+	}
+	if certErr != nil {
+		return pair, fmt.Errorf("the certificate: %w", certErr)
 	}
 	return pair, err
 }
@@ -167,7 +175,8 @@ func parseCRL(der []byte) (*x509.RevocationList, error) {
 
 	// Version 1 differs only in leaving out the version. Parse a copy that has one, and check signatures against the original.
 	original := signed.Body.FullBytes
-	signed.Body.FullBytes, signed.Body.Bytes = nil, slices.Concat([]byte{asn1.TagInteger, 1, 1}, signed.Body.Bytes)
+	signed.Body.FullBytes = nil
+	signed.Body.Bytes = slices.Concat([]byte{asn1.TagInteger, 1, 1}, signed.Body.Bytes)
 	versioned, err := asn1.Marshal(signed)
 	if err != nil {
 		return nil, err
@@ -191,7 +200,8 @@ func PublicKeyBlock(text string) (*pem.Block, error) {
 	case len(blocks) > 1:
 		return nil, fmt.Errorf("the value contains %d PEM blocks: provide each key as a separate entry", len(blocks))
 	case !blocks[0].TrustedFor(AnyPurpose):
-		return nil, errors.New("the certificate has trust settings (TRUSTED CERTIFICATE) that limit its use: to remove those settings, pass the certificate through openssl x509")
+		return nil, errors.New("the certificate has trust settings (TRUSTED CERTIFICATE) that limit its use: " +
+			"to remove those settings, pass the certificate through openssl x509")
 	}
 	return &blocks[0].Block, nil
 }

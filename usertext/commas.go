@@ -4,7 +4,8 @@ package usertext
 // policies, where HCL's JSON parser allows such commas. It leaves strings and other mistakes unchanged.
 func DropTrailingCommas(text string) string {
 	out := []byte(text)
-	inString, afterValue, comma := false, false, -1
+	var inString, afterValue bool
+	comma := -1 // the offset of a comma that only white space has followed
 
 	for i := 0; i < len(out); i++ {
 		switch c := out[i]; {
@@ -14,12 +15,16 @@ func DropTrailingCommas(text string) string {
 			inString = c != '"'
 		case c == ' ' || c == '\t' || c == '\r' || c == '\n':
 		case c == ',' && afterValue:
-			comma, afterValue = i, false
+			comma = i
+			afterValue = false
 		default:
-			if comma >= 0 && (c == '}' || c == ']') {
+			isClosing := c == '}' || c == ']'
+			if comma >= 0 && isClosing {
 				out[comma] = ' '
 			}
-			comma, inString, afterValue = -1, c == '"', c != '{' && c != '[' && c != ':' && c != ','
+			comma = -1
+			inString = c == '"'
+			afterValue = c != '{' && c != '[' && c != ':' && c != ','
 		}
 	}
 	return string(out)

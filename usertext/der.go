@@ -12,7 +12,8 @@ func fromDER(text string) []byte {
 	der := []byte(text)
 	if trimmed := strings.TrimSpace(strings.TrimPrefix(text, mark)); strings.HasPrefix(trimmed, "M") { // a SEQUENCE in base64
 		var err error
-		if der, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(trimmed), "")); err != nil {
+		der, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(trimmed), ""))
+		if err != nil {
 			return nil
 		}
 	}

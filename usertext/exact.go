@@ -43,7 +43,8 @@ func CheckUnicode(json []byte) error {
 		case utf16.DecodeRune(first, escapedUnit(rest[escapeLength:])) != utf8.RuneError:
 			rest = rest[2*escapeLength:]
 		default:
-			return fmt.Errorf(`line %d has a \u escape that is half of a surrogate pair: write the whole character, or encode binary data as base64`,
+			return fmt.Errorf(`line %d has a \u escape that is half of a surrogate pair: `+
+				"write the whole character, or encode binary data as base64",
 				lastLineNumber(string(json[:len(json)-len(rest)])))
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -20,7 +19,9 @@ const (
 )
 
 // commentedOut matches a block with a # before each of its lines.
-var commentedOut = regexp.MustCompile(`(?m)^[ \t]*#[# \t]*-----BEGIN [^-\n]*-----[ \t]*\n([ \t]*#.*\n)*?[ \t]*#[# \t]*-----END [^-\n]*-----`)
+var commentedOut = regexp.MustCompile(`(?m)^[ \t]*#[# \t]*-----BEGIN [^-\n]*-----[ \t]*\n` +
+	`([ \t]*#.*\n)*?` +
+	`[ \t]*#[# \t]*-----END [^-\n]*-----`)
 
 // PEM converts text to the form that encoding/pem reads. The input may be indented, as in YAML, or use \n or spaces for line breaks, as
 // in JSON and environment variables. It may also be DER, or base64, as in a Kubernetes Secret. Use Blocks to parse the result:
@@ -105,11 +106,11 @@ func ReadPEM(path string) ([]byte, error) {
 	}
 
 	text, err := Decode(content)
-	if err == nil && strings.TrimSpace(text) == "" {
-		err = errors.New("the file is empty")
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if strings.TrimSpace(text) == "" {
+		return nil, fmt.Errorf("%s: the file is empty", path)
 	}
 	return PEM(text), nil
 }

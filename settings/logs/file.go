@@ -57,7 +57,9 @@ func (l *logFile) open() error {
 		return errors.Join(err, f.Close())
 	}
 
-	l.file, l.size, l.opened = f, info.Size(), time.Now()
+	l.file = f
+	l.size = info.Size()
+	l.opened = time.Now()
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -31,7 +30,8 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 		if err != nil {
 			return nil, nil, fmt.Errorf("log_file: %w: set log_file to a file that this process can append to", err)
 		}
-		out, close = tee{out, f}, f.Close
+		out = tee{out, f}
+		close = f.Close
 	}
 
 	return hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(o.Level), JSONFormat: o.Format == "json", Output: out}), close, nil
@@ -95,8 +95,13 @@ func parseLevel(s string) (string, error) {
 		return "", fmt.Errorf("must be trace, debug, info, warn or error, not %q", s)
 	}
 
-	if i := slices.Index([]string{"notice", "warning", "err"}, word); i >= 0 {
-		return []string{"info", "warn", "error"}[i], nil
+	switch word {
+	case "notice":
+		return "info", nil
+	case "warning":
+		return "warn", nil
+	case "err":
+		return "error", nil
 	}
 	return word, nil
 }

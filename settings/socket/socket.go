@@ -79,12 +79,13 @@ var ErrInUse = errors.New("another process listens on this socket: stop it, or c
 // Stale reports whether path is a socket that no process listens on. It fails if Listen must not replace what is at path.
 func Stale(path string) (bool, error) {
 	info, err := os.Lstat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
-	case err != nil:
+	}
+	if err != nil {
 		return false, err
-	case info.Mode().Type() != fs.ModeSocket:
+	}
+	if info.Mode().Type() != fs.ModeSocket {
 		return false, errors.New("this path exists and is not a socket: move the file, or choose another address")
 	}
 
@@ -102,11 +103,13 @@ func Stale(path string) (bool, error) {
 // Listen creates the socket, replacing a stale one. Closing the listener removes it.
 func Listen(path string, a Access) (net.Listener, error) {
 	stale, err := Stale(path)
-	if stale {
-		err = os.Remove(path)
-	}
 	if err != nil {
 		return nil, err
+	}
+	if stale {
+		if err := os.Remove(path); err != nil {
+			return nil, err
+		}
 	}
 
 	// Linux gives the file the unbound socket's mode, whatever the umask, so nobody can connect before Chmod. Elsewhere Fchmod fails.
@@ -118,12 +121,11 @@ func Listen(path string, a Access) (net.Listener, error) {
 		return nil, fmt.Errorf("%w; the socket's directory must exist and be writable", err)
 	}
 
-	if err = os.Lchown(path, a.Owner, a.Group); err != nil {
-		err = fmt.Errorf("%w; only root can set socket_user, and this process must be a member of socket_group", err)
-	} else {
-		err = os.Chmod(path, a.Mode)
+	if err := os.Lchown(path, a.Owner, a.Group); err != nil {
+		ln.Close()
+		return nil, fmt.Errorf("%w; only root can set socket_user, and this process must be a member of socket_group", err)
 	}
-	if err != nil {
+	if err := os.Chmod(path, a.Mode); err != nil {
 		ln.Close()
 		return nil, err
 	}

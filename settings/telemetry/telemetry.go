@@ -19,21 +19,27 @@ const (
 // Settings are the keys of the telemetry block
 // (https://developer.hashicorp.com/vault/docs/configuration/telemetry). path is where Prometheus scrapes the metrics.
 func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Setters {
-	disableHostname, hostLabel, hostChosen := true, false, false
-	host := func() {
-		o.Host, o.HostInName = "", !disableHostname
+	disableHostname := true
+	var hostLabel, hostChosen bool
+	// The keys come in any order, so each one that affects the host name derives it again.
+	updateHost := func() {
+		o.Host = ""
 		if !disableHostname || hostLabel {
 			o.Host, _ = os.Hostname()
 		}
 		o.HostInName = o.Host != "" && !hostLabel
 
-		if o.StatsdHost = ""; !hostChosen && len(o.Sinks) > 0 {
+		o.StatsdHost = ""
+		if !hostChosen && len(o.Sinks) > 0 {
 			o.StatsdHost, _ = os.Hostname()
 		}
 	}
 
 	sink := func(s metrics.Sink) settings.Setter {
-		return func(f settings.Field) error { defer host(); return addSink(o, s, f) }
+		return func(f settings.Field) error {
+			defer updateHost()
+			return addSink(o, s, f)
+		}
 	}
 
 	known := settings.Setters{
@@ -41,15 +47,18 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 		"prometheus_retention_time": settings.Duration(&o.Retention),
 		"usage_gauge_period":        settings.Duration(&o.UsagePeriod),
 		"disable_hostname": func(f settings.Field) error {
-			defer host()
+			defer updateHost()
 			hostChosen = true
 			return settings.Boolean(&disableHostname)(f)
 		},
-		"statsd_address":        sink(metrics.Sink{Network: "udp"}),
-		"statsite_address":      sink(metrics.Sink{Network: "tcp"}),
-		"dogstatsd_addr":        sink(metrics.Sink{Network: "udp", Dog: true}),
-		"dogstatsd_tags":        settings.Texts(&o.Tags),
-		"enable_hostname_label": func(f settings.Field) error { defer host(); return settings.Boolean(&hostLabel)(f) },
+		"statsd_address":   sink(metrics.Sink{Network: "udp"}),
+		"statsite_address": sink(metrics.Sink{Network: "tcp"}),
+		"dogstatsd_addr":   sink(metrics.Sink{Network: "udp", Dog: true}),
+		"dogstatsd_tags":   settings.Texts(&o.Tags),
+		"enable_hostname_label": func(f settings.Field) error {
+			defer updateHost()
+			return settings.Boolean(&hostLabel)(f)
+		},
 		"filter_default": func(f settings.Field) error {
 			show := true
 			err := settings.Boolean(&show)(f)
@@ -60,7 +69,8 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 			err := settings.Texts(&o.Filter)(f)
 			for _, rule := range o.Filter {
 				if !strings.HasPrefix(rule, "+") && !strings.HasPrefix(rule, "-") {
-					return f.Errorf("%q must begin with + or -: \"+vault.token\" allows metrics that start with vault.token, and \"-vault.expire\" blocks those that start with vault.expire", rule)
+					return f.Errorf("%q must begin with + or -: \"+vault.token\" allows metrics that start with vault.token, "+
+						"and \"-vault.expire\" blocks those that start with vault.expire", rule)
 				}
 			}
 			return err
@@ -84,8 +94,11 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 
 // addSink adds s with the address in f. It ignores an empty address.
 func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
-	if err := settings.Text(&s.Address)(f); err != nil || s.Address == "" {
+	if err := settings.Text(&s.Address)(f); err != nil {
 		return err
+	}
+	if s.Address == "" {
+		return nil
 	}
 
 	if path, ok := strings.CutPrefix(s.Address, "unix://"); ok && s.Dog {
@@ -106,7 +119,8 @@ func rejectUnsupported(path string) settings.Setter {
 		if f.Value == "" {
 			return nil
 		}
-		return f.Errorf("this service is not supported: use statsd_address or dogstatsd_addr, or scrape the metrics at %s?format=prometheus (docs/operations/monitoring.md)", path)
+		return f.Errorf("this service is not supported: use statsd_address or dogstatsd_addr, "+
+			"or scrape the metrics at %s?format=prometheus (docs/operations/monitoring.md)", path)
 	}
 }
 

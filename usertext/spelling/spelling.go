@@ -35,7 +35,8 @@ func Closest(typed string, names []string) (closest []string) {
 	return closest
 }
 
-// distance counts inserted and deleted letters, so a wrong letter or a swapped pair costs 2. So does typing only a name's start or last words.
+// distance counts inserted and deleted letters, so a wrong letter or a swapped pair costs 2.
+// So does typing only a name's start or last words.
 func distance(typed, name string) (edits int) {
 	for _, chunk := range diff.DiffChunks(strings.Split(typed, ""), strings.Split(name, "")) {
 		edits += len(chunk.Added) + len(chunk.Deleted)

@@ -33,7 +33,10 @@ func hasPrefixWithTypo(text, typed string) bool {
 		if got != want {
 			swapped := strings.HasPrefix(textRest, got) && strings.HasPrefix(typedRest, want) &&
 				strings.HasPrefix(textRest[len(got):], typedRest[len(want):])
-			return swapped || strings.HasPrefix(textRest, typedRest) || strings.HasPrefix(textRest, typed) || strings.HasPrefix(text, typedRest)
+			return swapped ||
+				strings.HasPrefix(textRest, typedRest) || // a wrong letter
+				strings.HasPrefix(textRest, typed) || // a missing letter
+				strings.HasPrefix(text, typedRest) // an extra letter
 		}
 		text, typed = textRest, typedRest
 	}
