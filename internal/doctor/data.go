@@ -32,7 +32,8 @@ func (f Facts) checkData(c *Check) {
 				"Node %s holds different data than node %s, so either may serve wrong data, and no backup is pruned", m.ID, active.ID)
 		case m.Data.Unconfirmed:
 			c.add(Critical, "data_mismatch", f.adviseDiffers(m),
-				"No majority has confirmed the data of node %s since a mismatch, so it sends no snapshot to new nodes, and no backup is pruned",
+				"No majority has confirmed the data of node %s since a mismatch, "+
+					"so it sends no snapshot to new nodes, and no backup is pruned",
 				m.ID)
 		case m.Data.Unreadable:
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)

@@ -25,7 +25,8 @@ type location struct {
 }
 
 var (
-	hostedProvider = regexp.MustCompile(`(^|\.)s3(\.dualstack)?([.-][a-z0-9-]+)?\.amazonaws\.com$|\.r2\.cloudflarestorage\.com$|\.backblazeb2\.com$`)
+	hostedProvider = regexp.MustCompile(`(^|\.)s3(\.dualstack)?([.-][a-z0-9-]+)?\.amazonaws\.com$` +
+		`|\.r2\.cloudflarestorage\.com$|\.backblazeb2\.com$`)
 	// publicName is strict, because many top-level domains are also likely namespaces, such as "storage".
 	publicName = regexp.MustCompile(`\..+\.(com|net|org)$`)
 

@@ -251,13 +251,15 @@ func (o *Object) check() error {
 		}
 	}
 
-	switch o.Method = strings.ToUpper(o.Method); o.Method {
+	o.Method = strings.ToUpper(o.Method)
+	switch o.Method {
 	case "", "GET", "PUT", "POST":
 	default:
 		return fmt.Errorf("method is %q: use GET or PUT", o.Method)
 	}
 
-	switch o.Encoding = strings.ToLower(o.Encoding); o.Encoding {
+	o.Encoding = strings.ToLower(o.Encoding)
+	switch o.Encoding {
 	case "", "utf-8", "hex", "base64":
 	default:
 		return fmt.Errorf("encoding is %q: use utf-8, hex or base64", o.Encoding)
