@@ -46,12 +46,16 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	}
 
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
-	for i := 1; i < len(all); i++ {
-		if all[i].Name == all[i-1].Name {
-			return nil, fmt.Errorf("two secrets would be written to the file %s: give one of them a different objectName", all[i].Name)
+	for n, f := range all {
+		if n+1 < len(all) && all[n+1].Name == f.Name {
+			return nil, fmt.Errorf("two secrets would be written to the file %s: give one of them a different objectName", f.Name)
 		}
-		if strings.HasPrefix(all[i].Name, all[i-1].Name+"/") {
-			return nil, fmt.Errorf("%s cannot be both a file and a directory: change one objectName", all[i-1].Name)
+
+		// "db.json" sorts between "db" and "db/user", so the next name is not the only one that can conflict.
+		dir := f.Name + "/"
+		i, _ := slices.BinarySearchFunc(all, dir, func(other File, name string) int { return strings.Compare(other.Name, name) })
+		if i < len(all) && strings.HasPrefix(all[i].Name, dir) {
+			return nil, fmt.Errorf("%s cannot be both a file and a directory: change one objectName", f.Name)
 		}
 	}
 	return all, nil

@@ -170,6 +170,8 @@ func TestFiles(t *testing.T) {
 		{Object{Path: "s", Name: "k", Key: "pass"}, versioned, `error: s: the secret has no key "pass": its keys are key, port, user`},
 		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"../x": "y"}}, `error: s: cannot use a key of the secret as a file name: "../x" is not a valid file name: ` +
 			`it must be a relative path without . or .. elements; list the key in the objects parameter, with a valid file name as its objectName`},
+		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"db": "1", "db.json": "2", "db/user": "3"}},
+			"error: db cannot be both a file and a directory: change one objectName"},
 		{Object{Path: "s", Name: "all"}, &api.Secret{RequestID: "r", Data: map[string]any{"a": "b"}},
 			`all="{\"request_id\":\"\",\"lease_id\":\"\",\"lease_duration\":0,\"renewable\":false,\"data\":{\"a\":\"b\"},\"warnings\":null}"`},
 	} {
