@@ -12,6 +12,7 @@ func (c Caller) ClientID(namespace string) string {
 	if c.EntityID != "" {
 		return c.EntityID
 	}
+
 	policies := c.Policies
 	if !slices.IsSorted(policies) {
 		policies = slices.Sorted(slices.Values(policies))

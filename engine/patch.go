@@ -12,10 +12,12 @@ import (
 func (d *Data) ResetNulls(body []byte) error {
 	var given map[string]json.RawMessage
 	_ = json.Unmarshal(body, &given) // the body is an object, or empty
+
 	for _, f := range d.fields {
 		if string(given[f.Name]) != "null" || d.Has(f.Name) { // a path parameter takes precedence
 			continue
 		}
+
 		d.nulls = append(d.nulls, f.Name)
 		if f.Type == Object {
 			continue
@@ -36,5 +38,6 @@ func (f Field) Cleared() json.RawMessage {
 	if f.Default == true && (strings.HasPrefix(f.Name, "enforce_") || strings.HasPrefix(f.Name, "require_")) {
 		return json.RawMessage("true")
 	}
+
 	return json.RawMessage([...]string{String: `""`, Name: `""`, Int: "0", Bool: "false", Duration: "0", StringList: "[]", StringMap: "{}", Object: "null", Any: "null"}[f.Type])
 }

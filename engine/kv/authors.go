@@ -41,6 +41,7 @@ func decodeAuthors(b []byte) (authors, error) {
 	if len(b) == 0 || b[0] != formatAuthors {
 		return nil, errCorrupt
 	}
+
 	all := make(authors, 0, defaultMaxVersions+2)
 	var previous []byte
 	for b = b[1:]; len(b) > 0; {
@@ -72,6 +73,7 @@ func (all authors) encode() []byte {
 		b = binary.BigEndian.AppendUint64(append(b, e.kind), uint64(e.at))
 		b = append(binary.BigEndian.AppendUint16(b, uint16(len(author))), author...)
 	}
+
 	if len(b) > maxAuthors && len(all) > 1 {
 		return all[(len(all)+3)/4:].encode()
 	}
@@ -109,6 +111,7 @@ func (all authors) appendLast(b []byte, r *record) []byte {
 func (all authors) prune(r *record) authors {
 	current, _ := r.version(r.current)
 	oldest, _ := r.version(r.first())
+
 	return slices.DeleteFunc(all, func(e authorEntry) bool {
 		switch e.kind {
 		case createdBy:
@@ -139,6 +142,7 @@ func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
 	if !s.found { // ignore a record left behind when an earlier release deleted the secret
 		return nil, nil
 	}
+
 	e, err := get(ctx, s.view, authorsPrefix+s.path)
 	if err != nil || !e.Exists() {
 		return nil, err
@@ -152,7 +156,13 @@ func (s *secret) recordAuthor(ctx context.Context, req *engine.Request, operatio
 	if err != nil {
 		return err
 	}
-	author := Author{Actor: req.Caller.DisplayName, ClientID: req.Caller.ClientID(req.Namespace), EntityID: req.Caller.EntityID, Operation: operation}.encode()
+
+	author := Author{
+		Actor:     req.Caller.DisplayName,
+		ClientID:  req.Caller.ClientID(req.Namespace),
+		EntityID:  req.Caller.EntityID,
+		Operation: operation,
+	}.encode()
 	for _, kind := range kinds {
 		at := now
 		if kind == updatedBy {
@@ -162,6 +172,7 @@ func (s *secret) recordAuthor(ctx context.Context, req *engine.Request, operatio
 		}
 		all = append(all, authorEntry{kind, at, author})
 	}
+
 	s.view.Put(authorsPrefix+s.path, all.prune(&s.record).encode())
 	return nil
 }

@@ -28,6 +28,7 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 	}
 	decoded, _ := decodeJSON(data) // it was validated when it was written
 	object, _ := decoded.(map[string]any)
+
 	type match struct {
 		key  string
 		cert *x509.Certificate
@@ -41,12 +42,14 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 			} else if !cert.NotAfter.Before(q.Now.Add(q.ExpiresWithin)) {
 				continue
 			}
+
 			counts[reason]++
 			if m, ok := earliest[reason]; !ok || m.cert.IsCA && !cert.IsCA || m.cert.IsCA == cert.IsCA && cert.NotAfter.Before(m.cert.NotAfter) {
 				earliest[reason] = match{key, cert}
 			}
 		}
 	}
+
 	for _, reason := range slices.Sorted(maps.Keys(earliest)) {
 		m := earliest[reason]
 		name := cmp.Or(m.cert.Subject.CommonName, strings.Join(m.cert.DNSNames, ","), m.cert.Subject.String())
@@ -54,6 +57,7 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 		if reason == CertificateExpired {
 			verb = "expired"
 		}
+
 		message := fmt.Sprintf("certificate %.64q in key %.64q %s at %s", name, m.key, verb, m.cert.NotAfter.UTC().Format(time.RFC3339))
 		if counts[reason] > 1 {
 			message += fmt.Sprintf(", and %d more", counts[reason]-1)
@@ -73,6 +77,7 @@ func ownCertificates(value any) []*x509.Certificate {
 			leaves = append(leaves, cert)
 		}
 	})
+
 	if len(cas) > maxChainCAs {
 		return leaves
 	}
@@ -107,13 +112,16 @@ func visitEncoded(s string, depth int, visit func(*x509.Certificate)) {
 	if len(s) < minLength {
 		return
 	}
+
 	if visitPEM(s, visit); depth == 0 {
 		return
 	}
+
 	if decoded, err := decodeBase64(s); err == nil {
 		visitEncoded(string(decoded), depth-1, visit)
 		return
 	}
+
 	for word := range strings.FieldsFuncSeq(s, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=:,<>", r) }) {
 		if decoded, err := decodeBase64(word); err == nil {
 			visitEncoded(string(decoded), depth-1, visit)
@@ -152,9 +160,11 @@ func parseCertificate(der []byte) *x509.Certificate {
 	if _, err := asn1.Unmarshal(der, &raw); err != nil {
 		return nil
 	}
+
 	if cert, err := x509.ParseCertificate(raw.Raw); err == nil {
 		return cert
 	}
+
 	cert := &x509.Certificate{NotAfter: raw.TBS.Validity.NotAfter, IsCA: string(raw.TBS.Issuer.Bytes) == string(raw.TBS.Subject.Bytes)}
 	var subject pkix.RDNSequence
 	if _, err := asn1.Unmarshal(raw.TBS.Subject.FullBytes, &subject); err == nil {

@@ -46,10 +46,12 @@ func (s *secret) updateExpiry(ctx context.Context, d engine.Data) error {
 	if !d.Has("rotate_after") && !d.Has("expires_at") {
 		return nil
 	}
+
 	e, err := s.loadExpiry(ctx)
 	if err != nil {
 		return err
 	}
+
 	if d.Has("rotate_after") {
 		e.RotateAfter = d.Duration("rotate_after")
 	}
@@ -58,6 +60,7 @@ func (s *secret) updateExpiry(ctx context.Context, d engine.Data) error {
 			return engine.Invalidf(`invalid value for field "expires_at": %v`, err)
 		}
 	}
+
 	return s.saveExpiry(e)
 }
 
@@ -66,6 +69,7 @@ func parseExpiresAt(value string) (time.Time, error) {
 	if value = strings.TrimSpace(value); value == "" {
 		return time.Time{}, nil
 	}
+
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {
 		if t, err := time.Parse(layout, value); err == nil && t.Unix() >= 0 && t.UTC().Year() <= 9999 {
 			return t.UTC().Truncate(time.Second), nil
@@ -83,9 +87,11 @@ func (e *expiry) applyCustom(encoded []byte) (problems []string) {
 	var err error
 	if e.RotateAfter == 0 {
 		if e.RotateAfter, err = engine.ParseDuration(custom["rotate_after"]); err != nil {
-			problems = append(problems, fmt.Sprintf("custom_metadata has rotate_after=%q: use a duration such as 90d", custom["rotate_after"]))
+			problems = append(problems,
+				fmt.Sprintf("custom_metadata has rotate_after=%q: use a duration such as 90d", custom["rotate_after"]))
 		}
 	}
+
 	if e.ExpiresAt.IsZero() {
 		if e.ExpiresAt, err = parseExpiresAt(custom["expires_at"]); err != nil {
 			problems = append(problems, fmt.Sprintf("custom_metadata has expires_at=%q: %v", custom["expires_at"], err))
@@ -104,6 +110,7 @@ func (s *secret) addOptionalMetadata(ctx context.Context, object []byte) ([]byte
 	if err != nil {
 		return nil, err
 	}
+
 	b := object[:len(object)-1]
 	if u.LastRead != 0 {
 		b = fmt.Appendf(b, `,"last_read":"%s"`, u.LastRead)

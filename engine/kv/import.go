@@ -40,6 +40,7 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 		if skip(path) {
 			continue
 		}
+
 		value, err := from.Get(path)
 		if err != nil {
 			return err
@@ -75,6 +76,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 			return err
 		}
 	}
+
 	if err := importUnconverted(ctx, from, into, prefix); err != nil {
 		return err
 	}
@@ -82,6 +84,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 	if err != nil {
 		return err
 	}
+
 	for key, err := range from.Keys(prefix + "metadata/") {
 		if err != nil {
 			return err
@@ -94,10 +97,12 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 		if err != nil {
 			return fmt.Errorf("kv: read the metadata at %s: %w", key, err)
 		}
+
 		if s.maxVersions > 0 && s.maxVersions < c.MaxVersions {
 			s.maxVersions = c.MaxVersions
 			into.Note("metadata/"+s.path, takeover.RaisedMaxVersions)
 		}
+
 		s.versionKey = func(n uint64) string {
 			sum := sha256.Sum256(fmt.Appendf(nil, "%s%s|%d", salt, s.path, n))
 			name := hex.EncodeToString(sum[:])
@@ -107,6 +112,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 			return err
 		}
 	}
+
 	return from.Skip(prefix + "versions/") // any remaining version data has no metadata, so Vault could not read it either
 }
 
@@ -117,6 +123,7 @@ func importUnconverted(ctx context.Context, from takeover.Source, into takeover.
 	if err != nil {
 		return err
 	}
+
 	done := false
 	if err := takeover.EachField(value, func(f takeover.Field) error {
 		done = done || f.ID == 2 && f.Number != 0
@@ -138,6 +145,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil || value == nil {
 		return c, err
 	}
+
 	err = takeover.EachField(value, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
@@ -156,7 +164,10 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil {
 		return c, err
 	}
-	return c, into.Do(ctx, func(_ context.Context, req *engine.Request) error { return storage.PutJSON(req.Storage, configKey, c) })
+
+	return c, into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		return storage.PutJSON(req.Storage, configKey, c)
+	})
 }
 
 // oldSecret is a secret as the old server stores it.
@@ -255,6 +266,7 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 			return err
 		})
 	})
+
 	if creator != nil {
 		s.authors = append(s.authors, authorEntry{createdBy, v.created, creator})
 	}
@@ -278,11 +290,14 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 			break
 		}
 	}
+
 	for n := range s.versions {
 		if n < first || n > s.current {
-			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "not imported, because versions are missing between this version and the current one")
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10),
+				"not imported, because versions are missing between this version and the current one")
 		}
 	}
+
 	for n := first; n <= s.current; n++ {
 		v := s.versions[n]
 		data, err := s.loadVersionData(from, n, &v)
@@ -290,10 +305,12 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
 			v.destroyed = true
 		}
+
 		s.history = v.append(s.history)
 		if v.destroyed {
 			data = nil
 		}
+
 		if n == s.current {
 			s.data = data
 		} else if data != nil {
@@ -306,6 +323,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 			}
 		}
 	}
+
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Put(secretPrefix+s.path, s.encode())
 		if all := s.allAuthors(); len(all) > 0 {
@@ -336,6 +354,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	if value == nil {
 		return nil, engine.Invalidf("this version's data is not in the snapshot")
 	}
+
 	if err := takeover.EachField(value, func(f takeover.Field) error {
 		if f.ID == 1 {
 			data = f.Bytes
@@ -344,6 +363,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	}); err != nil {
 		return nil, err
 	}
+
 	if strings.TrimSpace(string(data)) == "null" { // older versions of Vault store empty data as null
 		data = []byte("{}")
 	}

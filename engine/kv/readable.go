@@ -45,6 +45,7 @@ func (s *stamp) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &t); err != nil {
 		return err
 	}
+
 	if *s = stamp(t.UnixNano()); !time.Unix(0, int64(*s)).Equal(t) {
 		return fmt.Errorf("the time %s is out of range", t)
 	}
@@ -60,9 +61,15 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 	if err != nil {
 		return nil
 	}
+
 	out := shown{
-		Created: stamp(r.created), Updated: stamp(r.updated), CASRequired: r.casRequired, MaxVersions: r.maxVersions,
-		Custom: r.custom, Current: r.current, Data: r.data,
+		Created:     stamp(r.created),
+		Updated:     stamp(r.updated),
+		CASRequired: r.casRequired,
+		MaxVersions: r.maxVersions,
+		Custom:      r.custom,
+		Current:     r.current,
+		Data:        r.data,
 	}
 	if r.deleteAfter != 0 {
 		out.DeleteAfter = r.deleteAfter.String()
@@ -71,6 +78,7 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 		v := r.history.at(i)
 		out.Versions = append(out.Versions, shownVersion{stamp(v.created), stamp(v.deletion), v.destroyed})
 	}
+
 	text, err := encodeJSON(out)
 	if err != nil {
 		return nil
@@ -90,6 +98,7 @@ func (Readable) Pack(record json.RawMessage) ([]byte, error) {
 	if uint64(len(in.Versions)) > min(in.Current, math.MaxUint32) {
 		return nil, errors.New("the secret has too many versions: their number must not exceed current_version")
 	}
+
 	r := record2(in)
 	if in.DeleteAfter != "" {
 		var err error
@@ -100,6 +109,7 @@ func (Readable) Pack(record json.RawMessage) ([]byte, error) {
 	for _, v := range in.Versions {
 		r.history = version{int64(v.Created), int64(v.Deletion), v.Destroyed}.append(r.history)
 	}
+
 	b := r.encode()
 	_, err := decodeRecord(b)
 	return b, err

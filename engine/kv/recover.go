@@ -21,8 +21,11 @@ func (plain) Recoveries() map[string]engine.Recovery {
 // Recoveries implements engine.Recoverer. "{path...}" is listed so that a read without data/ gets the usual hint.
 func (versioned) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{
-		"data/{path...}": {Recover: recoverData, Copies: true, Fields: []string{"version", "options"}},
-		"config":         {}, "metadata/{path...}": {}, "subkeys/{path...}": {}, "{path...}": {},
+		"data/{path...}":     {Recover: recoverData, Copies: true, Fields: []string{"version", "options"}},
+		"config":             {},
+		"metadata/{path...}": {},
+		"subkeys/{path...}":  {},
+		"{path...}":          {},
 	}
 }
 
@@ -31,6 +34,7 @@ func recoverPlain(ctx context.Context, req *engine.Request, from engine.Source) 
 	if err := checkPath(path); err != nil {
 		return engine.Recovered{}, err
 	}
+
 	result, err := from.CopyEntry(ctx, secretPrefix+from.Data.String("path"), req, secretPrefix+path)
 	if result.Writes() {
 		req.Emit(engine.Event{Type: "kv-v1/write", Path: req.Path, DataPath: req.Path, Subject: req.Path, Modified: true})
@@ -43,6 +47,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if err := checkPath(req.Data.String("path")); err != nil {
 		return none, err
 	}
+
 	old, err := open(ctx, from.Request)
 	if err != nil {
 		return none, err
@@ -51,6 +56,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if err != nil {
 		return none, err
 	}
+
 	s, err := open(ctx, req)
 	if err != nil {
 		return none, err
@@ -59,6 +65,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if err != nil {
 		return none, err
 	}
+
 	current, has := s.version(s.current)
 	pinned := req.Data.Int("version") > 0
 	same, kept := s.version(n)
@@ -72,11 +79,13 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if result.Version = s.current; err != nil || !result.Writes() {
 		return result, err
 	}
+
 	// The stock client cannot send options.cas with a recovery. Skipping the check is safe if the secret does not exist.
 	c.CASRequired = c.CASRequired && s.found
 	if err := checkAndSet(req, c, &s.record); err != nil {
 		return none, err
 	}
+
 	switch {
 	case refill:
 		return s.restoreDestroyedVersion(ctx, req, n, data)
@@ -110,6 +119,7 @@ func (s *secret) recoverableVersion(ctx context.Context, req *engine.Request) (u
 	case !v.readable(time.Now().UnixNano()):
 		return 0, v, nil, engine.Invalidf(engine.NothingToRecover+"version %d is already deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
 	}
+
 	data, err := s.load(ctx, n)
 	return n, v, data, err
 }
@@ -123,6 +133,7 @@ func (s *secret) restoreDestroyedVersion(ctx context.Context, req *engine.Reques
 	} else {
 		s.view.Put(s.versionKey(n), data)
 	}
+
 	now := time.Now().UnixNano()
 	s.save(now)
 	tell(req, "undelete", req.Path, s)
@@ -137,6 +148,7 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 	if err != nil {
 		return result, err
 	}
+
 	s.record, s.found = old.record, true
 	settings, err := old.loadExpiry(ctx)
 	if err == nil {
@@ -145,6 +157,7 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 	if err != nil {
 		return result, err
 	}
+
 	for n, size := old.current-1, 0; n >= old.first(); n-- {
 		if v, _ := old.version(n); v.destroyed {
 			continue
@@ -153,6 +166,7 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		if err != nil {
 			return result, err
 		}
+
 		const mountPrefix = 64 // bytes, at most
 		if size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead; size > historyBudget {
 			s.history = s.history[(n+1-old.first())*entrySize:]
@@ -161,6 +175,7 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		}
 		s.view.Put(s.versionKey(n), data)
 	}
+
 	now := time.Now().UnixNano()
 	s.view.Put(authorsPrefix+s.path, by.encode())
 	s.save(now)

@@ -91,6 +91,7 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 		if name != q.Path && q.MayList != nil && !q.MayList(metadataPath) {
 			return nil
 		}
+
 		detached.Storage = req.Storage.Detach()
 		status, err := q.check(ctx, &detached, name, q.MayRead(dataPath))
 		if err != nil {
@@ -109,10 +110,12 @@ func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string,
 	if status.usage, err = loadUsage(ctx, s.view, name); err != nil {
 		return status, err
 	}
+
 	current, ok := s.version(s.current)
 	if status.readable = ok && current.readable(q.Now.UnixNano()); !status.readable {
 		return status, nil
 	}
+
 	if isVersioned(req.Mount) {
 		e, err := s.loadExpiry(ctx)
 		if err != nil {
@@ -132,11 +135,13 @@ func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
 	if !e.ExpiresAt.IsZero() && !q.Now.Before(e.ExpiresAt) {
 		findings = append(findings, Finding{Expired, formatDate(e.ExpiresAt), "expired at " + e.ExpiresAt.Format(time.RFC3339)})
 	}
+
 	current, _ := r.version(r.current)
 	written := time.Unix(0, current.created)
 	if due := written.Add(e.RotateAfter); e.RotateAfter > 0 && !q.Now.Before(due) {
 		findings = append(findings, Finding{RotationDue, formatDate(due), fmt.Sprintf("version %d was written on %s", r.current, formatDate(written))})
 	}
+
 	if problems != nil {
 		findings = append(findings, Finding{InvalidSetting, "", strings.Join(problems, "; ")})
 	}

@@ -37,6 +37,7 @@ func saveUsage(ctx context.Context, view storage.View, name string, u usage) (sa
 	if version, err := view.Detach().Version(ctx, secretPrefix+name); err != nil || version == 0 {
 		return false, err
 	}
+
 	u.FirstSeen = cmp.Or(u.FirstSeen, engine.DayOf(time.Now()))
 	return true, storage.PutJSON(view, usagePrefix+name, u)
 }
@@ -47,6 +48,7 @@ func StoreRead(ctx context.Context, req *engine.Request, name string, day engine
 	if err != nil || u.LastRead >= day {
 		return err
 	}
+
 	u.LastRead = day
 	_, err = saveUsage(ctx, req.Storage, name, u)
 	return err
@@ -58,11 +60,13 @@ func StoreStatus(ctx context.Context, req *engine.Request, status Status) error 
 	if err != nil || u.LastRead != status.usage.LastRead || u.FirstSeen != status.usage.FirstSeen {
 		return err // it was read or deleted since the scan
 	}
+
 	reported := u.Reported
 	u.Reported = status.reasons()
 	if saved, err := saveUsage(ctx, req.Storage, status.Name, u); err != nil || !saved {
 		return err
 	}
+
 	for _, reason := range u.Reported {
 		if !slices.Contains(reported, reason) {
 			req.Emit(staleEvent(req.Mount, status.Name, reason))

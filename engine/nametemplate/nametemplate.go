@@ -33,6 +33,7 @@ func Parse(text string) (*template.Template, error) {
 	if len(text) > 4096 {
 		return nil, errors.New("it is over 4096 bytes long")
 	}
+
 	t, err := template.New("name").Funcs(functions()).Option("missingkey=error").Parse(text)
 	if err != nil {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "template: name:"))
@@ -67,6 +68,7 @@ func functions() template.FuncMap {
 			if n < 1 || n > maxRandom {
 				return "", fmt.Errorf("random: 1 to %d", maxRandom)
 			}
+
 			var out strings.Builder
 			for out.Len() < n {
 				out.WriteString(strings.ReplaceAll(strings.ReplaceAll(base64.RawURLEncoding.EncodeToString(randomBytes(n)), "-", ""), "_", ""))
@@ -92,7 +94,10 @@ func functions() template.FuncMap {
 		"uppercase": strings.ToUpper,
 		"lowercase": strings.ToLower,
 		"replace":   limit.Replace,
-		"sha256":    func(s string) string { sum := sha256.Sum256([]byte(s)); return hex.EncodeToString(sum[:]) },
+		"sha256": func(s string) string {
+			sum := sha256.Sum256([]byte(s))
+			return hex.EncodeToString(sum[:])
+		},
 		"base64":    func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
 		"unix_time": func() string { return strconv.FormatInt(time.Now().Unix(), 10) },
 		"unix_time_millis": func() string {

@@ -29,6 +29,7 @@ func mustDeclaration[T any]() *declaration {
 	if d, ok := declarations.Load(t); ok {
 		return d.(*declaration)
 	}
+
 	d, err := parseDeclaration(t)
 	if err != nil {
 		panic(err)
@@ -41,10 +42,12 @@ func parseDeclaration(t reflect.Type) (*declaration, error) {
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("param: %v is not a struct", t)
 	}
+
 	d := &declaration{of: t}
 	if err := d.read(t, nil); err != nil {
 		return nil, err
 	}
+
 	names := map[string]bool{}
 	for _, p := range d.parameters {
 		for _, name := range []string{p.Name, p.old} {
@@ -65,6 +68,7 @@ func (d *declaration) read(t reflect.Type, index []int) error {
 			oldNames = append(slices.Clone(index), i)
 		}
 	}
+
 	for i := range t.NumField() {
 		f, at := t.Field(i), append(slices.Clone(index), i)
 		if f.Tag.Get("param") == "-" || f.Type == reflect.TypeFor[OldNames]() || !f.IsExported() && !f.Anonymous {
@@ -100,6 +104,7 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 	if len(added) == 0 {
 		return fmt.Errorf("%v has no parameters: use param:\"-\" to omit it", f.Type)
 	}
+
 	list, limited := f.Tag.Lookup("old")
 	if !limited {
 		return nil
@@ -129,15 +134,23 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	if name == "" {
 		return nil, fmt.Errorf("it has no name: add a json or param tag")
 	}
+
 	old := f.Tag.Get("old")
 	p := &parameter{tag: f.Tag, options: options[1:], old: old, takesOld: old != ""}
-	p.Field = engine.Field{Name: name, Help: f.Tag.Get("help"), Required: p.hasOption("required"), Of: f.Tag.Get("of"), Zero: f.Tag.Get("zero")}
+	p.Field = engine.Field{
+		Name:     name,
+		Help:     f.Tag.Get("help"),
+		Required: p.hasOption("required"),
+		Of:       f.Tag.Get("of"),
+		Zero:     f.Tag.Get("zero"),
+	}
 	if err := p.setType(f.Type); err != nil {
 		return nil, err
 	}
 	if texts := f.Tag.Get("enum"); texts != "" && (p.Type == engine.String || p.Type == engine.Name) {
 		p.Enum = strings.Split(texts, ",")
 	}
+
 	text, has := f.Tag.Lookup("default")
 	if !has {
 		return p, nil
@@ -146,6 +159,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid default: %w", err)
 	}
+
 	p.Default = givenValue(d, p.Type, name)
 	if err := p.setField(reflect.New(f.Type).Elem(), p.Default); err != nil {
 		return nil, fmt.Errorf("invalid default: %w", err)
@@ -158,6 +172,7 @@ func (p *parameter) setType(t reflect.Type) error {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+
 	raw := t == reflect.TypeFor[json.RawMessage]()
 	anything := raw || isValue(t)
 	meaning := map[string]bool{"required": true, "readonly": true, "writeonly": true, "omitempty": true, "object": anything, "any": anything}
@@ -186,6 +201,7 @@ func (p *parameter) setType(t reflect.Type) error {
 	default:
 		return fmt.Errorf("the type %v is not supported for parameters", t)
 	}
+
 	for _, option := range p.options {
 		if !meaning[option] {
 			return fmt.Errorf("the option %q does not apply to %v", option, t)
@@ -198,12 +214,18 @@ func (p *parameter) setType(t reflect.Type) error {
 func (d *declaration) responseType() reflect.Type {
 	var fields []reflect.StructField
 	add := func(name string, t reflect.Type, tag string) {
-		fields = append(fields, reflect.StructField{Name: "F" + strconv.Itoa(len(fields)), Type: t, Tag: reflect.StructTag(fmt.Sprintf("json:%q %s", name, tag))})
+		fields = append(fields, reflect.StructField{
+			Name: "F" + strconv.Itoa(len(fields)),
+			Type: t,
+			Tag:  reflect.StructTag(fmt.Sprintf("json:%q %s", name, tag)),
+		})
 	}
+
 	for _, p := range d.parameters {
 		if p.hasOption("writeonly") {
 			continue
 		}
+
 		name, kind := p.Name, d.of.FieldByIndex(p.index).Type
 		if isValue(kind) {
 			kind = reflect.TypeOf(reflect.New(kind).Interface().(Value).Shown())
@@ -213,6 +235,7 @@ func (d *declaration) responseType() reflect.Type {
 		if p.hasOption("omitempty") {
 			name += ",omitempty"
 		}
+
 		add(name, kind, fmt.Sprintf("help:%q enum:%q api:%q", p.tag.Get("answer"), p.tag.Get("enum"), p.tag.Get("api")))
 		if p.oldNames != nil && p.old != "" {
 			add(p.old+",omitempty", kind, "")

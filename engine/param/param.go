@@ -91,9 +91,11 @@ func Update[T any](d engine.Data, v *T) error {
 		if p.hasOption("readonly") || !d.Has(name) {
 			continue
 		}
+
 		if err := p.setField(to.FieldByIndex(p.index), givenValue(d, p.Type, name)); err != nil {
 			return err
 		}
+
 		if p.oldNames != nil && p.old != "" {
 			names := to.FieldByIndex(p.oldNames).Addr().Interface().(*OldNames)
 			*names = slices.DeleteFunc(slices.Clone(*names), func(s string) bool { return s == p.old })
@@ -119,6 +121,7 @@ func Show[T any](v *T) map[string]any {
 		if p.hasOption("writeonly") || p.hasOption("omitempty") && isEmpty(f) {
 			continue
 		}
+
 		data[p.Name] = p.formatField(f)
 		if p.oldNames != nil && p.old != "" && slices.Contains(from.FieldByIndex(p.oldNames).Interface().(OldNames), p.old) {
 			data[p.old] = data[p.Name]

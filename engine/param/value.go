@@ -53,6 +53,7 @@ func (p *parameter) setField(to reflect.Value, value any) error {
 		to.Set(reflect.New(to.Type().Elem()))
 		to = to.Elem()
 	}
+
 	if o, is := asValue(to); is {
 		err := o.Take(value)
 		if _, told := errors.AsType[*engine.Error](err); err == nil || told {
@@ -60,6 +61,7 @@ func (p *parameter) setField(to reflect.Value, value any) error {
 		}
 		return engine.Invalidf("%s: %v", p.Name, err)
 	}
+
 	switch v := value.(type) {
 	case string:
 		if p.hasOption("trim") {
@@ -82,6 +84,7 @@ func (p *parameter) formatField(v reflect.Value) any {
 		}
 		v = v.Elem()
 	}
+
 	if o, is := asValue(v); is {
 		return o.Shown()
 	}
@@ -91,6 +94,7 @@ func (p *parameter) formatField(v reflect.Value) any {
 	case json.RawMessage:
 		return value
 	}
+
 	if k := v.Kind(); (k == reflect.Slice || k == reflect.Map) && v.IsNil() && p.tag.Get("api") != "null" {
 		if k == reflect.Slice {
 			return reflect.MakeSlice(v.Type(), 0, 0).Interface()

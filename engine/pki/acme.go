@@ -81,15 +81,47 @@ func (h *acme) routes() []engine.Route {
 
 func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engine.Route) {
 	addPublicRoute := func(path, help string, external bool, response any, read engine.Handler) {
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: response}, Read: read})
+		all = append(all, engine.Route{
+			Path:     prefix + path,
+			Help:     help,
+			Public:   true,
+			External: external,
+			Fields:   fields,
+			Answers:  engine.Answers{engine.Read: response},
+			Read:     read,
+		})
 	}
-	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
+	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.",
+		false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
 	addPublicRoute("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
-	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "Get the suggested time window for renewing a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
-		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot."})})
+
+	all = append(all, engine.Route{
+		Path:    prefix + "renewal-info/{cert_id}",
+		Help:    "Get the suggested time window for renewing a certificate (RFC 9773).",
+		Public:  true,
+		Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}},
+		Read:    h.renewalInfo,
+		Fields: append(slices.Clip(fields), engine.Field{
+			Name:     "cert_id",
+			Required: true,
+			Help:     "The issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot.",
+		}),
+	})
+
 	addSignedRoute := func(path, help string, handle signedHandler, ids ...engine.Field) {
-		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a POST-as-GET request."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: routeFields, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.requireSignature(path, handle)})
+		routeFields := slices.Concat(fields, ids, []engine.Field{
+			{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."},
+			{Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a POST-as-GET request."},
+			{Name: "signature", Help: "Signature of the JWS, base64url-encoded."},
+		})
+		all = append(all, engine.Route{
+			Path:    prefix + path,
+			Help:    help,
+			Public:  true,
+			Fields:  routeFields,
+			Answers: engine.Answers{engine.Update: engine.Stream("*/*")},
+			Write:   h.requireSignature(path, handle),
+		})
 	}
 	idField := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
 	addSignedRoute("new-account", "Register an ACME account, or look up an existing one.", newAccount)
@@ -98,12 +130,22 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 	addSignedRoute("new-order", "Order a certificate through ACME.", h.newOrder)
 	addSignedRoute("orders", "List the orders of an ACME account.", listOrders)
 	addSignedRoute("order/{order_id}", "Read an ACME order.", showOrder, idField("order_id"))
-	addSignedRoute("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.", h.finalize, idField("order_id"))
+	addSignedRoute("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.",
+		h.finalize, idField("order_id"))
 	addSignedRoute("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, idField("order_id"))
-	addSignedRoute("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.", showAuthorization, idField("auth_id"))
-	addSignedRoute("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.", h.handleChallenge, idField("auth_id"), idField("challenge_type"))
+	addSignedRoute("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.",
+		showAuthorization, idField("auth_id"))
+	addSignedRoute("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.",
+		h.handleChallenge, idField("auth_id"), idField("challenge_type"))
 	addSignedRoute("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)
-	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Generate an external account binding (EAB) key for a new ACME account.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
+
+	return append(all, engine.Route{
+		Path:    prefix + "new-eab",
+		Help:    "Generate an external account binding (EAB) key for a new ACME account.",
+		Fields:  fields,
+		Answers: engine.Answers{engine.Update: bindingMade{}},
+		Write:   newBinding,
+	})
 }
 
 // directoryShown is the directory object (RFC 8555, 7.1.1).
@@ -127,6 +169,7 @@ func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return problemResponse(err)
 	}
+
 	meta := directoryMeta{EABRequired: v.eabPolicy != eabNotRequired}
 	if v.directory.role == "" {
 		meta.Profiles = map[string]string{}
@@ -134,8 +177,16 @@ func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.
 			meta.Profiles[name] = "Certificates issued with the role " + name + "."
 		}
 	}
-	return jsonResponse(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
-		KeyChange: v.url("key-change"), RenewalInfo: v.url("renewal-info"), Meta: meta}), nil
+
+	return jsonResponse(http.StatusOK, directoryShown{
+		NewNonce:    v.url("new-nonce"),
+		NewAccount:  v.url("new-account"),
+		NewOrder:    v.url("new-order"),
+		RevokeCert:  v.url("revoke-cert"),
+		KeyChange:   v.url("key-change"),
+		RenewalInfo: v.url("renewal-info"),
+		Meta:        meta,
+	}), nil
 }
 
 func (h *acme) newNonce(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -158,6 +209,7 @@ func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acme
 	if missing := c.missingACMESetup(req); missing != "" {
 		return nil, problemf(serverInternal, "%s", missing)
 	}
+
 	v := &acmeRequest{Request: req, config: c, directory: directoryOf(req), eabPolicy: c.acme().EABPolicy}
 	if h.publicDisabled {
 		v.eabPolicy = eabAlwaysRequired
@@ -169,7 +221,8 @@ func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acme
 // missingACMESetup describes what an operator must still configure before ACME works. It returns "" if the setup is complete.
 func (c *config) missingACMESetup(req *engine.Request) string {
 	if c.Path == "" {
-		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + " to the path field of config/cluster"
+		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") +
+			" to the path field of config/cluster"
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
 		if !headerAllowed(req, name) {
@@ -190,6 +243,7 @@ func (h *acme) addACMEHeaders(v *acmeRequest, resp *engine.Response) *engine.Res
 	}
 	resp.Raw.Header.Set("Replay-Nonce", h.nonces.next())
 	resp.Raw.Header.Add("Link", "<"+v.url("directory")+`>;rel="index"`)
+
 	for name := range resp.Raw.Header {
 		if !headerAllowed(v.Request, name) {
 			resp.Raw.Header.Del(name)

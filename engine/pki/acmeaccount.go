@@ -86,7 +86,8 @@ func (a *account) checkUsable(v *acmeRequest) error {
 	case a.Status != valid:
 		return problemf(unauthorized, "the account is %s", a.Status)
 	case a.Binding == "" && v.eabPolicy == eabAlwaysRequired:
-		return problemf(bindingRequired, "the account lacks the required external account binding: register a new account with a key from new-eab")
+		return problemf(bindingRequired,
+			"the account lacks the required external account binding: register a new account with a key from new-eab")
 	}
 	return nil
 }
@@ -111,6 +112,7 @@ func checkContacts(list []string) error {
 	if len(list) > maxContacts {
 		return problemf(invalidContact, "an account can have at most %d contacts", maxContacts)
 	}
+
 	for _, s := range list {
 		address, ok := strings.CutPrefix(s, "mailto:")
 		if parsed, err := mail.ParseAddress(address); !ok || err != nil || parsed.Address != address || len(s) > 320 {
@@ -129,6 +131,7 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
+
 	index := accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
 	if err != nil {
@@ -144,24 +147,36 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		}
 		return a.response(v, http.StatusOK), a.recordUse(v.Storage)
 	}
+
 	if in.OnlyExisting {
 		return nil, problemf(accountMissing, "no account exists for this key")
 	}
 	if err := checkContacts(in.Contact); err != nil {
 		return nil, err
 	}
+
 	now := time.Now()
-	a := &account{Status: valid, Contact: in.Contact, Directory: v.directory.path, Created: now.Unix(), Used: now.Unix(), id: uuid.NewString()}
+	a := &account{
+		Status:    valid,
+		Contact:   in.Contact,
+		Directory: v.directory.path,
+		Created:   now.Unix(),
+		Used:      now.Unix(),
+		id:        uuid.NewString(),
+	}
 	if a.Key, err = json.Marshal(v.key.JSONWebKey); err != nil {
 		return nil, err
 	}
+
 	if len(in.Binding) > 0 && string(in.Binding) != "null" {
 		if a.Binding, err = v.consumeBinding(ctx, in.Binding); err != nil {
 			return nil, err
 		}
 	} else if v.eabPolicy != eabNotRequired {
-		return nil, problemf(bindingRequired, "an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
+		return nil, problemf(bindingRequired,
+			"an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
 	}
+
 	v.Storage.Put(index, []byte(a.id))
 	v.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
 	return a.response(v, http.StatusCreated), storage.PutJSON(v.Storage, a.storageKey(), a)
@@ -172,6 +187,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 	if v.Data.String("kid") != v.account.id {
 		return nil, problemf(unauthorized, "the account that signed the request is not the account in the URL")
 	}
+
 	var in struct {
 		Contact *[]string `json:"contact"`
 		Status  string    `json:"status"`
@@ -179,6 +195,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
+
 	switch in.Status {
 	case "", valid:
 	case deactivated:
@@ -192,6 +209,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 		}
 		v.account.Contact = *in.Contact
 	}
+
 	if in.Contact == nil && in.Status == "" {
 		return v.account.response(v, http.StatusOK), nil
 	}
@@ -212,6 +230,7 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	if err != nil {
 		return nil, problemf(malformed, "the signature of the inner JWS is invalid")
 	}
+
 	var in struct {
 		Account string           `json:"account"`
 		OldKey  *jose.JSONWebKey `json:"oldKey"`
@@ -219,6 +238,7 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	if json.Unmarshal(payload, &in) != nil || in.OldKey == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.OldKey.Key) {
 		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, and its payload must contain the account's URL and the account's old key")
 	}
+
 	index := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
 	if err != nil {
@@ -229,6 +249,7 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		t.Status = http.StatusConflict
 		return nil, t
 	}
+
 	if v.account.Key, err = json.Marshal(k.JSONWebKey); err != nil {
 		return nil, err
 	}
@@ -244,6 +265,7 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 	if err != nil || !found {
 		return err
 	}
+
 	now, idle := max(at, time.Now().Unix()), int64(accountIdleTimeout/time.Second)
 	if a.Used == 0 { // the time of the last request is unknown, so treat the account as just used
 		a.Used = now
@@ -255,6 +277,7 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 		req.Due.Add(a.Used+idle, a.dueID())
 		return nil
 	}
+
 	orders, err := req.Storage.List(ctx, orderPrefix+id+"/", "", 1)
 	if err != nil {
 		return err
@@ -263,6 +286,7 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 		req.Due.Add(now+idle, a.dueID())
 		return nil
 	}
+
 	k, err := a.key()
 	if err != nil {
 		return err

@@ -7,10 +7,12 @@ func Apply(target, patch any) any {
 	if !ok {
 		return patch
 	}
+
 	object, ok := target.(map[string]any)
 	if !ok {
 		object = make(map[string]any, len(changes))
 	}
+
 	for name, value := range changes {
 		if value == nil {
 			delete(object, name)
