@@ -19,8 +19,9 @@ func (d Day) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (d *Day) UnmarshalText(text []byte) error {
 	t, err := time.Parse(time.DateOnly, string(text))
-	if err == nil {
-		*d = DayOf(t)
+	if err != nil {
+		return err
 	}
-	return err
+	*d = DayOf(t)
+	return nil
 }

@@ -35,9 +35,21 @@ func (d Data) IsNull(name string) bool { return slices.Contains(d.nulls, name) }
 // Cleared returns the value that null sets in a PATCH: the zero value, as in Vault. The default could grant access,
 // as those of allow_localhost and an issuer's usage do. Only a check that is on by default stays on.
 func (f Field) Cleared() json.RawMessage {
-	if f.Default == true && (strings.HasPrefix(f.Name, "enforce_") || strings.HasPrefix(f.Name, "require_")) {
+	isCheck := strings.HasPrefix(f.Name, "enforce_") || strings.HasPrefix(f.Name, "require_")
+	if f.Default == true && isCheck {
 		return json.RawMessage("true")
 	}
 
-	return json.RawMessage([...]string{String: `""`, Name: `""`, Int: "0", Bool: "false", Duration: "0", StringList: "[]", StringMap: "{}", Object: "null", Any: "null"}[f.Type])
+	zeroValues := [...]string{
+		String:     `""`,
+		Name:       `""`,
+		Int:        "0",
+		Bool:       "false",
+		Duration:   "0",
+		StringList: "[]",
+		StringMap:  "{}",
+		Object:     "null",
+		Any:        "null",
+	}
+	return json.RawMessage(zeroValues[f.Type])
 }

@@ -45,17 +45,20 @@ func decodeAuthors(b []byte) (authors, error) {
 	all := make(authors, 0, defaultMaxVersions+2)
 	var previous []byte
 	for b = b[1:]; len(b) > 0; {
-		if len(b) < 11 {
+		const headerSize = 1 + 8 + 2 // kind, time, length of the author
+		if len(b) < headerSize {
 			return nil, errCorrupt
 		}
-		end := 11 + int(binary.BigEndian.Uint16(b[9:]))
+		end := headerSize + int(binary.BigEndian.Uint16(b[9:]))
 		if end > len(b) {
 			return nil, errCorrupt
 		}
-		if end > 11 {
-			previous = b[11:end]
+
+		if end > headerSize { // an empty author repeats the previous one
+			previous = b[headerSize:end]
 		}
-		all, b = append(all, authorEntry{b[0], int64(binary.BigEndian.Uint64(b[1:])), previous}), b[end:]
+		all = append(all, authorEntry{kind: b[0], at: int64(binary.BigEndian.Uint64(b[1:])), author: previous})
+		b = b[end:]
 	}
 	return all, nil
 }
@@ -70,12 +73,16 @@ func (all authors) encode() []byte {
 			author = nil
 		}
 		previous = e.author
-		b = binary.BigEndian.AppendUint64(append(b, e.kind), uint64(e.at))
-		b = append(binary.BigEndian.AppendUint16(b, uint16(len(author))), author...)
+
+		b = append(b, e.kind)
+		b = binary.BigEndian.AppendUint64(b, uint64(e.at))
+		b = binary.BigEndian.AppendUint16(b, uint16(len(author)))
+		b = append(b, author...)
 	}
 
 	if len(b) > maxAuthors && len(all) > 1 {
-		return all[(len(all)+3)/4:].encode()
+		oldestQuarter := (len(all) + 3) / 4
+		return all[oldestQuarter:].encode()
 	}
 	return b
 }
@@ -121,6 +128,8 @@ func (all authors) prune(r *record) authors {
 		case upgraded:
 			return e.at != r.created || r.first() > 1
 		}
+
+		// A deletedBy entry is kept while a version has its deletion time.
 		for i := range r.history.len() {
 			if r.history.at(i).deletion == e.at {
 				return false
@@ -132,7 +141,11 @@ func (all authors) prune(r *record) authors {
 
 // upgradeAuthors are the entries of a secret that became version 1 when its mount was upgraded.
 func upgradeAuthors(at int64) authors {
-	return authors{{kind: upgraded, at: at}, {createdBy, at, Author{Actor: "kv_upgrade", Operation: "upgrade"}.encode()}}
+	author := Author{Actor: "kv_upgrade", Operation: "upgrade"}
+	return authors{
+		{kind: upgraded, at: at},
+		{kind: createdBy, at: at, author: author.encode()},
+	}
 }
 
 func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
@@ -144,8 +157,11 @@ func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
 	}
 
 	e, err := get(ctx, s.view, authorsPrefix+s.path)
-	if err != nil || !e.Exists() {
+	if err != nil {
 		return nil, err
+	}
+	if !e.Exists() {
+		return nil, nil
 	}
 	return decodeAuthors(e.Value)
 }

@@ -44,7 +44,7 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 			}
 
 			counts[reason]++
-			if m, ok := earliest[reason]; !ok || m.cert.IsCA && !cert.IsCA || m.cert.IsCA == cert.IsCA && cert.NotAfter.Before(m.cert.NotAfter) {
+			if m, ok := earliest[reason]; !ok || isMoreUrgent(cert, m.cert) {
 				earliest[reason] = match{key, cert}
 			}
 		}
@@ -65,6 +65,14 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 		findings = append(findings, Finding{reason, formatDate(m.cert.NotAfter), message})
 	}
 	return findings
+}
+
+// isMoreUrgent reports whether a should be reported instead of b.
+func isMoreUrgent(a, b *x509.Certificate) bool {
+	if a.IsCA != b.IsCA {
+		return !a.IsCA
+	}
+	return a.NotAfter.Before(b.NotAfter)
 }
 
 // ownCertificates returns the certificates in one value of a secret, without the CAs of a trust bundle.
@@ -113,7 +121,8 @@ func visitEncoded(s string, depth int, visit func(*x509.Certificate)) {
 		return
 	}
 
-	if visitPEM(s, visit); depth == 0 {
+	visitPEM(s, visit)
+	if depth == 0 {
 		return
 	}
 
@@ -122,7 +131,8 @@ func visitEncoded(s string, depth int, visit func(*x509.Certificate)) {
 		return
 	}
 
-	for word := range strings.FieldsFuncSeq(s, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=:,<>", r) }) {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=:,<>", r) }
+	for word := range strings.FieldsFuncSeq(s, isSeparator) {
 		if decoded, err := decodeBase64(word); err == nil {
 			visitEncoded(string(decoded), depth-1, visit)
 		}
@@ -137,10 +147,13 @@ func visitPEM(s string, visit func(*x509.Certificate)) {
 		if !found {
 			continue
 		}
-		if der, err := decodeBase64(unescape.Replace(body)); err == nil {
-			if cert := parseCertificate(der); cert != nil {
-				visit(cert)
-			}
+
+		der, err := decodeBase64(unescape.Replace(body))
+		if err != nil {
+			continue
+		}
+		if cert := parseCertificate(der); cert != nil {
+			visit(cert)
 		}
 	}
 }
@@ -165,7 +178,8 @@ func parseCertificate(der []byte) *x509.Certificate {
 		return cert
 	}
 
-	cert := &x509.Certificate{NotAfter: raw.TBS.Validity.NotAfter, IsCA: string(raw.TBS.Issuer.Bytes) == string(raw.TBS.Subject.Bytes)}
+	selfIssued := string(raw.TBS.Issuer.Bytes) == string(raw.TBS.Subject.Bytes)
+	cert := &x509.Certificate{NotAfter: raw.TBS.Validity.NotAfter, IsCA: selfIssued}
 	var subject pkix.RDNSequence
 	if _, err := asn1.Unmarshal(raw.TBS.Subject.FullBytes, &subject); err == nil {
 		cert.Subject.FillFromRDNSequence(&subject)
@@ -175,5 +189,6 @@ func parseCertificate(der []byte) *x509.Certificate {
 
 // decodeBase64 ignores white space and missing padding.
 func decodeBase64(s string) ([]byte, error) {
-	return base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(s), ""), "="))
+	compact := strings.Join(strings.Fields(s), "")
+	return base64.RawStdEncoding.DecodeString(strings.TrimRight(compact, "="))
 }

@@ -25,8 +25,11 @@ type expiry struct {
 
 func (s *secret) loadExpiry(ctx context.Context) (expiry, error) {
 	var e expiry
-	if _, err := storage.GetJSON(ctx, s.view, expiryPrefix+s.path, &e); err != nil || int64(e.Created) != s.created {
+	if _, err := storage.GetJSON(ctx, s.view, expiryPrefix+s.path, &e); err != nil {
 		return expiry{}, err
+	}
+	if int64(e.Created) != s.created {
+		return expiry{}, nil
 	}
 	return e, nil
 }
@@ -56,7 +59,8 @@ func (s *secret) updateExpiry(ctx context.Context, d engine.Data) error {
 		e.RotateAfter = d.Duration("rotate_after")
 	}
 	if d.Has("expires_at") {
-		if e.ExpiresAt, err = parseExpiresAt(d.String("expires_at")); err != nil {
+		e.ExpiresAt, err = parseExpiresAt(d.String("expires_at"))
+		if err != nil {
 			return engine.Invalidf(`invalid value for field "expires_at": %v`, err)
 		}
 	}
@@ -66,12 +70,17 @@ func (s *secret) updateExpiry(ctx context.Context, d engine.Data) error {
 
 // parseExpiresAt returns the zero time for an empty string. A date means the start of that day in UTC.
 func parseExpiresAt(value string) (time.Time, error) {
-	if value = strings.TrimSpace(value); value == "" {
+	value = strings.TrimSpace(value)
+	if value == "" {
 		return time.Time{}, nil
 	}
 
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {
-		if t, err := time.Parse(layout, value); err == nil && t.Unix() >= 0 && t.UTC().Year() <= 9999 {
+		t, err := time.Parse(layout, value)
+		if err != nil {
+			continue
+		}
+		if t.Unix() >= 0 && t.UTC().Year() <= 9999 {
 			return t.UTC().Truncate(time.Second), nil
 		}
 	}
@@ -80,20 +89,26 @@ func parseExpiresAt(value string) (time.Time, error) {
 
 // applyCustom fills unset settings from the custom metadata, and describes the values that it cannot parse.
 func (e *expiry) applyCustom(encoded []byte) (problems []string) {
-	var custom map[string]string
-	if len(encoded) == 0 || json.Unmarshal(encoded, &custom) != nil {
+	if len(encoded) == 0 {
 		return nil
 	}
+	var custom map[string]string
+	if err := json.Unmarshal(encoded, &custom); err != nil {
+		return nil
+	}
+
 	var err error
 	if e.RotateAfter == 0 {
-		if e.RotateAfter, err = engine.ParseDuration(custom["rotate_after"]); err != nil {
+		e.RotateAfter, err = engine.ParseDuration(custom["rotate_after"])
+		if err != nil {
 			problems = append(problems,
 				fmt.Sprintf("custom_metadata has rotate_after=%q: use a duration such as 90d", custom["rotate_after"]))
 		}
 	}
 
 	if e.ExpiresAt.IsZero() {
-		if e.ExpiresAt, err = parseExpiresAt(custom["expires_at"]); err != nil {
+		e.ExpiresAt, err = parseExpiresAt(custom["expires_at"])
+		if err != nil {
 			problems = append(problems, fmt.Sprintf("custom_metadata has expires_at=%q: %v", custom["expires_at"], err))
 		}
 	}
@@ -111,7 +126,7 @@ func (s *secret) addOptionalMetadata(ctx context.Context, object []byte) ([]byte
 		return nil, err
 	}
 
-	b := object[:len(object)-1]
+	b := object[:len(object)-1] // without the closing brace
 	if u.LastRead != 0 {
 		b = fmt.Appendf(b, `,"last_read":"%s"`, u.LastRead)
 	}

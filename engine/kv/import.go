@@ -46,21 +46,27 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 			return err
 		}
 		data, err := compactData(value)
-		if err == nil {
-			err = checkPath(path)
-		}
 		if err != nil {
 			into.ReportLoss(path, err.Error())
 			continue
 		}
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
-			req.Storage.Put(secretPrefix+path, data)
-			return nil
-		}); err != nil {
+		if err := checkPath(path); err != nil {
+			into.ReportLoss(path, err.Error())
+			continue
+		}
+
+		if err := putImported(ctx, into, secretPrefix+path, data); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func putImported(ctx context.Context, into takeover.Target, key string, value []byte) error {
+	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		req.Storage.Put(key, value)
+		return nil
+	})
 }
 
 // Import implements takeover.Importer. A secret's metadata record has an encrypted key, so the path comes from its value.
@@ -125,12 +131,19 @@ func importUnconverted(ctx context.Context, from takeover.Source, into takeover.
 	}
 
 	done := false
-	if err := takeover.EachField(value, func(f takeover.Field) error {
-		done = done || f.ID == 2 && f.Number != 0
+	err = takeover.EachField(value, func(f takeover.Field) error {
+		if f.ID == 2 && f.Number != 0 {
+			done = true
+		}
 		return nil
-	}); err != nil || done {
+	})
+	if err != nil {
 		return err
 	}
+	if done {
+		return nil
+	}
+
 	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, prefix) })
 }
 
@@ -142,8 +155,11 @@ const metadataCASLoss = "imported without metadata_cas_required, which is not su
 
 func importConfig(ctx context.Context, from takeover.Source, into takeover.Target, key string) (c config, err error) {
 	value, err := from.Get(key)
-	if err != nil || value == nil {
+	if err != nil {
 		return c, err
+	}
+	if value == nil {
+		return c, nil
 	}
 
 	err = takeover.EachField(value, func(f takeover.Field) (err error) {
@@ -183,7 +199,8 @@ type oldSecret struct {
 }
 
 func parseOldSecret(b []byte) (*oldSecret, error) {
-	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
+	s := &oldSecret{versions: map[uint64]version{}}
+	custom := map[string]string{}
 	err := takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
@@ -220,7 +237,11 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 		}
 		return err
 	})
-	if err == nil && len(custom) > 0 {
+	if err != nil {
+		return s, err
+	}
+
+	if len(custom) > 0 {
 		s.custom, err = json.Marshal(custom)
 	}
 	return s, err
@@ -236,8 +257,12 @@ func readAuthor(b []byte) ([]byte, error) {
 		}
 		return nil
 	})
-	if err != nil || a == (Author{}) {
+	if err != nil {
 		return nil, err
+	}
+
+	if a == (Author{}) {
+		return nil, nil
 	}
 	return a.encode(), nil
 }
@@ -284,6 +309,8 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	if s.metadataCAS {
 		into.ReportLoss("metadata/"+s.path, metadataCASLoss)
 	}
+
+	// Only the unbroken run of versions that ends at the current one can be imported.
 	first := s.current + 1
 	for ; first > 1; first-- {
 		if _, ok := s.versions[first-1]; !ok {
@@ -315,10 +342,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 			s.data = data
 		} else if data != nil {
 			key := versionPrefix + s.path + "/" + strconv.FormatUint(n, 10)
-			if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
-				req.Storage.Put(key, data)
-				return nil
-			}); err != nil {
+			if err := putImported(ctx, into, key, data); err != nil {
 				return err
 			}
 		}
@@ -348,19 +372,23 @@ func (s *oldSecret) allAuthors() authors {
 // loadVersionData returns the data of version n, or nil if that version is destroyed.
 func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) (data []byte, err error) {
 	value, err := from.Get(s.versionKey(n))
-	if err != nil || v.destroyed {
+	if err != nil {
 		return nil, err
+	}
+	if v.destroyed {
+		return nil, nil
 	}
 	if value == nil {
 		return nil, engine.Invalidf("this version's data is not in the snapshot")
 	}
 
-	if err := takeover.EachField(value, func(f takeover.Field) error {
+	err = takeover.EachField(value, func(f takeover.Field) error {
 		if f.ID == 1 {
 			data = f.Bytes
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 

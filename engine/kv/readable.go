@@ -46,7 +46,8 @@ func (s *stamp) UnmarshalJSON(b []byte) error {
 		return err
 	}
 
-	if *s = stamp(t.UnixNano()); !time.Unix(0, int64(*s)).Equal(t) {
+	*s = stamp(t.UnixNano())
+	if !time.Unix(0, int64(*s)).Equal(t) {
 		return fmt.Errorf("the time %s is out of range", t)
 	}
 	return nil
@@ -90,19 +91,28 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 }
 
 // Pack implements takeover.Readable.
-func (Readable) Pack(record json.RawMessage) ([]byte, error) {
+func (Readable) Pack(exported json.RawMessage) ([]byte, error) {
 	var in shown
-	if err := json.Unmarshal(record, &in); err != nil {
+	if err := json.Unmarshal(exported, &in); err != nil {
 		return nil, err
 	}
 	if uint64(len(in.Versions)) > min(in.Current, math.MaxUint32) {
 		return nil, errors.New("the secret has too many versions: their number must not exceed current_version")
 	}
 
-	r := record2(in)
+	r := record{
+		casRequired: in.CASRequired,
+		maxVersions: in.MaxVersions,
+		created:     int64(in.Created),
+		updated:     int64(in.Updated),
+		current:     in.Current,
+		custom:      in.Custom,
+		data:        in.Data,
+	}
 	if in.DeleteAfter != "" {
 		var err error
-		if r.deleteAfter, err = time.ParseDuration(in.DeleteAfter); err != nil {
+		r.deleteAfter, err = time.ParseDuration(in.DeleteAfter)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -113,8 +123,4 @@ func (Readable) Pack(record json.RawMessage) ([]byte, error) {
 	b := r.encode()
 	_, err := decodeRecord(b)
 	return b, err
-}
-
-func record2(in shown) record {
-	return record{casRequired: in.CASRequired, maxVersions: in.MaxVersions, created: int64(in.Created), updated: int64(in.Updated), current: in.Current, custom: in.Custom, data: in.Data}
 }

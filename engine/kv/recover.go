@@ -66,18 +66,26 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 		return none, err
 	}
 
-	current, has := s.version(s.current)
+	current, hasCurrent := s.version(s.current)
 	pinned := req.Data.Int("version") > 0
-	same, kept := s.version(n)
-	inPlace := pinned && !from.Copy && kept && same.created == oldVersion.created
-	if inPlace && n != s.current && same.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
-		warning := fmt.Sprintf(`Version %d is still readable in the live secret, so it was not recovered. To make it the current version, use "vault kv rollback".`, n)
+	liveVersion, inHistory := s.version(n)
+	isSameVersion := inHistory && liveVersion.created == oldVersion.created
+	inPlace := pinned && !from.Copy && isSameVersion
+	if inPlace && n != s.current && liveVersion.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
+		warning := fmt.Sprintf(`Version %d is still readable in the live secret, so it was not recovered. `+
+			`To make it the current version, use "vault kv rollback".`, n)
 		return engine.Recovered{Outcome: engine.Unchanged, Version: n, Warnings: []string{warning}}, nil
 	}
-	refill := inPlace && same.destroyed
-	result, err := from.Compare(has && current.readable(time.Now().UnixNano()) && !refill, json.RawMessage(s.data), json.RawMessage(data))
-	if result.Version = s.current; err != nil || !result.Writes() {
+
+	refill := inPlace && liveVersion.destroyed
+	hasLiveValue := hasCurrent && current.readable(time.Now().UnixNano()) && !refill
+	result, err := from.Compare(hasLiveValue, json.RawMessage(s.data), json.RawMessage(data))
+	result.Version = s.current
+	if err != nil {
 		return result, err
+	}
+	if !result.Writes() {
+		return result, nil
 	}
 
 	// The stock client cannot send options.cas with a recovery. Skipping the check is safe if the secret does not exist.
@@ -91,11 +99,11 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 		return s.restoreDestroyedVersion(ctx, req, n, data)
 	case !s.found && !pinned && !from.Copy: // a copy gets no history: reading the source does not show deleted versions
 		return s.restoreHistory(ctx, req, &old)
-	case has:
+	case hasCurrent:
 		result.Outcome = engine.Updated
 	}
 
-	canUndelete := has && !current.destroyed && !current.readable(time.Now().UnixNano())
+	canUndelete := hasCurrent && !current.destroyed && !current.readable(time.Now().UnixNano())
 	if canUndelete && !pinned && !from.Copy && current.created > oldVersion.created {
 		result.Warnings = append(result.Warnings, fmt.Sprintf(`The deleted version %d is newer than the snapshot's value. `+
 			`To use it instead, run "vault kv undelete" and "vault kv rollback".`, s.current))
@@ -111,13 +119,16 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 // recoverableVersion returns the version that req asks for, and its data. s is a secret in a snapshot.
 func (s *secret) recoverableVersion(ctx context.Context, req *engine.Request) (uint64, version, []byte, error) {
 	n, v, err := s.pick(req)
-	switch {
-	case !s.found:
+	if !s.found {
 		return 0, v, nil, engine.ErrNothingToRecover
-	case err != nil:
-		return 0, v, nil, engine.Invalidf(engine.NothingToRecover + "the snapshot does not have that version. To see the available versions, read the secret's metadata from the snapshot")
-	case !v.readable(time.Now().UnixNano()):
-		return 0, v, nil, engine.Invalidf(engine.NothingToRecover+"version %d is already deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
+	}
+	if err != nil {
+		return 0, v, nil, engine.Invalidf(engine.NothingToRecover + "the snapshot does not have that version. " +
+			"To see the available versions, read the secret's metadata from the snapshot")
+	}
+	if !v.readable(time.Now().UnixNano()) {
+		return 0, v, nil, engine.Invalidf(engine.NothingToRecover+"version %d is already deleted or destroyed in the snapshot. "+
+			"Specify another version, or load an earlier snapshot", n)
 	}
 
 	data, err := s.load(ctx, n)
@@ -144,21 +155,22 @@ func (s *secret) restoreDestroyedVersion(ctx context.Context, req *engine.Reques
 // It omits the oldest versions if they do not fit in one commit.
 func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *secret) (engine.Recovered, error) {
 	result := engine.Recovered{Outcome: engine.Created, Version: old.current}
-	by, err := old.loadAuthors(ctx)
+	oldAuthors, err := old.loadAuthors(ctx)
 	if err != nil {
 		return result, err
 	}
 
 	s.record, s.found = old.record, true
 	settings, err := old.loadExpiry(ctx)
-	if err == nil {
-		err = s.saveExpiry(settings)
-	}
 	if err != nil {
 		return result, err
 	}
+	if err := s.saveExpiry(settings); err != nil {
+		return result, err
+	}
 
-	for n, size := old.current-1, 0; n >= old.first(); n-- {
+	size := 0
+	for n := old.current - 1; n >= old.first(); n-- {
 		if v, _ := old.version(n); v.destroyed {
 			continue
 		}
@@ -168,16 +180,18 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		}
 
 		const mountPrefix = 64 // bytes, at most
-		if size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead; size > historyBudget {
+		size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead
+		if size > historyBudget {
 			s.history = s.history[(n+1-old.first())*entrySize:]
-			result.Warnings = []string{fmt.Sprintf("Versions up to %d were not recovered, because the secret's history is too large for one write. You can still read those versions in the snapshot.", n)}
+			result.Warnings = []string{fmt.Sprintf("Versions up to %d were not recovered, "+
+				"because the secret's history is too large for one write. You can still read those versions in the snapshot.", n)}
 			break
 		}
 		s.view.Put(s.versionKey(n), data)
 	}
 
 	now := time.Now().UnixNano()
-	s.view.Put(authorsPrefix+s.path, by.encode())
+	s.view.Put(authorsPrefix+s.path, oldAuthors.encode())
 	s.save(now)
 	tell(req, "data-write", req.Path, s)
 	return result, s.recordAuthor(ctx, req, "recover", now, updatedBy)

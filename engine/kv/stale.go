@@ -41,7 +41,8 @@ type Status struct {
 
 // NeedsStoring reports whether StoreStatus would record anything new.
 func (s Status) NeedsStoring() bool {
-	return s.readable && s.usage.FirstSeen == 0 || !slices.Equal(s.usage.Reported, s.reasons())
+	startsTracking := s.readable && s.usage.FirstSeen == 0
+	return startsTracking || !slices.Equal(s.usage.Reported, s.reasons())
 }
 
 func (s Status) reasons() (reasons []Reason) {
@@ -85,7 +86,8 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 	detached := *req
 	return req.Storage.View(secretPrefix).VisitKeys(ctx, q.Path, func(name string) error {
 		metadataPath, dataPath := apiPaths(req.Mount, name)
-		if q.Path != "" && name != q.Path && name[len(q.Path)] != '/' || !q.MayRead(metadataPath) {
+		inScope := q.Path == "" || name == q.Path || name[len(q.Path)] == '/'
+		if !inScope || !q.MayRead(metadataPath) {
 			return nil
 		}
 		if name != q.Path && q.MayList != nil && !q.MayList(metadataPath) {
@@ -107,12 +109,14 @@ func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string,
 	if err != nil {
 		return status, err
 	}
-	if status.usage, err = loadUsage(ctx, s.view, name); err != nil {
+	status.usage, err = loadUsage(ctx, s.view, name)
+	if err != nil {
 		return status, err
 	}
 
 	current, ok := s.version(s.current)
-	if status.readable = ok && current.readable(q.Now.UnixNano()); !status.readable {
+	status.readable = ok && current.readable(q.Now.UnixNano())
+	if !status.readable {
 		return status, nil
 	}
 
@@ -139,7 +143,8 @@ func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
 	current, _ := r.version(r.current)
 	written := time.Unix(0, current.created)
 	if due := written.Add(e.RotateAfter); e.RotateAfter > 0 && !q.Now.Before(due) {
-		findings = append(findings, Finding{RotationDue, formatDate(due), fmt.Sprintf("version %d was written on %s", r.current, formatDate(written))})
+		message := fmt.Sprintf("version %d was written on %s", r.current, formatDate(written))
+		findings = append(findings, Finding{RotationDue, formatDate(due), message})
 	}
 
 	if problems != nil {

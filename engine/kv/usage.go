@@ -23,10 +23,17 @@ type usage struct {
 
 // loadUsage treats a malformed record as missing. That restarts its tracking, instead of failing every batch that includes it.
 func loadUsage(ctx context.Context, view storage.View, name string) (usage, error) {
-	var u usage
 	e, err := get(ctx, view, usagePrefix+name)
-	if err != nil || !e.Exists() || json.Unmarshal(e.Value, &u) != nil {
+	if err != nil {
 		return usage{}, err
+	}
+	if !e.Exists() {
+		return usage{}, nil
+	}
+
+	var u usage
+	if err := json.Unmarshal(e.Value, &u); err != nil {
+		return usage{}, nil
 	}
 	return u, nil
 }
@@ -34,8 +41,12 @@ func loadUsage(ctx context.Context, view storage.View, name string) (usage, erro
 // saveUsage writes u if the secret exists. The check is outside the transaction, or one busy secret would starve its batch.
 // A race with a delete can therefore leave a record behind: see OrphanedUsage.
 func saveUsage(ctx context.Context, view storage.View, name string, u usage) (saved bool, err error) {
-	if version, err := view.Detach().Version(ctx, secretPrefix+name); err != nil || version == 0 {
+	version, err := view.Detach().Version(ctx, secretPrefix+name)
+	if err != nil {
 		return false, err
+	}
+	if version == 0 {
+		return false, nil
 	}
 
 	u.FirstSeen = cmp.Or(u.FirstSeen, engine.DayOf(time.Now()))
@@ -45,8 +56,11 @@ func saveUsage(ctx context.Context, view storage.View, name string, u usage) (sa
 // StoreRead records that a secret was read on day. It writes nothing if that day or a later one is stored.
 func StoreRead(ctx context.Context, req *engine.Request, name string, day engine.Day) error {
 	u, err := loadUsage(ctx, req.Storage, name)
-	if err != nil || u.LastRead >= day {
+	if err != nil {
 		return err
+	}
+	if u.LastRead >= day {
+		return nil
 	}
 
 	u.LastRead = day
@@ -57,14 +71,21 @@ func StoreRead(ctx context.Context, req *engine.Request, name string, day engine
 // StoreStatus records the result of a scan, and emits an event for each reason that is new.
 func StoreStatus(ctx context.Context, req *engine.Request, status Status) error {
 	u, err := loadUsage(ctx, req.Storage, status.Name)
-	if err != nil || u.LastRead != status.usage.LastRead || u.FirstSeen != status.usage.FirstSeen {
-		return err // it was read or deleted since the scan
+	if err != nil {
+		return err
+	}
+	if u.LastRead != status.usage.LastRead || u.FirstSeen != status.usage.FirstSeen {
+		return nil // it was read or deleted since the scan
 	}
 
 	reported := u.Reported
 	u.Reported = status.reasons()
-	if saved, err := saveUsage(ctx, req.Storage, status.Name, u); err != nil || !saved {
+	saved, err := saveUsage(ctx, req.Storage, status.Name, u)
+	if err != nil {
 		return err
+	}
+	if !saved {
+		return nil
 	}
 
 	for _, reason := range u.Reported {
@@ -91,8 +112,12 @@ func staleEvent(m engine.Mount, name string, reason Reason) engine.Event {
 // OrphanedUsage calls visit with each name that has a usage record but no secret.
 func OrphanedUsage(ctx context.Context, req *engine.Request, visit func(name string) error) error {
 	return req.Storage.View(usagePrefix).VisitKeys(ctx, "", func(name string) error {
-		if version, err := req.Storage.Detach().Version(ctx, secretPrefix+name); err != nil || version != 0 {
+		version, err := req.Storage.Detach().Version(ctx, secretPrefix+name)
+		if err != nil {
 			return err
+		}
+		if version != 0 {
+			return nil
 		}
 		return visit(name)
 	})
@@ -101,8 +126,11 @@ func OrphanedUsage(ctx context.Context, req *engine.Request, visit func(name str
 // DeleteOrphanedUsage deletes the usage record of name, unless the secret exists.
 func DeleteOrphanedUsage(ctx context.Context, req *engine.Request, name string) error {
 	version, err := req.Storage.Version(ctx, secretPrefix+name)
-	if err == nil && version == 0 {
+	if err != nil {
+		return err
+	}
+	if version == 0 {
 		req.Storage.Delete(usagePrefix + name)
 	}
-	return err
+	return nil
 }

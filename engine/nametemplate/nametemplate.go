@@ -71,7 +71,10 @@ func functions() template.FuncMap {
 
 			var out strings.Builder
 			for out.Len() < n {
-				out.WriteString(strings.ReplaceAll(strings.ReplaceAll(base64.RawURLEncoding.EncodeToString(randomBytes(n)), "-", ""), "_", ""))
+				chunk := base64.RawURLEncoding.EncodeToString(randomBytes(n))
+				chunk = strings.ReplaceAll(chunk, "-", "")
+				chunk = strings.ReplaceAll(chunk, "_", "")
+				out.WriteString(chunk)
 			}
 			return out.String()[:n], nil
 		},

@@ -70,27 +70,36 @@ func (d *declaration) read(t reflect.Type, index []int) error {
 	}
 
 	for i := range t.NumField() {
-		f, at := t.Field(i), append(slices.Clone(index), i)
-		if f.Tag.Get("param") == "-" || f.Type == reflect.TypeFor[OldNames]() || !f.IsExported() && !f.Anonymous {
+		f := t.Field(i)
+		isPrivate := !f.IsExported() && !f.Anonymous
+		if f.Tag.Get("param") == "-" || f.Type == reflect.TypeFor[OldNames]() || isPrivate {
 			continue
 		}
-		var err error
-		if f.Type.Kind() == reflect.Struct && !isValue(f.Type) {
-			err = d.readInner(f, at)
-		} else {
-			var p *parameter
-			if p, err = newParameter(f); err == nil {
-				p.index, p.oldNames = at, oldNames
-				d.parameters = append(d.parameters, p)
+
+		at := append(slices.Clone(index), i)
+		if err := d.readField(f, at, oldNames); err != nil {
+			if index == nil { // t is the outermost struct
+				return fmt.Errorf("param: %v.%s: %w", t, f.Name, err)
 			}
-		}
-		if err != nil && index == nil {
-			return fmt.Errorf("param: %v.%s: %w", t, f.Name, err)
-		}
-		if err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
+	return nil
+}
+
+// readField adds the parameter that f declares, or those of its nested struct.
+func (d *declaration) readField(f reflect.StructField, at, oldNames []int) error {
+	if f.Type.Kind() == reflect.Struct && !isValue(f.Type) {
+		return d.readInner(f, at)
+	}
+
+	p, err := newParameter(f)
+	if err != nil {
+		return err
+	}
+	p.index = at
+	p.oldNames = oldNames
+	d.parameters = append(d.parameters, p)
 	return nil
 }
 
@@ -109,15 +118,17 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 	if !limited {
 		return nil
 	}
-	taken := strings.Split(list, ",")
+
+	unmatched := strings.Split(list, ",")
 	for _, p := range added {
-		i := slices.Index(taken, p.old)
-		if p.takesOld = i >= 0; p.takesOld {
-			taken = slices.Delete(taken, i, i+1)
+		i := slices.Index(unmatched, p.old)
+		p.takesOld = i >= 0
+		if p.takesOld {
+			unmatched = slices.Delete(unmatched, i, i+1)
 		}
 	}
-	if len(taken) > 0 && list != "-" {
-		return fmt.Errorf("%v has no parameter with the former name %q", f.Type, taken)
+	if len(unmatched) > 0 && list != "-" {
+		return fmt.Errorf("%v has no parameter with the former name %q", f.Type, unmatched)
 	}
 	return nil
 }
@@ -147,8 +158,9 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	if err := p.setType(f.Type); err != nil {
 		return nil, err
 	}
-	if texts := f.Tag.Get("enum"); texts != "" && (p.Type == engine.String || p.Type == engine.Name) {
-		p.Enum = strings.Split(texts, ",")
+	isString := p.Type == engine.String || p.Type == engine.Name
+	if enum := f.Tag.Get("enum"); enum != "" && isString {
+		p.Enum = strings.Split(enum, ",")
 	}
 
 	text, has := f.Tag.Lookup("default")
@@ -174,19 +186,29 @@ func (p *parameter) setType(t reflect.Type) error {
 	}
 
 	raw := t == reflect.TypeFor[json.RawMessage]()
-	anything := raw || isValue(t)
-	meaning := map[string]bool{"required": true, "readonly": true, "writeonly": true, "omitempty": true, "object": anything, "any": anything}
+	takesJSON := raw || isValue(t)
+	allowed := map[string]bool{
+		"required":  true,
+		"readonly":  true,
+		"writeonly": true,
+		"omitempty": true,
+		"object":    takesJSON,
+		"any":       takesJSON,
+	}
+
 	switch k := t.Kind(); {
-	case anything && p.hasOption("object"):
+	case takesJSON && p.hasOption("object"):
 		p.Type = engine.Object
-	case anything && p.hasOption("any"), raw:
+	case takesJSON && p.hasOption("any"), raw:
 		p.Type = engine.Any
 	case t == reflect.TypeFor[time.Duration]():
 		p.Type = engine.Duration
 	case k == reflect.Int64 && p.hasOption("seconds") && !isValue(t):
-		p.Type, meaning["seconds"] = engine.Duration, true
+		p.Type = engine.Duration
+		allowed["seconds"] = true
 	case isValue(t), k == reflect.String:
-		meaning["lower"], meaning["trim"] = true, k == reflect.String && !isValue(t)
+		allowed["lower"] = true
+		allowed["trim"] = k == reflect.String && !isValue(t)
 		if p.hasOption("lower") {
 			p.Type = engine.Name
 		}
@@ -203,7 +225,7 @@ func (p *parameter) setType(t reflect.Type) error {
 	}
 
 	for _, option := range p.options {
-		if !meaning[option] {
+		if !allowed[option] {
 			return fmt.Errorf("the option %q does not apply to %v", option, t)
 		}
 	}
@@ -226,12 +248,13 @@ func (d *declaration) responseType() reflect.Type {
 			continue
 		}
 
-		name, kind := p.Name, d.of.FieldByIndex(p.index).Type
+		kind := d.of.FieldByIndex(p.index).Type
 		if isValue(kind) {
 			kind = reflect.TypeOf(reflect.New(kind).Interface().(Value).Shown())
 		} else if kind == reflect.TypeFor[time.Duration]() {
 			kind = reflect.TypeFor[int64]()
 		}
+		name := p.Name
 		if p.hasOption("omitempty") {
 			name += ",omitempty"
 		}

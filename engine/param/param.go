@@ -4,7 +4,7 @@
 //	type role struct {
 //		UID      string   `json:"uid" param:"-"`
 //		Policies []string `json:"policies" param:"token_policies" old:"policies" help:"Policies of the token."`
-//	TTL      int64    `json:"ttl" param:",seconds" help:"Lifetime of the token."`
+//		TTL      int64    `json:"ttl" param:",seconds" help:"Lifetime of the token."`
 //		Renew    bool     `json:"renew" default:"true" help:"Whether it can be renewed."`
 //	}
 //
@@ -74,7 +74,7 @@ func New[T any]() *T {
 			continue
 		}
 		if err := p.setField(reflect.ValueOf(v).Elem().FieldByIndex(p.index), p.Default); err != nil {
-			panic(err) // declare has validated the default
+			panic(err) // newParameter has validated the default
 		}
 	}
 	return v
@@ -115,16 +115,23 @@ func Decode[T any](d engine.Data) (*T, error) {
 
 // Show returns v as response data. Nil lists and maps are shown as empty, unless tagged api:"null".
 func Show[T any](v *T) map[string]any {
-	data, from := map[string]any{}, reflect.ValueOf(v).Elem()
+	data := map[string]any{}
+	from := reflect.ValueOf(v).Elem()
 	for _, p := range mustDeclaration[T]().parameters {
 		f := from.FieldByIndex(p.index)
-		if p.hasOption("writeonly") || p.hasOption("omitempty") && isEmpty(f) {
+		if p.hasOption("writeonly") {
+			continue
+		}
+		if p.hasOption("omitempty") && isEmpty(f) {
 			continue
 		}
 
 		data[p.Name] = p.formatField(f)
-		if p.oldNames != nil && p.old != "" && slices.Contains(from.FieldByIndex(p.oldNames).Interface().(OldNames), p.old) {
-			data[p.old] = data[p.Name]
+		if p.oldNames != nil && p.old != "" {
+			usedOldNames := from.FieldByIndex(p.oldNames).Interface().(OldNames)
+			if slices.Contains(usedOldNames, p.old) {
+				data[p.old] = data[p.Name]
+			}
 		}
 	}
 	return data

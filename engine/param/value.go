@@ -56,7 +56,10 @@ func (p *parameter) setField(to reflect.Value, value any) error {
 
 	if o, is := asValue(to); is {
 		err := o.Take(value)
-		if _, told := errors.AsType[*engine.Error](err); err == nil || told {
+		if err == nil {
+			return nil
+		}
+		if _, ok := errors.AsType[*engine.Error](err); ok {
 			return err
 		}
 		return engine.Invalidf("%s: %v", p.Name, err)
@@ -95,8 +98,8 @@ func (p *parameter) formatField(v reflect.Value) any {
 		return value
 	}
 
-	if k := v.Kind(); (k == reflect.Slice || k == reflect.Map) && v.IsNil() && p.tag.Get("api") != "null" {
-		if k == reflect.Slice {
+	if isSliceOrMap(v) && v.IsNil() && p.tag.Get("api") != "null" {
+		if v.Kind() == reflect.Slice {
 			return reflect.MakeSlice(v.Type(), 0, 0).Interface()
 		}
 		return reflect.MakeMap(v.Type()).Interface()
@@ -105,6 +108,10 @@ func (p *parameter) formatField(v reflect.Value) any {
 }
 
 func isEmpty(v reflect.Value) bool {
-	k := v.Kind()
-	return v.IsZero() || (k == reflect.Slice || k == reflect.Map) && v.Len() == 0
+	if isSliceOrMap(v) {
+		return v.Len() == 0
+	}
+	return v.IsZero()
 }
+
+func isSliceOrMap(v reflect.Value) bool { return v.Kind() == reflect.Slice || v.Kind() == reflect.Map }

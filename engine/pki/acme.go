@@ -70,9 +70,17 @@ func (v *acmeRequest) decodePayload(out any) error {
 
 // routes gives every ACME directory (default, per-role or per-issuer) the same set of routes.
 func (h *acme) routes() []engine.Route {
+	issuer := ref("issuer_ref")
+	role := engine.Field{Name: "role", Required: true, Help: "Name of the role."}
+	fieldsByPrefix := map[string][]engine.Field{
+		"":                                  nil,
+		"roles/{role}/":                     {role},
+		"issuer/{issuer_ref}/":              {issuer},
+		"issuer/{issuer_ref}/roles/{role}/": {issuer, role},
+	}
+
 	all := append(h.configRoutes(), accountRoutes()...)
-	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
-	for prefix, fields := range map[string][]engine.Field{"": nil, "roles/{role}/": {role}, "issuer/{issuer_ref}/": {issuer}, "issuer/{issuer_ref}/roles/{role}/": {issuer, role}} {
+	for prefix, fields := range fieldsByPrefix {
 		all = append(all, h.directoryRoutes(prefix+"acme/", fields)...)
 	}
 	slices.SortFunc(all, func(a, b engine.Route) int { return cmp.Compare(a.Path, b.Path) })
@@ -226,7 +234,9 @@ func (c *config) missingACMESetup(req *engine.Request) string {
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
 		if !headerAllowed(req, name) {
-			return "ACME needs response headers that this mount does not allow: run vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
+			return "ACME needs response headers that this mount does not allow: " +
+				"run vault secrets tune -allowed-response-headers=Replay-Nonce " +
+				"-allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
 		}
 	}
 	return ""

@@ -70,15 +70,19 @@ func (a *account) key() (*accountKey, error) {
 // loadAccountByURL resolves a JWS kid. The account must belong to the request's directory.
 func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
-	a := &account{id: id}
 	if !ok || uuid.Validate(id) != nil {
 		return nil, problemf(accountMissing, "the kid in the JWS header is not the URL of an account in this ACME directory")
 	}
+
+	a := &account{id: id}
 	found, err := storage.GetJSON(ctx, v.Storage, accountPrefix+id, a)
-	if err == nil && (!found || a.Directory != v.directory.path) {
-		err = problemf(accountMissing, "the account does not exist in this directory: register again")
+	if err != nil {
+		return a, err
 	}
-	return a, err
+	if !found || a.Directory != v.directory.path {
+		return a, problemf(accountMissing, "the account does not exist in this directory: register again")
+	}
+	return a, nil
 }
 
 func (a *account) checkUsable(v *acmeRequest) error {
@@ -105,7 +109,8 @@ func (a *account) recordUse(v storage.View) error {
 }
 
 func (a *account) response(v *acmeRequest, status int) *engine.Response {
-	return withLocation(jsonResponse(status, accountResponse{a.Status, a.Contact, v.url("orders")}), v.url("account/"+a.id))
+	body := accountResponse{Status: a.Status, Contact: a.Contact, Orders: v.url("orders")}
+	return withLocation(jsonResponse(status, body), v.url("account/"+a.id))
 }
 
 func checkContacts(list []string) error {
@@ -114,8 +119,10 @@ func checkContacts(list []string) error {
 	}
 
 	for _, s := range list {
-		address, ok := strings.CutPrefix(s, "mailto:")
-		if parsed, err := mail.ParseAddress(address); !ok || err != nil || parsed.Address != address || len(s) > 320 {
+		address, isMailto := strings.CutPrefix(s, "mailto:")
+		parsed, err := mail.ParseAddress(address)
+		isBareAddress := err == nil && parsed.Address == address
+		if !isMailto || !isBareAddress || len(s) > 320 {
 			return problemf(invalidContact, "a contact must have the form mailto:ADDRESS, with one e-mail address")
 		}
 	}
@@ -164,12 +171,14 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		Used:      now.Unix(),
 		id:        uuid.NewString(),
 	}
-	if a.Key, err = json.Marshal(v.key.JSONWebKey); err != nil {
+	a.Key, err = json.Marshal(v.key.JSONWebKey)
+	if err != nil {
 		return nil, err
 	}
 
 	if len(in.Binding) > 0 && string(in.Binding) != "null" {
-		if a.Binding, err = v.consumeBinding(ctx, in.Binding); err != nil {
+		a.Binding, err = v.consumeBinding(ctx, in.Binding)
+		if err != nil {
 			return nil, err
 		}
 	} else if v.eabPolicy != eabNotRequired {
@@ -235,8 +244,11 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		Account string           `json:"account"`
 		OldKey  *jose.JSONWebKey `json:"oldKey"`
 	}
-	if json.Unmarshal(payload, &in) != nil || in.OldKey == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.OldKey.Key) {
-		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, and its payload must contain the account's URL and the account's old key")
+	err = json.Unmarshal(payload, &in)
+	urlsMatch := inner.url == v.url("key-change") && in.Account == v.url("account/"+v.account.id)
+	if err != nil || !urlsMatch || in.OldKey == nil || !samePublic(v.key.Key, in.OldKey.Key) {
+		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, "+
+			"and its payload must contain the account's URL and the account's old key")
 	}
 
 	index := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
@@ -245,12 +257,13 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		return nil, err
 	}
 	if e.Exists() {
-		t := problemf(malformed, "an account already uses this key")
-		t.Status = http.StatusConflict
-		return nil, t
+		conflict := problemf(malformed, "an account already uses this key")
+		conflict.Status = http.StatusConflict
+		return nil, conflict
 	}
 
-	if v.account.Key, err = json.Marshal(k.JSONWebKey); err != nil {
+	v.account.Key, err = json.Marshal(k.JSONWebKey)
+	if err != nil {
 		return nil, err
 	}
 	v.Storage.Delete(accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path)
@@ -262,11 +275,15 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 func expireAccount(ctx context.Context, req *engine.Request, at int64, id string) error {
 	a := &account{id: id}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
-	if err != nil || !found {
+	if err != nil {
 		return err
 	}
+	if !found {
+		return nil
+	}
 
-	now, idle := max(at, time.Now().Unix()), int64(accountIdleTimeout/time.Second)
+	now := max(at, time.Now().Unix())
+	idle := int64(accountIdleTimeout / time.Second)
 	if a.Used == 0 { // the time of the last request is unknown, so treat the account as just used
 		a.Used = now
 		if err := storage.PutJSON(req.Storage, a.storageKey(), a); err != nil {
