@@ -54,6 +54,7 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 	if len(ids) == 0 {
 		return nil, engine.ErrNotFound
 	}
+
 	info := map[string]bindingListed{}
 	for _, id := range ids {
 		b := &binding{}
@@ -75,6 +76,7 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 	if uuid.Validate(id) != nil {
 		return "", problemf(unauthorized, "the external account binding key is unknown or has already been used")
 	}
+
 	b := &binding{}
 	found, err := storage.GetJSON(ctx, v.Storage, bindingPrefix+id, b)
 	if err != nil {
@@ -84,6 +86,7 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 	if !found || b.Directory != v.directory.path {
 		return "", problemf(unauthorized, "the external account binding key is unknown, has already been used, or is for another directory")
 	}
+
 	signed, err := jws.Verify(b.Key)
 	if err != nil {
 		return "", problemf(unauthorized, "the external account binding is not signed by the EAB key named in the binding's kid")
@@ -92,6 +95,7 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
 		return "", problemf(malformed, "the external account binding must contain the account's key and have the same url as the request")
 	}
+
 	v.Storage.Delete(bindingPrefix + id)
 	return id, nil
 }

@@ -70,6 +70,7 @@ func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *autho
 	if err != nil {
 		return nil, nil, err
 	}
+
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n >= len(o.Authorizations) {
 		return nil, nil, orderNotFound()
@@ -82,6 +83,7 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	if err != nil {
 		return nil, err
 	}
+
 	var in struct {
 		Status string `json:"status"`
 	}
@@ -95,7 +97,13 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	if changed {
 		p.Status = deactivated
 	}
-	out := authorizationResponse{Identifier: identifier{p.Type, p.Value}, Status: p.Status, Expires: time.Unix(o.Expires, 0).UTC().Format(time.RFC3339), Wildcard: p.Wildcard}
+
+	out := authorizationResponse{
+		Identifier: identifier{p.Type, p.Value},
+		Status:     p.Status,
+		Expires:    time.Unix(o.Expires, 0).UTC().Format(time.RFC3339),
+		Wildcard:   p.Wildcard,
+	}
 	if p.Status == processing {
 		out.Status = pending
 	}
@@ -104,6 +112,7 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 			out.Challenges = append(out.Challenges, p.describeChallenge(v, v.Data.String("auth_id"), challengeType))
 		}
 	}
+
 	if !changed {
 		return jsonResponse(http.StatusOK, out), nil
 	}
@@ -120,11 +129,13 @@ func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Res
 	if !slices.Contains(p.challengeTypes(), challengeType) {
 		return nil, orderNotFound()
 	}
+
 	startValidation := len(v.payload) > 0 && p.Status == pending && o.state() == pending
 	if startValidation {
 		p.Status, p.ChallengeType = processing, challengeType
 		v.Work.Add(time.Now().Unix(), o.account+"/"+id)
 	}
+
 	resp := jsonResponse(http.StatusOK, p.describeChallenge(v, id, challengeType))
 	resp.Raw.Header.Add("Link", "<"+v.url("authorization/"+id)+`>;rel="up"`)
 	if !startValidation {
@@ -158,6 +169,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 		if err != nil || o == nil {
 			return err
 		}
+
 		c, err := h.configs.settings(ctx, req.Storage)
 		if err != nil {
 			return err
@@ -170,21 +182,25 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 		if err != nil {
 			return err
 		}
+
 		p, settings, thumbprint = *o.Authorizations[n], c.acme(), k.thumbprint
 		return nil
 	})
 	if err != nil || p.Token == "" {
 		return err
 	}
+
 	failure := h.validator.validate(ctx, settings, &p, p.Token+"."+thumbprint)
 	if ctx.Err() != nil && failure != nil {
 		return ctx.Err() // this node is stopping, so the next active node will validate the challenge
 	}
+
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		o, err := load(ctx, req)
 		if err != nil || o == nil {
 			return err
 		}
+
 		switch q := o.Authorizations[n]; {
 		case failure == nil:
 			q.Status, q.ValidatedAt = valid, time.Now().Unix()

@@ -82,24 +82,75 @@ type acmeInfo struct {
 func (h *acme) configRoutes() []engine.Route {
 	responses := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
 	return []engine.Route{
-		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: h.writeConfig, Fields: []engine.Field{
-			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, and tune the mount to allow the ACME response headers."},
-			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates. The list applies to every ACME directory. * allows all issuers."},
-			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
-			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
-			{Name: "default_directory_policy", Help: "Policy for ACME directories with no role in their URL: sign-verbatim (allow any validated name), role:NAME or forbid."},
-			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
-			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. If empty, all addresses are permitted."},
-			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. This list takes precedence over the permitted ranges."},
-			{Name: "eab_policy", Type: engine.Name, Help: "External account binding: not-required, new-account-required or always-required."},
-			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that a client may choose as the profile of its ACME order. Profiles apply only to ACME directories with no role in their URL."}}},
-		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
-		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
+		{
+			Path:    "config/acme",
+			Help:    "Configure certificate issuance through ACME (RFC 8555).",
+			Answers: responses,
+			Read:    h.readConfig,
+			Write:   h.writeConfig,
+			Fields: []engine.Field{
+				{
+					Name: "enabled",
+					Type: engine.Bool,
+					Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, and tune the mount to allow the ACME response headers.",
+				},
+				{
+					Name: "allowed_issuers",
+					Type: engine.StringList,
+					Help: "Names or IDs of the issuers that may sign ACME certificates. The list applies to every ACME directory. * allows all issuers.",
+				},
+				{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
+				{
+					Name: "allow_role_ext_key_usage",
+					Type: engine.Bool,
+					Help: "Use the role's extended key usages in certificates, instead of only ServerAuth.",
+				},
+				{
+					Name: "default_directory_policy",
+					Help: "Policy for ACME directories with no role in their URL: sign-verbatim (allow any validated name), role:NAME or forbid.",
+				},
+				{
+					Name: "dns_resolver",
+					Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used.",
+				},
+				{
+					Name: permittedRanges,
+					Type: engine.StringList,
+					Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. If empty, all addresses are permitted.",
+				},
+				{
+					Name: excludedRanges,
+					Type: engine.StringList,
+					Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. This list takes precedence over the permitted ranges.",
+				},
+				{
+					Name: "eab_policy",
+					Type: engine.Name,
+					Help: "External account binding: not-required, new-account-required or always-required.",
+				},
+				{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
+				{
+					Name: "profiles",
+					Type: engine.StringList,
+					Help: "Roles that a client may choose as the profile of its ACME order. Profiles apply only to ACME directories with no role in their URL.",
+				}},
+		},
+		{
+			Path:    "eab",
+			Help:    "List the unused external account binding (EAB) keys.",
+			Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}},
+			List:    listBindings,
+		},
+		{
+			Path:    "eab/{key_id}",
+			Help:    "Delete an external account binding (EAB) key.",
+			Fields:  []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}},
+			Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 				req.Storage.Delete(bindingPrefix + req.Data.String("key_id"))
 				return nil, nil
-			}},
+			},
+		},
 	}
 }
 
@@ -108,6 +159,7 @@ func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
 	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
 		append([]string{}, a.Profiles...), append([]string(nil), a.Permitted...), append([]string(nil), a.Excluded...)}}
+
 	if missing := c.missingACMESetup(req); a.Enabled && missing != "" {
 		resp.Warnings = []string{missing}
 	}
@@ -123,9 +175,11 @@ func (h *acme) readConfig(ctx context.Context, req *engine.Request) (*engine.Res
 	if err != nil {
 		return nil, err
 	}
+
 	resp := c.describeACME(req)
 	if h.overridesEAB(c.acme()) {
-		resp.Warnings = append(resp.Warnings, "The server runs with "+disablePublicACME+", so it enforces eab_policy="+eabAlwaysRequired+".")
+		resp.Warnings = append(resp.Warnings,
+			"The server runs with "+disablePublicACME+", so it enforces eab_policy="+eabAlwaysRequired+".")
 	}
 	return resp, nil
 }
@@ -152,6 +206,7 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 			*field = d.Bool(name)
 		}
 	}
+
 	for name, field := range map[string]*[]string{"allowed_issuers": &a.Issuers, "allowed_roles": &a.Roles} {
 		if !d.Has(name) {
 			continue
@@ -165,7 +220,12 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 			return engine.Invalidf("allowed_issuers: %v", noIssuer(name))
 		}
 	}
-	for name, field := range map[string]*string{"default_directory_policy": &a.Policy, "dns_resolver": &a.Resolver, "eab_policy": &a.EABPolicy} {
+
+	for name, field := range map[string]*string{
+		"default_directory_policy": &a.Policy,
+		"dns_resolver":             &a.Resolver,
+		"eab_policy":               &a.EABPolicy,
+	} {
 		if d.Has(name) {
 			*field = d.String(name)
 		}
@@ -178,11 +238,14 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 	if _, err := a.addressFilter(); err != nil {
 		return err
 	}
+
 	if d.Has("max_ttl") {
 		a.MaxTTL = int64(d.Duration("max_ttl") / time.Second)
 	}
+
 	if !slices.Contains([]string{eabNotRequired, eabNewAccountRequired, eabAlwaysRequired}, a.EABPolicy) {
-		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s", a.EABPolicy, eabNotRequired, eabNewAccountRequired, eabAlwaysRequired)
+		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s",
+			a.EABPolicy, eabNotRequired, eabNewAccountRequired, eabAlwaysRequired)
 	}
 	if a.Resolver != "" {
 		if _, err := resolverAddress(a.Resolver); err != nil {
@@ -199,6 +262,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 			return err
 		}
 	}
+
 	name, ok := strings.CutPrefix(a.Policy, policyRole)
 	switch {
 	case a.Policy == policyVerbatim || a.Policy == policyForbid:
@@ -206,7 +270,8 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	case a.Policy == "sign-verbatim-unsafe":
 		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, because it puts unvalidated names into certificates: use sign-verbatim")
 	case !ok:
-		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME", a.Policy, policyVerbatim, policyForbid, policyRole)
+		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME",
+			a.Policy, policyVerbatim, policyForbid, policyRole)
 	}
 	return a.checkRole(ctx, req, "default_directory_policy", name)
 }
@@ -216,6 +281,7 @@ func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, 
 	if !inAllowList(a.Roles, name) {
 		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
 	}
+
 	version, err := req.Storage.Version(ctx, rolePrefix+name)
 	if err == nil && version == 0 {
 		err = engine.Invalidf("%s: unknown role: %s", field, name)
@@ -234,6 +300,7 @@ func resolverAddress(server string) (string, error) {
 	if err != nil {
 		host, port = strings.Trim(server, "[]"), "53"
 	}
+
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 || net.ParseIP(host) == nil && !isHost(host) {
 		return "", engine.Invalidf("dns_resolver must be a host with an optional port, such as 10.0.0.53 or 10.0.0.53:5353")
 	}
@@ -246,10 +313,12 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 	if pathIssuer != "" && v.config.issuer(pathIssuer) == nil {
 		return nil, "", engine.Errorf(engine.NotFound, "ACME directory not found: the issuer %q does not exist", pathIssuer)
 	}
+
 	r, err := h.directoryRole(ctx, v, profile)
 	if err != nil {
 		return nil, "", err
 	}
+
 	issuer := cmp.Or(pathIssuer, r.Issuer, "default")
 	e := v.config.issuer(issuer)
 	if !slices.ContainsFunc(v.config.acme().Issuers, func(allowed string) bool { return allowed == "*" || e != nil && v.config.issuer(allowed) == e }) {
@@ -263,19 +332,33 @@ func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
-			return nil, problemf(invalidProfile, "this directory has no profile %q: the directory's meta.profiles field lists the available profiles", profile)
+			return nil, problemf(invalidProfile,
+				"this directory has no profile %q: the directory's meta.profiles field lists the available profiles", profile)
 		}
 		name = profile
 	}
+
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, problemf(unauthorized, "default_directory_policy forbids ACME directories with no role in their URL: use roles/ROLE/acme/directory")
+			return nil, problemf(unauthorized,
+				"default_directory_policy forbids ACME directories with no role in their URL: use roles/ROLE/acme/directory")
 		case policyVerbatim:
-			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
+			return &role{
+				AnyName:       true,
+				Hostnames:     true,
+				Wildcards:     true,
+				IPs:           true,
+				KeyType:       "any",
+				Before:        30,
+				Server:        true,
+				CNValidations: []string{"hostname"},
+				KeyUsage:      []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"},
+			}, nil
 		}
 		name = strings.TrimPrefix(a.Policy, policyRole)
 	}
+
 	if !inAllowList(a.Roles, name) {
 		return nil, problemf(unauthorized, "the role %q is not in allowed_roles at config/acme", name)
 	}
@@ -284,7 +367,8 @@ func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string
 		return nil, asProblem(unauthorized, err)
 	}
 	if r.NoStore {
-		return nil, problemf(serverInternal, "the role %q has no_store=true: set no_store=false, because ACME clients fetch their certificates after issuance", name)
+		return nil, problemf(serverInternal,
+			"the role %q has no_store=true: set no_store=false, because ACME clients fetch their certificates after issuance", name)
 	}
 	return r.filled(engine.Caller{})
 }

@@ -53,6 +53,7 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	if ip = ip.Unmap(); ip.IsUnspecified() || ip.IsMulticast() || ip.IsLinkLocalUnicast() {
 		return false
 	}
+
 	contains := func(p netip.Prefix) bool { return p.Contains(ip) }
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }

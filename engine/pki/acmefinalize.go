@@ -49,6 +49,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 	if len(requested.emails)+len(requested.uris)+len(requested.other)+len(requested.userIDs) > 0 {
 		return "", problemf(badCSR, "the CSR may contain only DNS names and IP addresses, because ACME validates no other names")
 	}
+
 	var want, got []string
 	for _, p := range o.Authorizations {
 		want = append(want, p.name())
@@ -63,6 +64,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 	if common != "" {
 		got = append(got, common)
 	}
+
 	for _, list := range []*[]string{&want, &got} {
 		slices.Sort(*list)
 		*list = slices.Compact(*list)
@@ -70,6 +72,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 	if !slices.Equal(want, got) {
 		return "", problemf(badCSR, "the CSR must contain exactly the names that the ACME order lists: %s", strings.Join(want, ", "))
 	}
+
 	if len(common) > 64 || net.ParseIP(common) != nil {
 		common = "" // the SANs still contain the name, and TLS clients check only the SANs
 	}
@@ -81,6 +84,7 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if err != nil {
 		return nil, err
 	}
+
 	var in struct {
 		CSR string `json:"csr"`
 	}
@@ -88,8 +92,10 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		return nil, err
 	}
 	if state := o.state(); state != ready {
-		return nil, problemf(orderNotReady, "the order is %s: it can be finalized only after all its names are validated, and only once", state)
+		return nil, problemf(orderNotReady,
+			"the order is %s: it can be finalized only after all its names are validated, and only once", state)
 	}
+
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.CSR, "="))
 	if err != nil || len(der) == 0 {
 		return nil, problemf(badCSR, "csr must be base64url-encoded DER")
@@ -98,6 +104,7 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if err != nil {
 		return nil, asProblem(badCSR, err)
 	}
+
 	if isCA(csr) {
 		return nil, problemf(badCSR, "the CSR requests a CA certificate")
 	}
@@ -108,10 +115,12 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if err != nil {
 		return nil, err
 	}
+
 	cert, s, err := h.issue(ctx, v, o, o.names(common), csr)
 	if err != nil {
 		return nil, asProblem(badCSR, err)
 	}
+
 	o.Status, o.Serial, o.Issuer, o.Expires = valid, hex.EncodeToString(cert.SerialNumber.Bytes()), s.ID, cert.NotAfter.Unix()
 	v.Due.Add(o.Expires, o.dueID())
 	if err := keep(v.Storage, cert, s.authority()); err != nil {
@@ -124,7 +133,9 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 }
 
 // issue signs a certificate for validated names, using the directory's role and issuer.
-func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names, csr *x509.CertificateRequest) (*x509.Certificate, *signer, error) {
+func (h *acme) issue(
+	ctx context.Context, v *acmeRequest, o *acmeOrder, n *names, csr *x509.CertificateRequest,
+) (*x509.Certificate, *signer, error) {
 	r, issuerRef, err := h.roleAndIssuer(ctx, v, o.Profile)
 	if err != nil {
 		return nil, nil, err
@@ -138,10 +149,12 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	if err := r.check(n); err != nil {
 		return nil, nil, err
 	}
+
 	s, err := h.issuing.signers.signer(ctx, v.Storage, issuerRef, useIssuing)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	t, err := r.template()
 	if err != nil {
 		return nil, nil, err
@@ -153,6 +166,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	if err := n.put(t); err != nil {
 		return nil, nil, err
 	}
+
 	l, err := r.lifetime(v.Request)
 	if err != nil {
 		return nil, nil, err
@@ -162,6 +176,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	if l.most = min(l.most, limit); l.most == 0 {
 		l.most = limit
 	}
+
 	behavior := s.Outlive
 	if behavior == outliveErr {
 		behavior = outliveTruncate // truncate instead of failing, because an ACME client cannot request a shorter lifetime
@@ -169,6 +184,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	if _, err := l.within(t, s.cert, behavior); err != nil {
 		return nil, nil, err
 	}
+
 	cert, err := s.sign(t, csr.PublicKey, signature{r.SignatureBits, r.PSS})
 	return cert, s, err
 }
@@ -188,6 +204,7 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if o.Status != valid {
 		return nil, problemf(orderNotReady, "the order has no certificate yet")
 	}
+
 	cert, _, err := kept(ctx, v.Storage, o.Serial)
 	if err != nil {
 		return nil, err
@@ -195,6 +212,7 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if cert == nil {
 		return nil, orderNotFound()
 	}
+
 	bundle := pemText("CERTIFICATE", cert.Raw) + "\n"
 	if e := v.config.issuer(o.Issuer); e != nil {
 		i, err := h.issuing.signers.issuers.load(ctx, v.Storage, e)
@@ -211,5 +229,6 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 			}
 		}
 	}
+
 	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typePEM, Header: http.Header{}, Body: []byte(bundle)}}, nil
 }

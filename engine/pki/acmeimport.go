@@ -51,24 +51,31 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 	}); err != nil {
 		return err
 	}
+
 	for _, prefix := range []string{"acme/account-thumbprints/", "acme/validations/"} {
 		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
+
 	for key, err := range from.Keys("acme/") {
 		if err != nil {
 			return err
 		}
+
 		switch parts := strings.Split(key, "/"); {
 		case len(parts) == 3 && parts[1] == "eab":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldBinding) error {
 				return storage.PutJSON(req.Storage, bindingPrefix+parts[2], binding{old.Key, strings.TrimSuffix(old.Directory, "/"), old.Created.Unix()})
 			})
 		case len(parts) == 3 && parts[1] == "accounts":
-			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error { return old.store(req, into, parts[2]) })
+			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error {
+				return old.store(req, into, parts[2])
+			})
 		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
-			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
+			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error {
+				return old.store(req, parts[2], parts[4])
+			})
 		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients must validate their names again
 			err = from.Skip(key)
 		}
@@ -80,11 +87,14 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 }
 
 // importRecord decodes the JSON at key and calls store with the result. An undecodable record is reported as not imported.
-func importRecord[T any](ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
+func importRecord[T any](
+	ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error,
+) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
 	}
+
 	old := new(T)
 	if json.Unmarshal(value, old) != nil {
 		return from.MarkUnread(key)
@@ -96,17 +106,26 @@ func importRecord[T any](ctx context.Context, from takeover.Source, into takeove
 func (old *oldAccount) store(req *engine.Request, into takeover.Target, id string) error {
 	now := time.Now()
 	a := &account{
-		Status: old.Status, Key: old.Key, Contact: old.Contact, Directory: strings.TrimSuffix(old.Directory, "/"),
-		Binding: old.Binding.ID, Created: old.Created.Unix(), Used: now.Unix(), id: id,
+		Status:    old.Status,
+		Key:       old.Key,
+		Contact:   old.Contact,
+		Directory: strings.TrimSuffix(old.Directory, "/"),
+		Binding:   old.Binding.ID,
+		Created:   old.Created.Unix(),
+		Used:      now.Unix(),
+		id:        id,
 	}
 	if !old.Revoked.IsZero() {
 		a.Revoked = old.Revoked.Unix()
 	}
+
 	k, err := a.key()
 	if err != nil || uuid.Validate(id) != nil {
-		into.ReportLoss("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The ACME client must register a new account")
+		into.ReportLoss("acme/mgmt/account/keyid/"+id,
+			"not imported: this server does not accept the ACME account's key. The ACME client must register a new account")
 		return nil
 	}
+
 	req.Storage.Put(accountKeyPrefix+k.thumbprint+"/"+a.Directory, []byte(id))
 	req.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
 	return storage.PutJSON(req.Storage, a.storageKey(), a)
@@ -115,13 +134,21 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 // store imports an order if its certificate is still valid. The account can then download, replace and revoke the certificate.
 // An order that has no certificate yet is dropped, and the ACME client starts a new order.
 func (old *oldOrder) store(req *engine.Request, account, id string) error {
-	o := &acmeOrder{Status: valid, Serial: serialDigits(old.Serial), Issuer: old.Issuer, Expires: old.Expires.Unix(), account: account, id: id}
+	o := &acmeOrder{
+		Status:  valid,
+		Serial:  serialDigits(old.Serial),
+		Issuer:  old.Issuer,
+		Expires: old.Expires.Unix(),
+		account: account,
+		id:      id,
+	}
 	if o.Serial == "" || old.Expires.Before(time.Now()) {
 		return nil
 	}
 	for _, i := range old.Identifiers {
 		o.Authorizations = append(o.Authorizations, &authorization{Type: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
 	}
+
 	req.Due.Add(o.Expires, o.dueID())
 	if err := storage.PutJSON(req.Storage, certOwnerPrefix+o.Serial, certOwner{Account: account}); err != nil {
 		return err

@@ -37,11 +37,27 @@ type orderInfo struct {
 
 func accountRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
-		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "Read an ACME account and its orders, or revoke the account.",
-			Fields: []engine.Field{{Name: "keyid", Required: true, Help: "ID of the account."},
-				{Name: "status", Enum: []string{valid, revoked}, Help: "\"revoked\" rejects the account's requests, and \"valid\" accepts them again."}},
-			Answers: engine.Answers{engine.Read: accountInfo{}, engine.Update: engine.Nothing{}}, Read: readAccount, Write: setAccountStatus},
+		{
+			Path:    "acme/mgmt/account/keyid",
+			Help:    "List the IDs of all ACME accounts.",
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    listAccounts,
+		},
+		{
+			Path: "acme/mgmt/account/keyid/{keyid}",
+			Help: "Read an ACME account and its orders, or revoke the account.",
+			Fields: []engine.Field{
+				{Name: "keyid", Required: true, Help: "ID of the account."},
+				{
+					Name: "status",
+					Enum: []string{valid, revoked},
+					Help: "\"revoked\" rejects the account's requests, and \"valid\" accepts them again.",
+				},
+			},
+			Answers: engine.Answers{engine.Read: accountInfo{}, engine.Update: engine.Nothing{}},
+			Read:    readAccount,
+			Write:   setAccountStatus,
+		},
 	}
 }
 
@@ -70,13 +86,22 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if err != nil {
 		return nil, err
 	}
-	info := accountInfo{ID: a.id, Status: a.Status, Contacts: append([]string{}, a.Contact...), Directory: a.Directory + "/", Created: rfc3339(a.Created), Orders: []orderInfo{}}
+
+	info := accountInfo{
+		ID:        a.id,
+		Status:    a.Status,
+		Contacts:  append([]string{}, a.Contact...),
+		Directory: a.Directory + "/",
+		Created:   rfc3339(a.Created),
+		Orders:    []orderInfo{},
+	}
 	if a.Revoked != 0 {
 		info.Revoked = rfc3339(a.Revoked)
 	}
 	if a.Binding != "" {
 		info.Binding = &accountBinding{a.Binding, info.Directory, "hs"}
 	}
+
 	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", maxListedOrders)
 	if err != nil {
 		return nil, err
@@ -86,6 +111,7 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 		if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil {
 			return nil, err
 		}
+
 		entry := orderInfo{ID: id, Status: o.state(), Identifiers: []string{}, Expires: rfc3339(o.Expires), Serial: colons(o.Serial)}
 		if o.Serial != "" {
 			entry.CertExpires = entry.Expires
@@ -103,6 +129,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	if err != nil {
 		return nil, err
 	}
+
 	switch status := req.Data.String("status"); {
 	case status != valid && status != revoked:
 		return nil, engine.Invalidf("status must be \"valid\" or \"revoked\"")

@@ -45,6 +45,7 @@ func (n *nonceSource) next() string {
 	n.last++
 	number := binary.BigEndian.AppendUint64(make([]byte, 0, nonceSize), n.last)
 	n.mu.Unlock()
+
 	return base64.RawURLEncoding.EncodeToString(append(number, n.sign(number)...))
 }
 
@@ -55,11 +56,13 @@ func (n *nonceSource) redeem(nonce string) bool {
 		return false
 	}
 	number := binary.BigEndian.Uint64(raw)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if _, used := n.used[number]; used || number < n.oldest {
 		return false
 	}
+
 	n.used[number] = struct{}{}
 	if len(n.used) > maxUsedNonces {
 		n.evictOlderHalf()
@@ -74,6 +77,7 @@ func (n *nonceSource) evictOlderHalf() {
 		all = append(all, number)
 	}
 	slices.Sort(all)
+
 	n.oldest = all[len(all)/2]
 	for _, number := range all[:len(all)/2] {
 		delete(n.used, number)

@@ -78,6 +78,7 @@ func (o *acmeOrder) state() string {
 	if o.Status != pending {
 		return o.Status
 	}
+
 	state := ready
 	for _, p := range o.Authorizations {
 		switch p.Status {
@@ -88,6 +89,7 @@ func (o *acmeOrder) state() string {
 			return invalid
 		}
 	}
+
 	if time.Now().Unix() > o.Expires {
 		return invalid
 	}
@@ -104,7 +106,13 @@ func (p *authorization) name() string {
 func (p *authorization) identifier() identifier { return identifier{p.Type, p.name()} }
 
 func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
-	out := orderResponse{Status: o.state(), Expires: time.Unix(o.Expires, 0).UTC().Format(time.RFC3339), Finalize: v.url("order/" + o.id + "/finalize"), Replaces: o.Replaces, Profile: o.Profile}
+	out := orderResponse{
+		Status:   o.state(),
+		Expires:  time.Unix(o.Expires, 0).UTC().Format(time.RFC3339),
+		Finalize: v.url("order/" + o.id + "/finalize"),
+		Replaces: o.Replaces,
+		Profile:  o.Profile,
+	}
 	for n, p := range o.Authorizations {
 		out.Identifiers = append(out.Identifiers, p.identifier())
 		out.Authorizations = append(out.Authorizations, v.url("authorization/"+o.id+"."+strconv.Itoa(n)))
@@ -131,11 +139,13 @@ func (i identifier) parse() (*authorization, error) {
 	case "dns":
 		p.Value, p.Wildcard = strings.CutPrefix(p.Value, "*.")
 		if !isHost(p.Value) || strings.HasSuffix(p.Value, ".") || net.ParseIP(p.Value) != nil {
-			return nil, problemf(rejectedIdentifier, "%q is not a valid DNS host name; internationalized names must be in Punycode", i.Value)
+			return nil, problemf(rejectedIdentifier,
+				"%q is not a valid DNS host name; internationalized names must be in Punycode", i.Value)
 		}
 	default:
 		return nil, problemf(unsupportedIdent, "an identifier's type must be dns or ip")
 	}
+
 	token := make([]byte, 32)
 	rand.Read(token) // crypto/rand never fails
 	p.Token = base64.RawURLEncoding.EncodeToString(token)
@@ -159,7 +169,15 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if in.NotBefore != "" || in.NotAfter != "" {
 		return nil, problemf(malformed, "notBefore and notAfter are not supported: the role or profile sets the certificate's lifetime")
 	}
-	o := &acmeOrder{Status: pending, Expires: time.Now().Add(orderTTL).Unix(), Replaces: in.Replaces, Profile: in.Profile, account: v.account.id, id: uuid.NewString()}
+
+	o := &acmeOrder{
+		Status:   pending,
+		Expires:  time.Now().Add(orderTTL).Unix(),
+		Replaces: in.Replaces,
+		Profile:  in.Profile,
+		account:  v.account.id,
+		id:       uuid.NewString(),
+	}
 	for _, i := range in.Identifiers {
 		p, err := i.parse()
 		if err != nil {
@@ -169,6 +187,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 			o.Authorizations = append(o.Authorizations, p)
 		}
 	}
+
 	r, _, err := h.roleAndIssuer(ctx, v, in.Profile)
 	if err != nil {
 		return nil, err
@@ -176,6 +195,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	if err := r.withOptionalCommonName().check(o.names("")); err != nil {
 		return nil, asProblem(rejectedIdentifier, err)
 	}
+
 	if in.Replaces != "" {
 		if err := v.recordReplacement(ctx, o); err != nil {
 			return nil, err
@@ -191,6 +211,7 @@ func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, err
 	if uuid.Validate(id) != nil {
 		return nil, orderNotFound()
 	}
+
 	found, err := storage.GetJSON(ctx, v.Storage, o.storageKey(), o)
 	if err == nil && !found {
 		err = orderNotFound()
@@ -217,6 +238,7 @@ func listOrders(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	urls := make([]string, len(ids))
 	for n, id := range ids {
 		urls[n] = v.url("order/" + id)
@@ -230,11 +252,13 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 	if kind == "account" {
 		return expireAccount(ctx, req, at, id)
 	}
+
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
 	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
 		return err // an unexpired order needs no new check, because one is already scheduled for o.Expires
 	}
+
 	req.Storage.Delete(o.storageKey())
 	if o.Serial != "" {
 		req.Storage.Delete(certOwnerPrefix + o.Serial)

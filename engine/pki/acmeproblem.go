@@ -71,6 +71,8 @@ func problemResponse(err error) (*engine.Response, error) {
 	if !ok {
 		return nil, err
 	}
+
 	body, _ := json.Marshal(t) // this type always encodes
-	return &engine.Response{Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body}}, nil
+	return &engine.Response{
+		Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body}}, nil
 }

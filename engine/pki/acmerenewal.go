@@ -58,6 +58,7 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	third := cert.NotAfter.Sub(cert.NotBefore) / 3
 	start := cert.NotAfter.Add(-third)
 	end := start.Add(third / 4)
@@ -65,6 +66,7 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 		end = time.Now().Add(-time.Minute)
 		start = end.Add(-time.Hour)
 	}
+
 	var out renewalShown
 	out.Window.Start, out.Window.End = start.UTC().Format(time.RFC3339), end.UTC().Format(time.RFC3339)
 	resp := jsonResponse(http.StatusOK, out)
@@ -81,6 +83,7 @@ func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Ce
 	if err != nil || version != 0 {
 		return false, err
 	}
+
 	for n := range v.config.Issuers {
 		i, err := h.issuing.signers.issuers.load(ctx, v.Storage, &v.config.Issuers[n])
 		if err != nil {
@@ -100,6 +103,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 	if err != nil {
 		return err
 	}
+
 	key := certOwnerPrefix + hex.EncodeToString(cert.SerialNumber.Bytes())
 	var owner certOwner
 	if _, err := storage.GetJSON(ctx, v.Storage, key, &owner); err != nil {
@@ -108,6 +112,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 	if owner.Account != v.account.id {
 		return problemf(unauthorized, "this order cannot replace the certificate, because another account ordered that certificate")
 	}
+
 	if owner.ReplacedBy != "" {
 		previous := &acmeOrder{account: owner.Account, id: owner.ReplacedBy}
 		found, err := storage.GetJSON(ctx, v.Storage, previous.storageKey(), previous)
@@ -118,9 +123,12 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 			return problemf(alreadyReplaced, "another order has already replaced the certificate")
 		}
 	}
+
 	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
-		return problemf(malformed, "this order cannot replace the certificate, because that certificate has none of the order's identifiers")
+		return problemf(malformed,
+			"this order cannot replace the certificate, because that certificate has none of the order's identifiers")
 	}
+
 	owner.Replaced, owner.ReplacedBy = true, o.id
 	return storage.PutJSON(v.Storage, key, owner)
 }

@@ -29,6 +29,7 @@ func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) e
 		if p.ValidatedAt == 0 {
 			continue
 		}
+
 		key := validatedKey(o.account, p.identifier())
 		e, err := v.Get(ctx, key)
 		if err != nil {
@@ -53,12 +54,14 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 		}
 		ids = append(ids, identifier{id.Type, strings.ToLower(id.Value)})
 	}
+
 	for _, name := range cert.DNSNames {
 		add(identifier{"dns", name})
 	}
 	for _, ip := range cert.IPAddresses {
 		add(identifier{"ip", ip.String()})
 	}
+
 	for _, attribute := range cert.Subject.Names {
 		switch attribute.Type.String() {
 		case "2.5.4.3": // common name
@@ -83,12 +86,14 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 	if v.account == nil || !complete {
 		return false, nil
 	}
+
 	orders := map[string]*acmeOrder{}
 	for _, id := range ids {
 		e, err := v.Storage.Get(ctx, validatedKey(v.account.id, id))
 		if err != nil || !e.Exists() {
 			return false, err
 		}
+
 		o := orders[string(e.Value)]
 		if o == nil {
 			o = &acmeOrder{account: v.account.id, id: string(e.Value)}
@@ -97,6 +102,7 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 			}
 			orders[o.id] = o
 		}
+
 		if !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool {
 			return p.identifier() == id && p.Status == valid && time.Since(time.Unix(p.ValidatedAt, 0)) < orderTTL
 		}) {
@@ -119,6 +125,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if in.Reason < 0 || in.Reason > 10 || in.Reason == 7 {
 		return nil, problemf(badReason, "the reason must be a code from RFC 5280, section 5.3.1")
 	}
+
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.Certificate, "="))
 	if err != nil {
 		return nil, problemf(malformed, "certificate must be base64url-encoded DER")
@@ -127,6 +134,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if err != nil {
 		return nil, problemf(malformed, "the certificate could not be parsed")
 	}
+
 	serial := hex.EncodeToString(given.SerialNumber.Bytes())
 	cert, authority, err := kept(ctx, v.Storage, serial)
 	if err != nil {
@@ -135,6 +143,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if cert == nil || !cert.Equal(given) {
 		return nil, problemf(unauthorized, "the certificate was not issued by this mount")
 	}
+
 	var owner certOwner
 	if _, err := storage.GetJSON(ctx, v.Storage, certOwnerPrefix+serial, &owner); err != nil {
 		return nil, err
@@ -153,6 +162,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 				"Validating names is not enough for a CA certificate, or for a certificate with e-mail addresses or URIs")
 		}
 	}
+
 	version, err := v.Storage.Version(ctx, revokedPrefix+serial)
 	if err != nil {
 		return nil, err
@@ -160,6 +170,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if version != 0 {
 		return nil, problemf(alreadyRevoked, "the certificate is already revoked")
 	}
+
 	resp := &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/json"}}
 	if !cert.NotAfter.After(time.Now()) {
 		return resp, nil

@@ -37,6 +37,7 @@ func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	if err := (&role{KeyType: "any"}).checkKey(k.Key); err != nil {
 		return nil, asProblem(badPublicKey, err)
 	}
+
 	sum, err := k.Thumbprint(crypto.SHA256)
 	if err != nil {
 		return nil, problemf(badPublicKey, "the jwk in the header is invalid")
@@ -56,6 +57,7 @@ func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, er
 	if len(text) > maxJWSSize {
 		return nil, requestTooLarge()
 	}
+
 	jws, err := jose.ParseSignedJSON(text, algorithms)
 	if unexpected := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &unexpected) {
 		t := problemf(badAlgorithm, "the request is signed with an unsupported algorithm")
@@ -67,6 +69,7 @@ func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, er
 	if err != nil || len(jws.Signatures) != 1 {
 		return nil, problemf(malformed, "the request must be a JWS in flattened JSON serialization, with one signature")
 	}
+
 	s := jws.Signatures[0]
 	if s.Unprotected.KeyID != "" || s.Unprotected.JSONWebKey != nil || s.Unprotected.Algorithm != "" || s.Unprotected.Nonce != "" || len(s.Unprotected.ExtraHeaders) > 0 {
 		return nil, problemf(malformed, "the JWS must not have an unprotected header")
@@ -107,6 +110,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		t.Status = http.StatusUnsupportedMediaType
 		return t
 	}
+
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
 	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check before marshaling: JSON escaping can make the data six times as large
 		return requestTooLarge()
@@ -116,6 +120,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	if err != nil {
 		return err
 	}
+
 	isNewAccount, isRevocation := route == "new-account", route == "revoke-cert"
 	switch {
 	case jws.url != v.config.Path+"/"+v.Path:
@@ -136,9 +141,11 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	if err != nil {
 		return err
 	}
+
 	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
 		return problemf(malformed, "the request's signature is invalid")
 	}
+
 	// The handler may run again after a storage conflict. engine.Once keeps that second run from rejecting the nonce as used.
 	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
 		if !h.nonces.redeem(jws.header.Nonce) {
@@ -148,6 +155,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	}); err != nil {
 		return err
 	}
+
 	if v.account == nil {
 		return nil
 	}

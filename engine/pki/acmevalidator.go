@@ -46,9 +46,12 @@ type resolver interface {
 }
 
 func newValidator() validator {
-	return validator{resolver: newResolver, connect: func(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-		return (&egress.Dialer{Timeout: validationTimeout / 3}).DialContext(ctx, "tcp", to.String())
-	}}
+	return validator{
+		resolver: newResolver,
+		connect: func(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
+			return (&egress.Dialer{Timeout: validationTimeout / 3}).DialContext(ctx, "tcp", to.String())
+		},
+	}
 }
 
 // validate returns nil if the challenge that the client chose is fulfilled. keyAuth is the expected key authorization.
@@ -59,10 +62,12 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
+
 	filter, err := settings.addressFilter()
 	if err != nil {
 		return problemf(serverInternal, "config/acme has an invalid IP range")
 	}
+
 	s := challengeHost{p.Value, v.resolver(settings.Resolver), filter, v.connect}
 	switch p.ChallengeType {
 	case challengeHTTP:
@@ -104,6 +109,7 @@ func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, 
 	if host == "localhost" { // always loopback (RFC 6761, 6.3); the lookup below adds a final dot, so it would miss the /etc/hosts entry
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
 	}
+
 	// Without the final dot, the resolver would try its search domains. With the search domain corp.test, the owner of
 	// bank.com.corp.test could then pass a challenge for bank.com.
 	return s.resolver.LookupNetIP(ctx, "ip", strings.TrimSuffix(host, ".")+".")
@@ -120,11 +126,13 @@ func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, 
 	if err != nil {
 		return nil, err
 	}
+
 	found, err := s.lookup(ctx, host)
 	if err != nil {
 		return nil, err
 	}
 	found = slices.DeleteFunc(found, func(ip netip.Addr) bool { return !s.filter.allows(ip) })
+
 	err = errNoAllowedAddress
 	for _, ip := range found[:min(len(found), maxAddresses)] {
 		var c net.Conn
@@ -152,7 +160,12 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 	client := &http.Client{
 		// TLS certificates are not verified. A site that redirects to HTTPS often serves the certificate that is being renewed,
 		// and that certificate may have expired. The key authorization in the response body proves control of the host.
-		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
+		Transport: &http.Transport{
+			DialContext:            s.dial,
+			DisableKeepAlives:      true,
+			MaxResponseHeaderBytes: 16 << 10,
+			TLSClientConfig:        &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12},
+		},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxRedirects || !redirectAllowed(req.URL, token) {
 				return errors.New("the redirect is not allowed")
@@ -160,6 +173,7 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 			return nil
 		},
 	}
+
 	host := s.name
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
@@ -170,17 +184,20 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 		return problemf(serverInternal, "failed to build the challenge URL")
 	}
 	req.Header.Set("User-Agent", "Strongroom ACME")
+
 	resp, err := client.Do(req)
 	if err != nil {
 		return s.connectionProblem(err, "80")
 	}
 	defer resp.Body.Close()
+
 	got, err := io.ReadAll(io.LimitReader(resp.Body, maxChallengeBody))
 	if err != nil || resp.StatusCode != http.StatusOK {
 		return s.connectionProblem(err, "80")
 	}
 	if !hmac.Equal([]byte(strings.TrimRight(string(got), " \t\r\n")), []byte(keyAuth)) {
-		return problemf(incorrectResponse, "the response from http://%s%s is not the key authorization for this challenge", host, challengePath+token)
+		return problemf(incorrectResponse, "the response from http://%s%s is not the key authorization for this challenge",
+			host, challengePath+token)
 	}
 	return nil
 }
@@ -198,6 +215,7 @@ func (s *challengeHost) validateDNS(ctx context.Context, keyAuth string) *proble
 	if err != nil {
 		return problemf(dnsProblem, "no TXT record was found at %s", name)
 	}
+
 	sum := sha256.Sum256([]byte(keyAuth))
 	for _, text := range found {
 		if hmac.Equal([]byte(text), []byte(base64.RawURLEncoding.EncodeToString(sum[:]))) {
@@ -214,11 +232,18 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 		return s.connectionProblem(err, "443")
 	}
 	defer raw.Close()
+
 	// The certificate is self-signed, so its chain is not verified. Only the key authorization in the certificate matters.
-	c := tls.Client(raw, &tls.Config{ServerName: s.name, NextProtos: []string{alpnProtocol}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
+	c := tls.Client(raw, &tls.Config{
+		ServerName:         s.name,
+		NextProtos:         []string{alpnProtocol},
+		InsecureSkipVerify: true,
+		MinVersion:         tls.VersionTLS12,
+	})
 	if err := c.HandshakeContext(ctx); err != nil {
 		return problemf(tlsProblem, "%s did not complete a %s handshake on port 443", s.name, alpnProtocol)
 	}
+
 	state := c.ConnectionState()
 	if state.NegotiatedProtocol != alpnProtocol || len(state.PeerCertificates) == 0 || !isChallengeCertificate(state.PeerCertificates[0], s.name, keyAuth) {
 		return problemf(incorrectResponse, "the certificate of %s on port 443 does not match this challenge", s.name)
@@ -231,6 +256,7 @@ func isChallengeCertificate(cert *x509.Certificate, name, keyAuth string) bool {
 	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0 {
 		return false
 	}
+
 	sum := sha256.Sum256([]byte(keyAuth))
 	for _, e := range cert.Extensions {
 		var got []byte
