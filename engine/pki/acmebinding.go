@@ -36,14 +36,16 @@ type bindingMade struct {
 }
 
 func (b *binding) listEntry() bindingListed {
-	return bindingListed{"hs", b.Directory + "/directory", time.Unix(b.Created, 0).UTC().Format(time.RFC3339)}
+	return bindingListed{Type: "hs", Directory: b.Directory + "/directory", Created: time.Unix(b.Created, 0).UTC().Format(time.RFC3339)}
 }
 
 func newBinding(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	b := &binding{Key: make([]byte, 32), Directory: directoryOf(req).path, Created: time.Now().Unix()}
 	rand.Read(b.Key) // crypto/rand never fails
 	id := uuid.NewString()
-	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listEntry()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
+
+	created := bindingMade{ID: id, Key: base64.RawURLEncoding.EncodeToString(b.Key), bindingListed: b.listEntry()}
+	return &engine.Response{Data: created}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
 }
 
 func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -92,7 +94,8 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 		return "", problemf(unauthorized, "the external account binding is not signed by the EAB key named in the binding's kid")
 	}
 	var bound jose.JSONWebKey
-	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
+	err = json.Unmarshal(signed, &bound)
+	if err != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
 		return "", problemf(malformed, "the external account binding must contain the account's key and have the same url as the request")
 	}
 

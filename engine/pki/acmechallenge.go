@@ -125,14 +125,16 @@ func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Res
 	if err != nil {
 		return nil, err
 	}
-	id, challengeType := v.Data.String("auth_id"), v.Data.String("challenge_type")
+	id := v.Data.String("auth_id")
+	challengeType := v.Data.String("challenge_type")
 	if !slices.Contains(p.challengeTypes(), challengeType) {
 		return nil, orderNotFound()
 	}
 
 	startValidation := len(v.payload) > 0 && p.Status == pending && o.state() == pending
 	if startValidation {
-		p.Status, p.ChallengeType = processing, challengeType
+		p.Status = processing
+		p.ChallengeType = challengeType
 		v.Work.Add(time.Now().Unix(), o.account+"/"+id)
 	}
 
@@ -153,21 +155,30 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 	accountID, rest, _ := strings.Cut(id, "/")
 	orderID, number, _ := strings.Cut(rest, ".")
 	n, _ := strconv.Atoi(number) // handleChallenge has already parsed this number
-	var p authorization
-	var settings *acmeConfig
-	var thumbprint string
+
+	// load returns nil if the order has expired, or the challenge is no longer being processed.
 	load := func(ctx context.Context, req *engine.Request) (*acmeOrder, error) {
 		o := &acmeOrder{account: accountID, id: orderID}
-		_, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o)
-		if err != nil || n >= len(o.Authorizations) || o.Authorizations[n].Status != processing {
-			return nil, err // the order has expired, or the challenge is no longer being processed
+		if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil {
+			return nil, err
+		}
+		if n >= len(o.Authorizations) || o.Authorizations[n].Status != processing {
+			return nil, nil
 		}
 		return o, nil
 	}
+
+	// Read what the validation needs. It uses the network, so it runs outside any transaction.
+	var authz authorization
+	var settings *acmeConfig
+	var thumbprint string
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		o, err := load(ctx, req)
-		if err != nil || o == nil {
+		if err != nil {
 			return err
+		}
+		if o == nil {
+			return nil
 		}
 
 		c, err := h.configs.settings(ctx, req.Storage)
@@ -183,33 +194,47 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 			return err
 		}
 
-		p, settings, thumbprint = *o.Authorizations[n], c.acme(), k.thumbprint
+		authz = *o.Authorizations[n]
+		settings = c.acme()
+		thumbprint = k.thumbprint
 		return nil
 	})
-	if err != nil || p.Token == "" {
+	if err != nil {
 		return err
 	}
+	if authz.Token == "" { // load found nothing to validate
+		return nil
+	}
 
-	failure := h.validator.validate(ctx, settings, &p, p.Token+"."+thumbprint)
+	failure := h.validator.validate(ctx, settings, &authz, authz.Token+"."+thumbprint)
 	if ctx.Err() != nil && failure != nil {
 		return ctx.Err() // this node is stopping, so the next active node will validate the challenge
 	}
 
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		o, err := load(ctx, req)
-		if err != nil || o == nil {
+		if err != nil {
 			return err
 		}
+		if o == nil {
+			return nil
+		}
 
-		switch q := o.Authorizations[n]; {
+		stored := o.Authorizations[n]
+		switch {
 		case failure == nil:
-			q.Status, q.ValidatedAt = valid, time.Now().Unix()
-			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
-		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay other challenges
-			q.FailedAttempts++
-			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the queue is keyed by time and ID, so the retry needs a new time
+			stored.Status = valid
+			stored.ValidatedAt = time.Now().Unix()
+			req.Storage.Put(validatedKey(accountID, stored.identifier()), []byte(orderID))
+		case stored.FailedAttempts+1 < maxValidationAttempts:
+			// Retry at the back of the queue, so that unreachable hosts do not delay other challenges.
+			// The queue is keyed by time and ID, so the retry needs a new time.
+			stored.FailedAttempts++
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id)
 		default:
-			q.Status, q.Problem, o.Status = invalid, failure, invalid
+			stored.Status = invalid
+			stored.Problem = failure
+			o.Status = invalid
 		}
 		return storage.PutJSON(req.Storage, o.storageKey(), o)
 	})

@@ -157,15 +157,26 @@ func (h *acme) configRoutes() []engine.Route {
 // describeACME returns the ACME settings as a response, with warnings about incomplete or risky settings.
 func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
-	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
-		append([]string{}, a.Profiles...), append([]string(nil), a.Permitted...), append([]string(nil), a.Excluded...)}}
+	resp := &engine.Response{Data: acmeInfo{
+		Enabled:    a.Enabled,
+		Issuers:    a.Issuers,
+		Roles:      a.Roles,
+		RoleUsages: a.RoleUsages,
+		Policy:     a.Policy,
+		Resolver:   a.Resolver,
+		EABPolicy:  a.EABPolicy,
+		MaxTTL:     int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
+		Profiles:   append([]string{}, a.Profiles...),
+		Permitted:  append([]string(nil), a.Permitted...),
+		Excluded:   append([]string(nil), a.Excluded...),
+	}}
 
 	if missing := c.missingACMESetup(req); a.Enabled && missing != "" {
 		resp.Warnings = []string{missing}
 	}
 	if f, err := a.addressFilter(); a.Enabled && err == nil && f.allowsLoopbackByDefault() {
-		resp.Warnings = append(resp.Warnings, "To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, set "+
-			excludedRanges+"=127.0.0.0/8,::1, or list your networks in "+permittedRanges+".")
+		resp.Warnings = append(resp.Warnings, "To validate an ACME challenge, this server may connect to its own loopback addresses. "+
+			"To prevent that, set "+excludedRanges+"=127.0.0.0/8,::1, or list your networks in "+permittedRanges+".")
 	}
 	return resp
 }
@@ -188,10 +199,13 @@ func (h *acme) writeConfig(ctx context.Context, req *engine.Request) (*engine.Re
 	c, err := configure(ctx, req.Storage, func(c *config) error {
 		a := *c.acme()
 		c.ACME = &a
-		if err := a.applyRequest(ctx, req, c); err != nil || !h.overridesEAB(&a) {
+		if err := a.applyRequest(ctx, req, c); err != nil {
 			return err
 		}
-		return engine.Invalidf("the server runs with %s: set eab_policy=%s, or disable ACME", disablePublicACME, eabAlwaysRequired)
+		if h.overridesEAB(&a) {
+			return engine.Invalidf("the server runs with %s: set eab_policy=%s, or disable ACME", disablePublicACME, eabAlwaysRequired)
+		}
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -211,7 +225,8 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 		if !d.Has(name) {
 			continue
 		}
-		if *field = slices.Clone(d.Strings(name)); len(*field) == 0 {
+		*field = slices.Clone(d.Strings(name))
+		if len(*field) == 0 {
 			return engine.Invalidf("%s must not be empty: list at least one name, or use *", name)
 		}
 	}
@@ -268,7 +283,8 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	case a.Policy == policyVerbatim || a.Policy == policyForbid:
 		return nil
 	case a.Policy == "sign-verbatim-unsafe":
-		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, because it puts unvalidated names into certificates: use sign-verbatim")
+		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, " +
+			"because it puts unvalidated names into certificates: use sign-verbatim")
 	case !ok:
 		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME",
 			a.Policy, policyVerbatim, policyForbid, policyRole)
@@ -283,15 +299,19 @@ func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, 
 	}
 
 	version, err := req.Storage.Version(ctx, rolePrefix+name)
-	if err == nil && version == 0 {
-		err = engine.Invalidf("%s: unknown role: %s", field, name)
+	if err != nil {
+		return err
 	}
-	return err
+	if version == 0 {
+		return engine.Invalidf("%s: unknown role: %s", field, name)
+	}
+	return nil
 }
 
 // inAllowList reports whether list contains * or any of names.
 func inAllowList(list []string, names ...string) bool {
-	return slices.Contains(list, "*") || slices.ContainsFunc(names, func(name string) bool { return name != "" && slices.Contains(list, name) })
+	isListed := func(name string) bool { return name != "" && slices.Contains(list, name) }
+	return slices.Contains(list, "*") || slices.ContainsFunc(names, isListed)
 }
 
 // resolverAddress returns the address of a DNS server as host:port. The default port is 53.
@@ -301,7 +321,10 @@ func resolverAddress(server string) (string, error) {
 		host, port = strings.Trim(server, "[]"), "53"
 	}
 
-	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 || net.ParseIP(host) == nil && !isHost(host) {
+	n, err := strconv.Atoi(port)
+	validPort := err == nil && n >= 1 && n <= 65535
+	validHost := net.ParseIP(host) != nil || isHost(host)
+	if !validPort || !validHost {
 		return "", engine.Invalidf("dns_resolver must be a host with an optional port, such as 10.0.0.53 or 10.0.0.53:5353")
 	}
 	return net.JoinHostPort(host, port), nil
@@ -321,7 +344,13 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 
 	issuer := cmp.Or(pathIssuer, r.Issuer, "default")
 	e := v.config.issuer(issuer)
-	if !slices.ContainsFunc(v.config.acme().Issuers, func(allowed string) bool { return allowed == "*" || e != nil && v.config.issuer(allowed) == e }) {
+	matchesIssuer := func(allowed string) bool {
+		if allowed == "*" {
+			return true
+		}
+		return e != nil && v.config.issuer(allowed) == e
+	}
+	if !slices.ContainsFunc(v.config.acme().Issuers, matchesIssuer) {
 		return nil, "", problemf(unauthorized, "the issuer %q is not in allowed_issuers at config/acme", issuer)
 	}
 	return r, issuer, nil
@@ -329,7 +358,8 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 
 // directoryRole returns the role that the URL or the profile names. Otherwise default_directory_policy applies.
 func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
-	a, name := v.config.acme(), v.directory.role
+	a := v.config.acme()
+	name := v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
 			return nil, problemf(invalidProfile,

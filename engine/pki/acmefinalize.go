@@ -65,10 +65,10 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 		got = append(got, common)
 	}
 
-	for _, list := range []*[]string{&want, &got} {
-		slices.Sort(*list)
-		*list = slices.Compact(*list)
-	}
+	slices.Sort(want)
+	want = slices.Compact(want)
+	slices.Sort(got)
+	got = slices.Compact(got)
 	if !slices.Equal(want, got) {
 		return "", problemf(badCSR, "the CSR must contain exactly the names that the ACME order lists: %s", strings.Join(want, ", "))
 	}
@@ -121,7 +121,10 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		return nil, asProblem(badCSR, err)
 	}
 
-	o.Status, o.Serial, o.Issuer, o.Expires = valid, hex.EncodeToString(cert.SerialNumber.Bytes()), s.ID, cert.NotAfter.Unix()
+	o.Status = valid
+	o.Serial = hex.EncodeToString(cert.SerialNumber.Bytes())
+	o.Issuer = s.ID
+	o.Expires = cert.NotAfter.Unix()
 	v.Due.Add(o.Expires, o.dueID())
 	if err := keep(v.Storage, cert, s.authority()); err != nil {
 		return nil, err
@@ -161,7 +164,8 @@ func (h *acme) issue(
 	}
 	a := v.config.acme()
 	if !a.RoleUsages {
-		t.ExtKeyUsage, t.UnknownExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nil
+		t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+		t.UnknownExtKeyUsage = nil
 	}
 	if err := n.put(t); err != nil {
 		return nil, nil, err
@@ -172,8 +176,10 @@ func (h *acme) issue(
 		return nil, nil, err
 	}
 	limit := orDefault(a.MaxTTL, acmeTTL)
-	l.usual, l.anyUntil = min(l.usual, limit), false
-	if l.most = min(l.most, limit); l.most == 0 {
+	l.usual = min(l.usual, limit)
+	l.anyUntil = false
+	l.most = min(l.most, limit)
+	if l.most == 0 {
 		l.most = limit
 	}
 

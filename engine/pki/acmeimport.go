@@ -46,9 +46,11 @@ type oldOrder struct {
 // importACME imports the ACME settings, EAB keys, accounts and completed orders. The settings refer to roles and issuers,
 // so those must be imported first. If the settings are rejected, ACME stays disabled.
 func importACME(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
-		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // not a typo: Vault stores the field name with a trailing "="
-	}); err != nil {
+	renameFields := func(r takeover.Record) takeover.Record {
+		// Not a typo: Vault stores the field name with a trailing "=".
+		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy")
+	}
+	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", renameFields); err != nil {
 		return err
 	}
 
@@ -66,7 +68,8 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 		switch parts := strings.Split(key, "/"); {
 		case len(parts) == 3 && parts[1] == "eab":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldBinding) error {
-				return storage.PutJSON(req.Storage, bindingPrefix+parts[2], binding{old.Key, strings.TrimSuffix(old.Directory, "/"), old.Created.Unix()})
+				b := binding{Key: old.Key, Directory: strings.TrimSuffix(old.Directory, "/"), Created: old.Created.Unix()}
+				return storage.PutJSON(req.Storage, bindingPrefix+parts[2], b)
 			})
 		case len(parts) == 3 && parts[1] == "accounts":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error {
@@ -76,7 +79,8 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error {
 				return old.store(req, parts[2], parts[4])
 			})
-		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients must validate their names again
+		case len(parts) == 5 && parts[1] == "accounts":
+			// Skip the order index and the authorizations. Clients must validate their names again.
 			err = from.Skip(key)
 		}
 		if err != nil {

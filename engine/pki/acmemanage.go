@@ -63,11 +63,11 @@ func accountRoutes() []engine.Route {
 
 func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	ids, err := req.Storage.List(ctx, accountPrefix, "", 0)
-	if err == nil && len(ids) == 0 {
-		err = engine.ErrNotFound
-	}
 	if err != nil {
 		return nil, err
+	}
+	if len(ids) == 0 {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: engine.Keys{Keys: ids}}, nil
 }
@@ -75,10 +75,13 @@ func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, e
 func loadAccountFromPath(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
-	if err == nil && !found {
-		err = engine.Errorf(engine.NotFound, "the ACME account %q does not exist: list the accounts at acme/mgmt/account/keyid", a.id)
+	if err != nil {
+		return a, err
 	}
-	return a, err
+	if !found {
+		return a, engine.Errorf(engine.NotFound, "the ACME account %q does not exist: list the accounts at acme/mgmt/account/keyid", a.id)
+	}
+	return a, nil
 }
 
 func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -99,7 +102,7 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 		info.Revoked = rfc3339(a.Revoked)
 	}
 	if a.Binding != "" {
-		info.Binding = &accountBinding{a.Binding, info.Directory, "hs"}
+		info.Binding = &accountBinding{ID: a.Binding, Directory: info.Directory, Type: "hs"}
 	}
 
 	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", maxListedOrders)

@@ -52,10 +52,14 @@ func (n *nonceSource) next() string {
 // redeem marks a nonce as used. It returns false if n did not issue the nonce, or if the nonce can no longer be used.
 func (n *nonceSource) redeem(nonce string) bool {
 	raw, err := base64.RawURLEncoding.DecodeString(nonce)
-	if err != nil || len(raw) != nonceSize || !hmac.Equal(raw[8:], n.sign(raw[:8])) {
+	if err != nil || len(raw) != nonceSize {
 		return false
 	}
-	number := binary.BigEndian.Uint64(raw)
+	counter, mac := raw[:8], raw[8:]
+	if !hmac.Equal(mac, n.sign(counter)) {
+		return false
+	}
+	number := binary.BigEndian.Uint64(counter)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()

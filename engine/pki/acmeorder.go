@@ -183,7 +183,8 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(o.Authorizations, func(q *authorization) bool { return q.Type == p.Type && q.name() == p.name() }) {
+		isDuplicate := func(other *authorization) bool { return other.Type == p.Type && other.name() == p.name() }
+		if !slices.ContainsFunc(o.Authorizations, isDuplicate) {
 			o.Authorizations = append(o.Authorizations, p)
 		}
 	}
@@ -213,10 +214,13 @@ func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, err
 	}
 
 	found, err := storage.GetJSON(ctx, v.Storage, o.storageKey(), o)
-	if err == nil && !found {
-		err = orderNotFound()
+	if err != nil {
+		return o, err
 	}
-	return o, err
+	if !found {
+		return o, orderNotFound()
+	}
+	return o, nil
 }
 
 func orderNotFound() error {
@@ -255,8 +259,11 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
-	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
-		return err // an unexpired order needs no new check, because one is already scheduled for o.Expires
+	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil {
+		return err
+	}
+	if o.Expires > at {
+		return nil // an unexpired order needs no new check, because one is already scheduled for o.Expires
 	}
 
 	req.Storage.Delete(o.storageKey())

@@ -30,19 +30,24 @@ type renewalShown struct {
 // <issuer's key identifier>.<certificate's serial number>, with both parts in base64url.
 func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
 	issuer, number, _ := strings.Cut(id, ".")
-	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
-	digits, err2 := base64.RawURLEncoding.DecodeString(number)
-	if err1 != nil || err2 != nil || len(digits) == 0 || len(id) > maxCertID {
-		return nil, "", problemf(malformed, "a certificate ID must be the issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot")
+	keyID, keyErr := base64.RawURLEncoding.DecodeString(issuer)
+	digits, serialErr := base64.RawURLEncoding.DecodeString(number)
+	if keyErr != nil || serialErr != nil || len(digits) == 0 || len(id) > maxCertID {
+		return nil, "", problemf(malformed, "a certificate ID must be the issuer's key identifier and the certificate's serial number, "+
+			"each base64url-encoded, joined by a dot")
 	}
+
 	serial := serialDigits(hex.EncodeToString(digits))
 	cert, authority, err := kept(ctx, v, serial)
-	if err == nil && (cert == nil || string(cert.AuthorityKeyId) != string(key)) {
-		t := problemf(malformed, "the certificate was not found")
-		t.Status = http.StatusNotFound
-		err = t
+	if err != nil {
+		return cert, authority, err
 	}
-	return cert, authority, err
+	if cert == nil || string(cert.AuthorityKeyId) != string(keyID) {
+		notFound := problemf(malformed, "the certificate was not found")
+		notFound.Status = http.StatusNotFound
+		return cert, authority, notFound
+	}
+	return cert, authority, nil
 }
 
 func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -54,7 +59,7 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return problemResponse(err)
 	}
-	current, err := h.inGoodStanding(ctx, v, cert, authority)
+	inGoodStanding, err := h.inGoodStanding(ctx, v, cert, authority)
 	if err != nil {
 		return nil, err
 	}
@@ -62,13 +67,14 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 	third := cert.NotAfter.Sub(cert.NotBefore) / 3
 	start := cert.NotAfter.Add(-third)
 	end := start.Add(third / 4)
-	if !current { // a window in the past makes the client renew immediately
+	if !inGoodStanding { // a window in the past makes the client renew immediately
 		end = time.Now().Add(-time.Minute)
 		start = end.Add(-time.Hour)
 	}
 
 	var out renewalShown
-	out.Window.Start, out.Window.End = start.UTC().Format(time.RFC3339), end.UTC().Format(time.RFC3339)
+	out.Window.Start = start.UTC().Format(time.RFC3339)
+	out.Window.End = end.UTC().Format(time.RFC3339)
 	resp := jsonResponse(http.StatusOK, out)
 	if headerAllowed(req, "Retry-After") {
 		resp.Raw.Header.Set("Retry-After", "21600")
@@ -80,8 +86,11 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 // certificates.
 func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Certificate, authority string) (bool, error) {
 	version, err := v.Storage.Version(ctx, revokedPrefix+hex.EncodeToString(cert.SerialNumber.Bytes()))
-	if err != nil || version != 0 {
+	if err != nil {
 		return false, err
+	}
+	if version != 0 {
+		return false, nil // revoked
 	}
 
 	for n := range v.config.Issuers {
@@ -124,7 +133,9 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 		}
 	}
 
-	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
+	ids, _ := identifiersOf(cert)
+	isInCertificate := func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }
+	if !slices.ContainsFunc(o.Authorizations, isInCertificate) {
 		return problemf(malformed,
 			"this order cannot replace the certificate, because that certificate has none of the order's identifiers")
 	}

@@ -90,8 +90,11 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 	orders := map[string]*acmeOrder{}
 	for _, id := range ids {
 		e, err := v.Storage.Get(ctx, validatedKey(v.account.id, id))
-		if err != nil || !e.Exists() {
+		if err != nil {
 			return false, err
+		}
+		if !e.Exists() {
+			return false, nil
 		}
 
 		o := orders[string(e.Value)]
@@ -103,9 +106,10 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 			orders[o.id] = o
 		}
 
-		if !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool {
+		recentlyValidated := slices.ContainsFunc(o.Authorizations, func(p *authorization) bool {
 			return p.identifier() == id && p.Status == valid && time.Since(time.Unix(p.ValidatedAt, 0)) < orderTTL
-		}) {
+		})
+		if !recentlyValidated {
 			return false, nil
 		}
 	}
@@ -148,16 +152,16 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if _, err := storage.GetJSON(ctx, v.Storage, certOwnerPrefix+serial, &owner); err != nil {
 		return nil, err
 	}
-	switch {
-	case v.account == nil && samePublic(v.key.Key, cert.PublicKey):
-	case v.account != nil && owner.Account == v.account.id:
-	default:
+	signedByCertificateKey := v.account == nil && samePublic(v.key.Key, cert.PublicKey)
+	signedByOwner := v.account != nil && owner.Account == v.account.id
+	if !signedByCertificateKey && !signedByOwner {
 		authorized, err := v.isAuthorizedFor(ctx, cert)
 		if err != nil {
 			return nil, err
 		}
 		if !authorized {
-			return nil, problemf(unauthorized, "sign the revocation request with the certificate's private key, or with the key of the account that ordered the certificate. "+
+			return nil, problemf(unauthorized, "sign the revocation request with the certificate's private key, "+
+				"or with the key of the account that ordered the certificate. "+
 				"Another account can revoke the certificate if that account validated all the certificate's names in the last 24 hours. "+
 				"Validating names is not enough for a CA certificate, or for a certificate with e-mail addresses or URIs")
 		}

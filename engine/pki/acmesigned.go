@@ -59,7 +59,7 @@ func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, er
 	}
 
 	jws, err := jose.ParseSignedJSON(text, algorithms)
-	if unexpected := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &unexpected) {
+	if _, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
 		t := problemf(badAlgorithm, "the request is signed with an unsupported algorithm")
 		for _, a := range algorithms {
 			t.Algorithms = append(t.Algorithms, string(a))
@@ -71,11 +71,15 @@ func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, er
 	}
 
 	s := jws.Signatures[0]
-	if s.Unprotected.KeyID != "" || s.Unprotected.JSONWebKey != nil || s.Unprotected.Algorithm != "" || s.Unprotected.Nonce != "" || len(s.Unprotected.ExtraHeaders) > 0 {
+	if !isEmptyHeader(s.Unprotected) {
 		return nil, problemf(malformed, "the JWS must not have an unprotected header")
 	}
 	url, _ := s.Protected.ExtraHeaders["url"].(string)
 	return &parsedJWS{jws, s.Protected, url}, nil
+}
+
+func isEmptyHeader(h jose.Header) bool {
+	return h.KeyID == "" && h.JSONWebKey == nil && h.Algorithm == "" && h.Nonce == "" && len(h.ExtraHeaders) == 0
 }
 
 func requestTooLarge() error {
@@ -90,29 +94,41 @@ func (h *acme) requireSignature(route string, handle signedHandler) engine.Handl
 		if err != nil {
 			return problemResponse(err)
 		}
-		var resp *engine.Response
-		if err = h.authenticate(ctx, v, route); err == nil {
-			resp, err = handle(ctx, v)
+
+		if err := h.authenticate(ctx, v, route); err != nil {
+			return h.problemWithHeaders(v, err)
 		}
+		resp, err := handle(ctx, v)
 		if err != nil {
-			if resp, err = problemResponse(err); err != nil {
-				return nil, err
-			}
+			return h.problemWithHeaders(v, err)
 		}
 		return h.addACMEHeaders(v, resp), nil
 	}
 }
 
+// problemWithHeaders is like problemResponse, but adds the ACME headers, because a client needs a new nonce to retry.
+func (h *acme) problemWithHeaders(v *acmeRequest, cause error) (*engine.Response, error) {
+	resp, err := problemResponse(cause)
+	if err != nil {
+		return nil, err
+	}
+	return h.addACMEHeaders(v, resp), nil
+}
+
 // authenticate verifies the request's JWS and nonce, and sets the key, account and payload of v.
 func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) error {
-	if mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";"); !strings.EqualFold(strings.TrimSpace(mediaType), "application/jose+json") {
+	mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";")
+	if !strings.EqualFold(strings.TrimSpace(mediaType), "application/jose+json") {
 		t := problemf(malformed, "the request needs Content-Type application/jose+json")
 		t.Status = http.StatusUnsupportedMediaType
 		return t
 	}
 
-	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check before marshaling: JSON escaping can make the data six times as large
+	protected := v.Data.String("protected")
+	payload := v.Data.String("payload")
+	signature := v.Data.String("signature")
+	// Check before marshaling: JSON escaping can make the data six times as large.
+	if len(protected)+len(payload)+len(signature) > maxJWSSize {
 		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode
@@ -121,38 +137,27 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return err
 	}
 
-	isNewAccount, isRevocation := route == "new-account", route == "revoke-cert"
-	switch {
-	case jws.url != v.config.Path+"/"+v.Path:
+	if jws.url != v.config.Path+"/"+v.Path {
 		return problemf(unauthorized, "the url in the protected header does not match the request URL %s", v.config.Path+"/"+v.Path)
-	case (jws.header.KeyID == "") == (jws.header.JSONWebKey == nil):
-		return problemf(malformed, "the header must have exactly one of kid and jwk")
-	case jws.header.JSONWebKey != nil && !isNewAccount && !isRevocation:
-		return problemf(malformed, "the JWS header needs a kid with the account's URL, instead of a jwk")
-	case jws.header.KeyID != "" && isNewAccount:
-		return problemf(malformed, "the JWS header needs a jwk with the new account's key, instead of a kid")
-	case jws.header.KeyID != "":
-		if v.account, err = v.loadAccountByURL(ctx, jws.header.KeyID); err == nil {
-			v.key, err = v.account.key()
-		}
-	default:
-		v.key, err = newAccountKey(jws.header.JSONWebKey)
 	}
-	if err != nil {
+
+	if err := v.resolveSigningKey(ctx, jws.header, route); err != nil {
 		return err
 	}
 
-	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
+	v.payload, err = jws.Verify(v.key.JSONWebKey)
+	if err != nil {
 		return problemf(malformed, "the request's signature is invalid")
 	}
 
 	// The handler may run again after a storage conflict. engine.Once keeps that second run from rejecting the nonce as used.
-	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
+	_, err = engine.Once(v.Request, "nonce", func() (bool, error) {
 		if !h.nonces.redeem(jws.header.Nonce) {
 			return false, problemf(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")
 		}
 		return true, nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
@@ -163,4 +168,30 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return err
 	}
 	return v.account.recordUse(v.Storage)
+}
+
+// resolveSigningKey sets v.key from the header's jwk, or v.account and v.key from its kid.
+func (v *acmeRequest) resolveSigningKey(ctx context.Context, header jose.Header, route string) (err error) {
+	hasKID := header.KeyID != ""
+	hasJWK := header.JSONWebKey != nil
+	switch {
+	case hasKID == hasJWK:
+		return problemf(malformed, "the header must have exactly one of kid and jwk")
+	case hasJWK && route != "new-account" && route != "revoke-cert":
+		return problemf(malformed, "the JWS header needs a kid with the account's URL, instead of a jwk")
+	case hasKID && route == "new-account":
+		return problemf(malformed, "the JWS header needs a jwk with the new account's key, instead of a kid")
+	}
+
+	if hasJWK {
+		v.key, err = newAccountKey(header.JSONWebKey)
+		return err
+	}
+
+	v.account, err = v.loadAccountByURL(ctx, header.KeyID)
+	if err != nil {
+		return err
+	}
+	v.key, err = v.account.key()
+	return err
 }

@@ -68,7 +68,7 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 		return problemf(serverInternal, "config/acme has an invalid IP range")
 	}
 
-	s := challengeHost{p.Value, v.resolver(settings.Resolver), filter, v.connect}
+	s := challengeHost{name: p.Value, resolver: v.resolver(settings.Resolver), filter: filter, connect: v.connect}
 	switch p.ChallengeType {
 	case challengeHTTP:
 		return s.validateHTTP(ctx, p.Token, keyAuth)
@@ -133,14 +133,15 @@ func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, 
 	}
 	found = slices.DeleteFunc(found, func(ip netip.Addr) bool { return !s.filter.allows(ip) })
 
-	err = errNoAllowedAddress
+	lastErr := errNoAllowedAddress
 	for _, ip := range found[:min(len(found), maxAddresses)] {
-		var c net.Conn
-		if c, err = s.connect(ctx, netip.AddrPortFrom(ip.Unmap(), uint16(port))); err == nil {
+		c, err := s.connect(ctx, netip.AddrPortFrom(ip.Unmap(), uint16(port)))
+		if err == nil {
 			return c, nil
 		}
+		lastErr = err
 	}
-	return nil, err
+	return nil, lastErr
 }
 
 // connectionProblem explains why the host could not be reached. Any ACME client can see the explanation, so the text must not
@@ -150,7 +151,8 @@ func (s *challengeHost) connectionProblem(err error, port string) *problem {
 		return problemf(dnsProblem, "the DNS lookup of %s failed", s.name)
 	}
 	if errors.Is(err, errNoAllowedAddress) {
-		return problemf(connectionFailed, "%s does not resolve to an address that this server may connect to: ask the server's operator about %s and %s in config/acme", s.name, permittedRanges, excludedRanges)
+		return problemf(connectionFailed, "%s does not resolve to an address that this server may connect to: "+
+			"ask the server's operator about %s and %s in config/acme", s.name, permittedRanges, excludedRanges)
 	}
 	return problemf(connectionFailed, "%s did not return a valid challenge response on port %s", s.name, port)
 }
@@ -205,7 +207,9 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 // redirectAllowed reports whether a redirect keeps the challenge's path and uses port 80 for HTTP or port 443 for HTTPS.
 func redirectAllowed(u *url.URL, token string) bool {
 	port, known := map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	return known && (u.Port() == "" || u.Port() == port) && u.Path == challengePath+token && u.RawQuery == "" && u.User == nil
+	isStandardPort := u.Port() == "" || u.Port() == port
+	isChallengePath := u.Path == challengePath+token && u.RawQuery == ""
+	return known && isStandardPort && isChallengePath && u.User == nil
 }
 
 // validateDNS validates a dns-01 challenge by looking up its TXT record (RFC 8555, 8.4).
@@ -245,7 +249,8 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 	}
 
 	state := c.ConnectionState()
-	if state.NegotiatedProtocol != alpnProtocol || len(state.PeerCertificates) == 0 || !isChallengeCertificate(state.PeerCertificates[0], s.name, keyAuth) {
+	negotiated := state.NegotiatedProtocol == alpnProtocol && len(state.PeerCertificates) > 0
+	if !negotiated || !isChallengeCertificate(state.PeerCertificates[0], s.name, keyAuth) {
 		return problemf(incorrectResponse, "the certificate of %s on port 443 does not match this challenge", s.name)
 	}
 	return nil
@@ -253,14 +258,16 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 
 // isChallengeCertificate reports whether cert has the given name as its only SAN and contains the hash of the key authorization.
 func isChallengeCertificate(cert *x509.Certificate, name, keyAuth string) bool {
-	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0 {
+	hasOtherSANs := len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0
+	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || hasOtherSANs {
 		return false
 	}
 
 	sum := sha256.Sum256([]byte(keyAuth))
+	oidACMEIdentifier := asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}
 	for _, e := range cert.Extensions {
-		var got []byte
-		if e.Critical && e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}) {
+		if e.Critical && e.Id.Equal(oidACMEIdentifier) {
+			var got []byte
 			rest, err := asn1.Unmarshal(e.Value, &got)
 			return err == nil && len(rest) == 0 && hmac.Equal(got, sum[:])
 		}
