@@ -80,9 +80,11 @@ func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
 	if err != nil {
 		return Recovered{}, err
 	}
+
 	if s.Compared != nil {
 		s.Compared(a, b)
 	}
+
 	switch {
 	case !exists:
 		return Recovered{Outcome: Created}, nil
@@ -103,10 +105,12 @@ func (s Source) CopyEntry(ctx context.Context, sourceKey string, req *Request, k
 	if !old.Exists() {
 		return Recovered{}, ErrNothingToRecover
 	}
+
 	live, err := req.Storage.Get(ctx, key)
 	if err != nil {
 		return Recovered{}, err
 	}
+
 	result, err := s.Compare(live.Exists(), live.Value, old.Value)
 	if result.Writes() {
 		req.Storage.Put(key, old.Value)

@@ -18,7 +18,8 @@ func (c *crlConfig) checkDelta() error {
 	case c.Delta && !c.AutoRebuild:
 		return engine.Invalidf("enable_delta needs auto_rebuild=true: without auto_rebuild, every revocation rebuilds the complete CRL immediately, so a delta CRL would always be empty")
 	case c.Delta && orDefault(c.DeltaEvery, deltaEvery) >= c.lives():
-		return engine.Invalidf("delta_rebuild_interval (%s) must be shorter than expiry (%s)", orDefault(c.DeltaEvery, deltaEvery), c.lives())
+		return engine.Invalidf("delta_rebuild_interval (%s) must be shorter than expiry (%s)",
+			orDefault(c.DeltaEvery, deltaEvery), c.lives())
 	}
 	return nil
 }
@@ -28,6 +29,7 @@ func (s *listState) awaitDelta(req *engine.Request, c *config, authority string)
 	if !c.CRL.Delta || s.DeltaDue != 0 {
 		return nil
 	}
+
 	s.DeltaDue = time.Now().Add(orDefault(c.CRL.DeltaEvery, deltaEvery)).Unix()
 	req.Due.Add(s.DeltaDue, dueDelta+authority)
 	return storage.PutJSON(req.Storage, crlPrefix+authority, s)
@@ -39,6 +41,7 @@ func expireDelta(ctx context.Context, req *engine.Request, at int64, authority s
 	if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+authority, &s); err != nil || s.DeltaDue == 0 || s.DeltaDue > at {
 		return err
 	}
+
 	s.Delta, s.DeltaMade, s.DeltaDue = s.next(), time.Now().Unix(), 0
 	return storage.PutJSON(req.Storage, crlPrefix+authority, &s)
 }
@@ -52,6 +55,7 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 		const off = "Delta CRLs are off, so nothing was rebuilt. To turn them on, set enable_delta=true and auto_rebuild=true at config/crl."
 		return &engine.Response{Data: map[string]any{"success": true}, Warnings: []string{off}}, nil
 	}
+
 	all, err := m.issuers.authorities(ctx, req.Storage, c)
 	if err != nil {
 		return nil, err
@@ -61,6 +65,7 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 		if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+a, &s); err != nil {
 			return nil, err
 		}
+
 		if s.DeltaDue != 0 {
 			req.Due.Remove(s.DeltaDue, dueDelta+a)
 		}
@@ -69,6 +74,7 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 			return nil, err
 		}
 	}
+
 	return &engine.Response{Data: map[string]any{"success": true}}, nil
 }
 
@@ -96,10 +102,12 @@ func freshestCRL(at []string) (pkix.Extension, error) {
 	type point struct {
 		Name name `asn1:"tag:0"`
 	}
+
 	points := make([]point, len(at))
 	for n, url := range at {
 		points[n].Name.Full = []asn1.RawValue{{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(url)}}
 	}
+
 	value, err := asn1.Marshal(points)
 	if err != nil {
 		return pkix.Extension{}, fmt.Errorf("pki: encode delta CRL URLs: %w", err)

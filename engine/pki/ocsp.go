@@ -60,6 +60,7 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 	if !time.Now().Before(a.expires) {
 		return nil, nil
 	}
+
 	if version, err := v.Version(ctx, revokedPrefix+k.serial); err != nil || version != a.revoked {
 		return nil, err
 	}
@@ -70,6 +71,7 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.cache == nil {
 		h.cache = map[ocspCacheKey]cachedResponse{}
 	}
@@ -85,12 +87,31 @@ func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 // routes returns the OCSP routes, which need no token. For a POST, the handler receives the body in the "request" parameter.
 func (h *responder) routes() (all []engine.Route) {
 	const help = "Check whether a certificate has been revoked, using OCSP (RFC 6960)."
-	request := engine.Field{Name: "request", Required: true, Help: "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request."}
+	request := engine.Field{
+		Name:     "request",
+		Required: true,
+		Help:     "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request.",
+	}
 	response := engine.Stream(typeOCSP)
+
 	for _, path := range []string{"ocsp", "unified-ocsp"} { // there is only one cluster, so both paths cover all revocations
 		all = append(all,
-			engine.Route{Path: path, Help: help, Public: true, Fields: []engine.Field{request}, Answers: engine.Answers{engine.Update: response}, Write: h.respond},
-			engine.Route{Path: path + "/{request...}", Help: help, Public: true, Fields: []engine.Field{request}, Answers: engine.Answers{engine.Read: response}, Read: h.respond})
+			engine.Route{
+				Path:    path,
+				Help:    help,
+				Public:  true,
+				Fields:  []engine.Field{request},
+				Answers: engine.Answers{engine.Update: response},
+				Write:   h.respond,
+			},
+			engine.Route{
+				Path:    path + "/{request...}",
+				Help:    help,
+				Public:  true,
+				Fields:  []engine.Field{request},
+				Answers: engine.Answers{engine.Read: response},
+				Read:    h.respond,
+			})
 	}
 	return all
 }
@@ -109,11 +130,13 @@ func parseOCSPRequest(text string) (*ocsp.Request, bool) {
 	if len(text) > maxOCSPRequest*4/3 {
 		return nil, false
 	}
+
 	text = strings.NewReplacer("-", "+", "_", "/", " ", "+").Replace(strings.TrimRight(text, "="))
 	der, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil {
 		return nil, false
 	}
+
 	request, err := ocsp.ParseRequest(der)
 	return request, err == nil && request.SerialNumber.Sign() > 0 && request.HashAlgorithm.Available()
 }
@@ -123,6 +146,7 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	if !ok {
 		return ocsp.MalformedRequestErrorResponse, nil
 	}
+
 	c, err := h.configs.settings(ctx, v)
 	if err != nil {
 		return nil, err
@@ -134,6 +158,7 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	if i == nil || c.CRL.OCSPDisable {
 		return ocsp.UnauthorizedErrorResponse, nil
 	}
+
 	key := ocspCacheKey{issuer: i.ID, serial: hex.EncodeToString(request.SerialNumber.Bytes()), hash: request.HashAlgorithm}
 	if key.config, err = v.Version(ctx, configPlace); err != nil {
 		return nil, err
@@ -141,6 +166,7 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	if der, err := h.cached(ctx, v, key); err != nil || der != nil {
 		return der, err
 	}
+
 	revoked, err := v.Get(ctx, revokedPrefix+key.serial)
 	if err != nil {
 		return nil, err
@@ -154,11 +180,14 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 }
 
 // sign returns the requested certificate's status as an OCSP response, signed by the issuer i. A validity of 0 omits NextUpdate.
-func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request *ocsp.Request, revoked storage.Entry, validity time.Duration) ([]byte, error) {
+func (h *responder) sign(
+	ctx context.Context, v storage.View, i *issuer, request *ocsp.Request, revoked storage.Entry, validity time.Duration,
+) ([]byte, error) {
 	k, err := h.keys.key(ctx, v, i.Key)
 	if err != nil {
 		return nil, err
 	}
+
 	now := time.Now().Truncate(time.Second)
 	t := ocsp.Response{Status: ocsp.Good, SerialNumber: request.SerialNumber, IssuerHash: request.HashAlgorithm, ThisUpdate: now}
 	if validity > 0 {
@@ -167,6 +196,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	if i.isRoot() { // attach the root's certificate: web servers look for the signer in their configured chain, which omits the root
 		t.Certificate = i.cert
 	}
+
 	var r revocation
 	if revoked.Exists() {
 		if err := json.Unmarshal(revoked.Value, &r); err != nil {
@@ -176,6 +206,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	if r.Authority == i.authority() {
 		t.Status, t.RevokedAt = ocsp.Revoked, time.Unix(r.At, 0)
 	}
+
 	return ocsp.CreateResponse(i.cert, i.cert, t, k.Signer)
 }
 
@@ -186,6 +217,7 @@ func (h *responder) findIssuer(ctx context.Context, v storage.View, c *config, r
 		if e.Key == "" || c.key(e.Key) == nil || c.key(e.Key).Type == "ed25519" { // the ocsp package signs only with RSA and ECDSA
 			continue
 		}
+
 		i, err := h.issuers.load(ctx, v, e)
 		if err != nil {
 			return nil, err

@@ -33,10 +33,12 @@ func (p *policies) Take(given any) error {
 		}
 		raw = json.RawMessage(text)
 	}
+
 	var items []json.RawMessage
 	if json.Unmarshal(raw, &items) != nil {
 		return errors.New(`use a list of OIDs, or a JSON list such as [{"oid":"1.2.3.4","cps":"https://example.com/cps"}]`)
 	}
+
 	*p = nil
 	for _, item := range items {
 		var entry string
@@ -74,12 +76,15 @@ func parsePolicy(entry string) (policy, error) {
 	if !strings.HasPrefix(entry, "{") {
 		return policy{OID: entry}, nil
 	}
+
 	var p policy
 	decoder := json.NewDecoder(strings.NewReader(entry))
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(&p) != nil || !json.Valid([]byte(entry)) {
-		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with string fields: oid, and optionally cps and notice", entry)
+		return p, engine.Invalidf(
+			"policy_identifiers: %s must be a JSON object with string fields: oid, and optionally cps and notice", entry)
 	}
+
 	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
 		return p, engine.Invalidf("policy_identifiers: cps %q must be an ASCII URL", p.CPS)
 	}
@@ -102,6 +107,7 @@ func (p policy) information() (policyInformation, error) {
 	if err != nil {
 		return policyInformation{}, engine.Invalidf("could not parse policy_identifiers %q: it must be an OID, such as 1.2.3.4", p.OID)
 	}
+
 	der, err := id.MarshalBinary()
 	info := policyInformation{ID: asn1.RawValue{Tag: asn1.TagOID, Bytes: der}}
 	if p.CPS != "" {
@@ -119,6 +125,7 @@ func (p policies) put(t *x509.Certificate) error {
 	if len(p) == 0 {
 		return nil
 	}
+
 	all, seen := make([]policyInformation, len(p)), map[string]bool{}
 	for n, entry := range p {
 		parsed, err := parsePolicy(entry)
@@ -129,10 +136,12 @@ func (p policies) put(t *x509.Certificate) error {
 			return err
 		}
 		if seen[parsed.OID] {
-			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove the duplicate from the role", parsed.OID)
+			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove the duplicate from the role",
+				parsed.OID)
 		}
 		seen[parsed.OID] = true
 	}
+
 	der, err := asn1.Marshal(all)
 	t.ExtraExtensions = append(t.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 32}, Value: der})
 	return err

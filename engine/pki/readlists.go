@@ -10,7 +10,14 @@ import (
 func (h *publishing) listRoutes() (all []engine.Route) {
 	issuer := []engine.Field{ref("issuer_ref")}
 	open := func(path, help string, fields []engine.Field, answer any, read engine.Handler) {
-		all = append(all, engine.Route{Path: path, Help: help, Fields: fields, Public: true, Answers: engine.Answers{engine.Read: answer}, Read: read})
+		all = append(all, engine.Route{
+			Path:    path,
+			Help:    help,
+			Fields:  fields,
+			Public:  true,
+			Answers: engine.Answers{engine.Read: answer},
+			Read:    read,
+		})
 	}
 	der, text := engine.Maybe{Data: engine.Stream(typeCRL)}, engine.Maybe{Data: engine.Stream(typeText)}
 	for _, list := range []struct {
@@ -39,6 +46,7 @@ func (h *publishing) showList(asPEM, delta bool) engine.Handler {
 		if err != nil || i == nil {
 			return nil, err
 		}
+
 		der, err := h.lists.list(ctx, req.Storage, i, delta)
 		if err != nil {
 			return nil, err

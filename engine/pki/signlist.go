@@ -25,18 +25,46 @@ type listSigning struct {
 }
 
 func (h *listSigning) routes() []engine.Route {
-	common := []engine.Field{ref("issuer_ref"),
+	common := []engine.Field{
+		ref("issuer_ref"),
 		{Name: "crl_number", Type: engine.Int, Required: true, Help: "CRL number."},
-		{Name: "delta_crl_base_number", Type: engine.Int, Default: int64(-1), Help: "Number of the complete CRL that this delta CRL extends. -1 creates a complete CRL."},
+		{
+			Name:    "delta_crl_base_number",
+			Type:    engine.Int,
+			Default: int64(-1),
+			Help:    "Number of the complete CRL that this delta CRL extends. -1 creates a complete CRL.",
+		},
 		{Name: "next_update", Type: engine.Duration, Default: crlExpiry, Help: "How long the CRL is valid."},
-		{Name: "format", Default: "pem", Help: "Output format: pem, or der for base64-encoded DER."}}
+		{Name: "format", Default: "pem", Help: "Output format: pem, or der for base64-encoded DER."},
+	}
+
 	answers := engine.Answers{engine.Update: listShown{}}
 	return []engine.Route{
-		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a CRL that lists the given certificates.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),
-			engine.Field{Name: "revoked_certs", Type: engine.Any, Help: "Revoked certificates, as a list of objects with serial_number, revocation_time (RFC 3339) and extensions."},
-			engine.Field{Name: "extensions", Type: engine.Any, Help: "CRL extensions, as a list of objects. Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64)."})},
-		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Combine several CRLs from the same issuer into one signed CRL.", Answers: answers, Write: h.mergeCRLs, Fields: append(slices.Clip(common),
-			engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The CRLs to combine, in PEM format."})},
+		{
+			Path:    "issuer/{issuer_ref}/sign-revocation-list",
+			Help:    "Sign a CRL that lists the given certificates.",
+			Answers: answers,
+			Write:   h.signGiven,
+			Fields: append(slices.Clip(common),
+				engine.Field{
+					Name: "revoked_certs",
+					Type: engine.Any,
+					Help: "Revoked certificates, as a list of objects with serial_number, revocation_time (RFC 3339) and extensions.",
+				},
+				engine.Field{
+					Name: "extensions",
+					Type: engine.Any,
+					Help: "CRL extensions, as a list of objects. Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64).",
+				}),
+		},
+		{
+			Path:    "issuer/{issuer_ref}/resign-crls",
+			Help:    "Combine several CRLs from the same issuer into one signed CRL.",
+			Answers: answers,
+			Write:   h.mergeCRLs,
+			Fields: append(slices.Clip(common),
+				engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The CRLs to combine, in PEM format."}),
+		},
 	}
 }
 
@@ -75,6 +103,7 @@ func ofList[T any](d engine.Data, name string) ([]T, error) {
 	if json.Unmarshal(raw, &text) == nil && len(raw) > 0 {
 		raw = json.RawMessage(text)
 	}
+
 	var out []T
 	if len(raw) > 0 && json.Unmarshal(raw, &out) != nil {
 		return nil, engine.Invalidf("%s must be a JSON list of objects", name)
@@ -92,6 +121,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	if t.ExtraExtensions, err = parseExtensions(extensions, "2.5.29.20", "2.5.29.35", "2.5.29.27"); err != nil {
 		return nil, err
 	}
+
 	given, err := ofList[struct {
 		Serial     string           `json:"serial_number"`
 		At         any              `json:"revocation_time"`
@@ -100,6 +130,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
+
 	seen := map[string]bool{}
 	for n, g := range given {
 		serial := serialDigits(g.Serial)
@@ -107,6 +138,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 			return nil, engine.Invalidf("revoked_certs entry %d: serial_number %q is invalid or appears twice", n+1, g.Serial)
 		}
 		seen[serial] = true
+
 		digits, _ := hex.DecodeString(serial) // serialDigits has validated it
 		e := x509.RevocationListEntry{SerialNumber: new(big.Int).SetBytes(digits)}
 		if e.RevocationTime, err = parseTime(g.At); err != nil {
@@ -120,6 +152,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 		}
 		t.RevokedCertificateEntries = append(t.RevokedCertificateEntries, e)
 	}
+
 	return h.sign(ctx, req, t)
 }
 
@@ -129,9 +162,11 @@ func takeReason(e *x509.RevocationListEntry) error {
 		if ext.Id.String() != "2.5.29.21" {
 			continue
 		}
+
 		var reason asn1.Enumerated
 		if rest, err := asn1.Unmarshal(ext.Value, &reason); err != nil || len(rest) > 0 {
-			return engine.Invalidf("the revocation reason for %s (extension 2.5.29.21) is not a DER-encoded enumerated value", serialText(e.SerialNumber))
+			return engine.Invalidf("the revocation reason for %s (extension 2.5.29.21) is not a DER-encoded enumerated value",
+				serialText(e.SerialNumber))
 		}
 		e.ReasonCode, e.ExtraExtensions = int(reason), slices.Delete(e.ExtraExtensions, n, n+1)
 		return nil
@@ -161,6 +196,7 @@ func parseTime(v any) (time.Time, error) {
 func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error) {
 	signer := *i.cert
 	signer.KeyUsage |= x509.KeyUsageCRLSign
+
 	for n, text := range texts {
 		lists, err := usertext.CRLs(text)
 		if err != nil {
@@ -195,6 +231,7 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 			if err := takeReason(&e); err != nil {
 				return nil, err
 			}
+
 			if was, ok := at[serial]; !ok {
 				at[serial] = len(t.RevokedCertificateEntries)
 				t.RevokedCertificateEntries = append(t.RevokedCertificateEntries, e)
@@ -203,6 +240,7 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 			}
 		}
 	}
+
 	return h.sign(ctx, req, t)
 }
 
@@ -212,10 +250,12 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 	if err != nil {
 		return nil, err
 	}
+
 	number, base, format := req.Data.Int("crl_number"), req.Data.Int("delta_crl_base_number"), strings.ToLower(req.Data.String("format"))
 	switch {
 	case i.Key == "" || !slices.Contains(i.Usage, useCRL):
-		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or its usage setting does not include %s", i.ID, useCRL)
+		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or its usage setting does not include %s",
+			i.ID, useCRL)
 	case number < 0 || base >= number:
 		return nil, engine.Invalidf("crl_number must be 0 or more, and greater than delta_crl_base_number")
 	case req.Data.Duration("next_update") < time.Second:
@@ -223,15 +263,18 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 	case format != "pem" && format != "der":
 		return nil, engine.Invalidf("format must be pem or der")
 	}
+
 	t.Number, t.ThisUpdate = big.NewInt(number), time.Now().UTC().Truncate(time.Second)
 	t.NextUpdate = t.ThisUpdate.Add(req.Data.Duration("next_update"))
 	if base >= 0 {
 		t.ExtraExtensions = append(t.ExtraExtensions, deltaIndicator(base))
 	}
+
 	der, err := h.lists.signList(ctx, req.Storage, i, t)
 	if err != nil {
 		return nil, err
 	}
+
 	if format == "der" {
 		return &engine.Response{Data: map[string]any{"crl": base64.StdEncoding.EncodeToString(der)}}, nil
 	}

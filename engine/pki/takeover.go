@@ -43,6 +43,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 			return err
 		}
 	}
+
 	if err := checkMigrated(from); err != nil {
 		return err
 	}
@@ -50,6 +51,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	if err != nil {
 		return err
 	}
+
 	for _, key := range []string{"urls", "config/cluster", "config/crl"} {
 		if err := takeover.Write(ctx, from, into, key, "config/"+path.Base(key), func(r takeover.Record) takeover.Record { return r.Drop("version") }); err != nil {
 			return err
@@ -58,6 +60,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
 		return err
 	}
+
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.IsBlank("allow_token_displayname") {
 			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role does not allow names based on the token's display name: use allowed_domains_template instead")
@@ -66,6 +69,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	}); err != nil {
 		return err
 	}
+
 	if err := importACME(ctx, from, into); err != nil {
 		return err
 	}
@@ -80,6 +84,7 @@ func checkMigrated(from takeover.Source) error {
 		return err
 	}
 	defer clear(bundle)
+
 	log, err := from.Get("config/legacyMigrationBundleLog")
 	if err != nil {
 		return err
@@ -99,6 +104,7 @@ func convertAutoTidy(r takeover.Record) takeover.Record {
 	if !tidies {
 		r.Set("enabled", false) // writeAutoTidy refuses a schedule without a task
 	}
+
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
 		if r.IsBlank(name) { // the Vault version that wrote the record did not have this setting
 			r.Drop(name)
@@ -112,6 +118,7 @@ func convertRole(r takeover.Record) takeover.Record {
 	if r.Text("not_after_bound") == "permit" {
 		r.Drop("not_after_bound")
 	}
+
 	var networks []net.IPNet // in any other form, the route validates the value
 	if json.Unmarshal(r["allowed_ip_sans_cidr"], &networks) == nil {
 		var ranges []string
@@ -120,6 +127,7 @@ func convertRole(r takeover.Record) takeover.Record {
 		}
 		r.Set("allowed_ip_sans_cidr", ranges)
 	}
+
 	if !r.IsBlank("ttl_duration") {
 		r.Drop("ttl")
 	}
@@ -131,8 +139,16 @@ func convertRole(r takeover.Record) takeover.Record {
 			r.Drop(name)
 		}
 	}
-	return r.Rename("issuer", "issuer_ref", "allowed_domains_list", "allowed_domains", "key_usage_list", "key_usage", "extended_key_usage_list", "ext_key_usage",
-		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
+
+	return r.Rename(
+		"issuer", "issuer_ref",
+		"allowed_domains_list", "allowed_domains",
+		"key_usage_list", "key_usage",
+		"extended_key_usage_list", "ext_key_usage",
+		"ou_list", "ou",
+		"organization_list", "organization",
+		"ttl_duration", "ttl",
+		"max_ttl_duration", "max_ttl")
 }
 
 // importedCA is an imported issuer. name identifies its CA in the records of certificates and revocations.
@@ -168,6 +184,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 			into.ReportLoss("key/"+id, err.Error())
 			return nil
 		}
+
 		public, err := fingerprint(signer.Public())
 		if err != nil {
 			return err
@@ -176,6 +193,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 		if err != nil {
 			return err
 		}
+
 		c.Keys = append(c.Keys, keyEntry{ID: id, Name: r.Text("name"), Type: kindOf(signer.Public()).name, Print: public})
 		return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			req.Storage.Put(keyPrefix+id, der)
@@ -190,6 +208,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
 	}
+
 	for key, err := range from.Keys("config/issuer/") {
 		if err != nil {
 			return nil, err
@@ -202,6 +221,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 		if json.Unmarshal(value, &old) != nil {
 			return nil, takeover.Malformed("the stored issuer at %s", key)
 		}
+
 		e, r, err := old.convert(c)
 		if err != nil {
 			into.ReportLoss("issuer/"+old.ID, err.Error())
@@ -210,6 +230,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 		if len(old.ManualChain) > 0 {
 			old.Chain = nil
 		}
+
 		c.Issuers, all = append(c.Issuers, e), append(all, importedCA{r.authority(), r.cert, e.ID, old.Chain})
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, issuerPrefix+e.ID, r)
@@ -217,12 +238,14 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 			return nil, err
 		}
 	}
+
 	for n, a := range all {
 		c.Issuers[n].Imported = all.issuersOf(a.chain)
 	}
 	if err := c.importDefaults(from); err != nil {
 		return nil, err
 	}
+
 	return all, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		if err := m.issuers.rechain(ctx, req.Storage, c); err != nil {
 			return err
@@ -244,17 +267,28 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	if err != nil {
 		return issuerEntry{}, nil, err
 	}
+
 	e := issuerEntry{ID: old.ID, Name: old.Name, Print: public, Chain: []string{old.ID}}
 	if k := c.key(old.Key); k != nil {
 		e.Key = k.ID
 	}
-	r := &issuerRecord{Certificate: cert.Raw, ManualChain: old.ManualChain, Usage: []string{readOnly}, URLs: old.URLs, Revoked: old.Revoked, cert: cert, pem: pemText("CERTIFICATE", cert.Raw)}
+
+	r := &issuerRecord{
+		Certificate: cert.Raw,
+		ManualChain: old.ManualChain,
+		Usage:       []string{readOnly},
+		URLs:        old.URLs,
+		Revoked:     old.Revoked,
+		cert:        cert,
+		pem:         pemText("CERTIFICATE", cert.Raw),
+	}
 	r.Outlive = []string{outliveErr, outliveTruncate, outlivePermit, outliveAlways}[min(max(old.Outlive, 0), 3)]
 	for i, usage := range []string{useIssuing, useCRL, useOCSP} {
 		if old.Usage&(2<<i) != 0 {
 			r.Usage = append(r.Usage, usage)
 		}
 	}
+
 	name := algorithmName(x509.SignatureAlgorithm(old.Algorithm))
 	if _, err := parseAlgorithm(name, cert.PublicKey); err == nil {
 		r.Algorithm = name
@@ -268,6 +302,7 @@ func (c *config) importDefaults(from takeover.Source) error {
 		if err != nil {
 			return err
 		}
+
 		var old struct {
 			Default string `json:"default"`
 			Follow  bool   `json:"default_follows_latest_issuer"`
@@ -304,15 +339,18 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 		}
 		cert, err := x509.ParseCertificate(value)
 		if err != nil {
-			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so the certificate cannot be listed or revoked")
+			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"),
+				"not imported: this server cannot parse the certificate, so the certificate cannot be listed or revoked")
 			continue
 		}
+
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return keep(req.Storage, cert, all.authorityOf(cert))
 		}); err != nil {
 			return err
 		}
 	}
+
 	last, err := all.importCRLNumbers(ctx, from, into)
 	if err != nil {
 		return err
@@ -330,11 +368,14 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 
 // importRevocation keeps a certificate on the CRL even if it cannot be parsed or verified, as with a SHA-1 signature.
 // An unreadable record skips the whole mount. Otherwise the next CRL would omit the certificate, and clients would accept it.
-func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
+func (all importedCAs) importRevocation(
+	ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64,
+) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
 	}
+
 	var old struct {
 		Certificate []byte `json:"certificate_bytes"`
 		At          int64  `json:"revocation_time"`
@@ -342,8 +383,10 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Sourc
 	}
 	digits := serialDigits(path.Base(key))
 	if json.Unmarshal(value, &old) != nil || digits == "" {
-		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate", path.Base(key))
+		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate",
+			path.Base(key))
 	}
+
 	v := revocation{At: old.At, Authority: unknownAuthority, From: crlNumber, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
 		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.authorityOf(cert), cert.NotAfter.Unix()
@@ -351,6 +394,7 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Sourc
 	if n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
 		v.Authority = all[n].name
 	}
+
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Put(listedKey(v.Authority, v.From, digits, v.At), nil)
 		return storage.PutJSON(req.Storage, revokedPrefix+digits, &v)
@@ -369,13 +413,16 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 	if value != nil && json.Unmarshal(value, &old) != nil {
 		return 0, takeover.Malformed("the record at crls/config")
 	}
+
 	for _, n := range old.Numbers {
 		last = max(last, n)
 	}
 	last++
+
 	if err := from.Skip("crls/"); err != nil {
 		return 0, err
 	}
+
 	var names []string
 	for _, a := range all {
 		if !slices.Contains(names, a.name) {

@@ -34,6 +34,7 @@ func (t *trust) add(chain []*x509.Certificate) {
 	if t == nil || slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return !hasOnlySafeExtensions(c) }) {
 		return
 	}
+
 	a := &acceptance{chain: chain, from: chain[0].NotBefore, until: chain[0].NotAfter}
 	for _, c := range chain[1:] {
 		if c.NotBefore.After(a.from) {

@@ -15,6 +15,7 @@ func (a Attempt) Retry(tries int) (int, time.Time) {
 	if !a.Manual || tries == 0 {
 		tries++
 	}
+
 	next := time.Now().Add(Backoff(tries))
 	if a.Manual && a.Queued != 0 && a.Queued < next.Unix() {
 		next = time.Unix(a.Queued, 0)
