@@ -68,27 +68,31 @@ func (r Recovered) Writes() bool { return r.Outcome == Created || r.Outcome == U
 const NothingToRecover = "nothing to recover: "
 
 // ErrNothingToRecover means that the snapshot has no value at the path.
-var ErrNothingToRecover = Invalidf(NothingToRecover + "the snapshot has no value at this path. Check the path by listing its folder in the snapshot, or load an earlier snapshot")
+var ErrNothingToRecover = Invalidf(NothingToRecover + "the snapshot has no value at this path. " +
+	"Check the path by listing its folder in the snapshot, or load an earlier snapshot")
 
 // Compare returns the outcome of replacing live with old, by comparing their JSON. live is ignored unless exists is set.
 func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
-	var a []byte
-	b, err := json.Marshal(old)
-	if err == nil && exists {
-		a, err = json.Marshal(live)
-	}
+	oldJSON, err := json.Marshal(old)
 	if err != nil {
 		return Recovered{}, err
 	}
+	var liveJSON []byte
+	if exists {
+		liveJSON, err = json.Marshal(live)
+		if err != nil {
+			return Recovered{}, err
+		}
+	}
 
 	if s.Compared != nil {
-		s.Compared(a, b)
+		s.Compared(liveJSON, oldJSON)
 	}
 
 	switch {
 	case !exists:
 		return Recovered{Outcome: Created}, nil
-	case !s.Unreadable && subtle.ConstantTimeCompare(a, b) == 1:
+	case !s.Unreadable && subtle.ConstantTimeCompare(liveJSON, oldJSON) == 1:
 		return Recovered{Outcome: Unchanged}, nil
 	case s.KeepExisting:
 		return Recovered{Outcome: Skipped, NotCompared: s.Unreadable}, nil

@@ -16,7 +16,8 @@ import (
 func (c *crlConfig) checkDelta() error {
 	switch {
 	case c.Delta && !c.AutoRebuild:
-		return engine.Invalidf("enable_delta needs auto_rebuild=true: without auto_rebuild, every revocation rebuilds the complete CRL immediately, so a delta CRL would always be empty")
+		return engine.Invalidf("enable_delta needs auto_rebuild=true: without auto_rebuild, " +
+			"every revocation rebuilds the complete CRL immediately, so a delta CRL would always be empty")
 	case c.Delta && orDefault(c.DeltaEvery, deltaEvery) >= c.lives():
 		return engine.Invalidf("delta_rebuild_interval (%s) must be shorter than expiry (%s)",
 			orDefault(c.DeltaEvery, deltaEvery), c.lives())
@@ -38,12 +39,22 @@ func (s *listState) awaitDelta(req *engine.Request, c *config, authority string)
 // expireDelta advances a CA's delta CRL when it is due.
 func expireDelta(ctx context.Context, req *engine.Request, at int64, authority string) error {
 	var s listState
-	if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+authority, &s); err != nil || s.DeltaDue == 0 || s.DeltaDue > at {
+	if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+authority, &s); err != nil {
 		return err
 	}
+	if s.DeltaDue == 0 || s.DeltaDue > at {
+		return nil
+	}
 
-	s.Delta, s.DeltaMade, s.DeltaDue = s.next(), time.Now().Unix(), 0
+	s.advanceDelta()
 	return storage.PutJSON(req.Storage, crlPrefix+authority, &s)
+}
+
+// advanceDelta gives the delta CRL the next number, and clears its due time.
+func (s *listState) advanceDelta() {
+	s.Delta = s.next()
+	s.DeltaMade = time.Now().Unix()
+	s.DeltaDue = 0
 }
 
 func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -52,7 +63,8 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 		return nil, err
 	}
 	if !c.CRL.Delta {
-		const off = "Delta CRLs are off, so nothing was rebuilt. To turn them on, set enable_delta=true and auto_rebuild=true at config/crl."
+		const off = "Delta CRLs are off, so nothing was rebuilt. " +
+			"To turn them on, set enable_delta=true and auto_rebuild=true at config/crl."
 		return &engine.Response{Data: map[string]any{"success": true}, Warnings: []string{off}}, nil
 	}
 
@@ -69,7 +81,7 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 		if s.DeltaDue != 0 {
 			req.Due.Remove(s.DeltaDue, dueDelta+a)
 		}
-		s.Delta, s.DeltaMade, s.DeltaDue = s.next(), time.Now().Unix(), 0
+		s.advanceDelta()
 		if err := storage.PutJSON(req.Storage, crlPrefix+a, &s); err != nil {
 			return nil, err
 		}
@@ -86,16 +98,20 @@ func deltaIndicator(base int64) pkix.Extension {
 
 // freshestCRLExtension returns the extension that points from i's complete CRL to its delta CRLs, if their URLs are configured.
 func (c *config) freshestCRLExtension(i *issuer) ([]pkix.Extension, error) {
-	at, err := c.urlsOf(i)
-	if err != nil || len(at.Delta) == 0 || !c.CRL.Delta {
+	urls, err := c.urlsOf(i)
+	if err != nil {
 		return nil, nil // the CRL is usable without the extension, so ignore a URL template error
 	}
-	ext, err := freshestCRL(at.Delta)
+	if len(urls.Delta) == 0 || !c.CRL.Delta {
+		return nil, nil
+	}
+
+	ext, err := freshestCRL(urls.Delta)
 	return []pkix.Extension{ext}, err
 }
 
 // freshestCRL encodes the URLs of delta CRLs (RFC 5280, 4.2.1.15).
-func freshestCRL(at []string) (pkix.Extension, error) {
+func freshestCRL(urls []string) (pkix.Extension, error) {
 	type name struct {
 		Full []asn1.RawValue `asn1:"tag:0"`
 	}
@@ -103,8 +119,8 @@ func freshestCRL(at []string) (pkix.Extension, error) {
 		Name name `asn1:"tag:0"`
 	}
 
-	points := make([]point, len(at))
-	for n, url := range at {
+	points := make([]point, len(urls))
+	for n, url := range urls {
 		points[n].Name.Full = []asn1.RawValue{{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(url)}}
 	}
 

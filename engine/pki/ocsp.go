@@ -61,8 +61,12 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 		return nil, nil
 	}
 
-	if version, err := v.Version(ctx, revokedPrefix+k.serial); err != nil || version != a.revoked {
+	version, err := v.Version(ctx, revokedPrefix+k.serial)
+	if err != nil {
 		return nil, err
+	}
+	if version != a.revoked {
+		return nil, nil
 	}
 	return a.der, nil
 }
@@ -138,7 +142,10 @@ func parseOCSPRequest(text string) (*ocsp.Request, bool) {
 	}
 
 	request, err := ocsp.ParseRequest(der)
-	return request, err == nil && request.SerialNumber.Sign() > 0 && request.HashAlgorithm.Available()
+	if err != nil {
+		return nil, false
+	}
+	return request, request.SerialNumber.Sign() > 0 && request.HashAlgorithm.Available()
 }
 
 func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded string) ([]byte, error) {
@@ -160,11 +167,16 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	}
 
 	key := ocspCacheKey{issuer: i.ID, serial: hex.EncodeToString(request.SerialNumber.Bytes()), hash: request.HashAlgorithm}
-	if key.config, err = v.Version(ctx, configPlace); err != nil {
+	key.config, err = v.Version(ctx, configPlace)
+	if err != nil {
 		return nil, err
 	}
-	if der, err := h.cached(ctx, v, key); err != nil || der != nil {
-		return der, err
+	cached, err := h.cached(ctx, v, key)
+	if err != nil {
+		return nil, err
+	}
+	if cached != nil {
+		return cached, nil
 	}
 
 	revoked, err := v.Get(ctx, revokedPrefix+key.serial)
@@ -173,10 +185,14 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	}
 	validity := c.CRL.ocspValidity()
 	der, err := h.sign(ctx, v, i, request, revoked, validity)
-	if err == nil && validity > 0 {
-		h.addToCache(key, cachedResponse{der, time.Now().Add(validity / 20), revoked.Version})
+	if err != nil {
+		return nil, err
 	}
-	return der, err
+
+	if validity > 0 {
+		h.addToCache(key, cachedResponse{der: der, expires: time.Now().Add(validity / 20), revoked: revoked.Version})
+	}
+	return der, nil
 }
 
 // sign returns the requested certificate's status as an OCSP response, signed by the issuer i. A validity of 0 omits NextUpdate.
@@ -222,12 +238,16 @@ func (h *responder) findIssuer(ctx context.Context, v storage.View, c *config, r
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(i.Usage, useOCSP) && string(request.IssuerNameHash) == digest(request.HashAlgorithm, i.cert.RawSubject) &&
-			string(request.IssuerKeyHash) == digest(request.HashAlgorithm, keyBits(i.cert.RawSubjectPublicKeyInfo)) {
+		if slices.Contains(i.Usage, useOCSP) && i.matchesOCSPRequest(request) {
 			return i, nil
 		}
 	}
 	return nil, nil
+}
+
+func (i *issuer) matchesOCSPRequest(request *ocsp.Request) bool {
+	return string(request.IssuerNameHash) == digest(request.HashAlgorithm, i.cert.RawSubject) &&
+		string(request.IssuerKeyHash) == digest(request.HashAlgorithm, keyBits(i.cert.RawSubjectPublicKeyInfo))
 }
 
 func digest(hash crypto.Hash, b []byte) string {

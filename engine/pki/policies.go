@@ -27,7 +27,8 @@ func (p *policies) Take(given any) error {
 	raw, _ := given.(json.RawMessage)
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
-		if text = strings.TrimSpace(text); !strings.HasPrefix(text, "[") {
+		text = strings.TrimSpace(text)
+		if !strings.HasPrefix(text, "[") {
 			*p = splitPolicies(text)
 			return nil
 		}
@@ -42,7 +43,7 @@ func (p *policies) Take(given any) error {
 	*p = nil
 	for _, item := range items {
 		var entry string
-		if json.Unmarshal(item, &entry) != nil {
+		if err := json.Unmarshal(item, &entry); err != nil { // not a string, so it must be an object
 			parsed, err := parsePolicy(string(item))
 			if err != nil {
 				return err
@@ -50,7 +51,8 @@ func (p *policies) Take(given any) error {
 			canonical, _ := json.Marshal(parsed) // strings always encode
 			entry = string(canonical)
 		}
-		if entry = strings.TrimSpace(entry); entry != "" {
+		entry = strings.TrimSpace(entry)
+		if entry != "" {
 			*p = append(*p, entry)
 		}
 	}
@@ -60,7 +62,8 @@ func (p *policies) Take(given any) error {
 // splitPolicies parses lines that hold either a JSON policy (as the web UI sends) or comma-separated OIDs.
 func splitPolicies(text string) (all policies) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "{") {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line, "{") {
 			all = append(all, line)
 		} else {
 			all = append(all, strings.Fields(strings.ReplaceAll(line, ",", " "))...)
@@ -80,15 +83,23 @@ func parsePolicy(entry string) (policy, error) {
 	var p policy
 	decoder := json.NewDecoder(strings.NewReader(entry))
 	decoder.DisallowUnknownFields()
-	if decoder.Decode(&p) != nil || !json.Valid([]byte(entry)) {
+	if err := decoder.Decode(&p); err != nil || !json.Valid([]byte(entry)) {
 		return p, engine.Invalidf(
 			"policy_identifiers: %s must be a JSON object with string fields: oid, and optionally cps and notice", entry)
 	}
 
-	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
+	if p.CPS != "" && !isASCIIURL(p.CPS) {
 		return p, engine.Invalidf("policy_identifiers: cps %q must be an ASCII URL", p.CPS)
 	}
 	return p, nil
+}
+
+func isASCIIURL(s string) bool {
+	u, err := url.Parse(s)
+	if err != nil {
+		return false
+	}
+	return u.Scheme != "" && !strings.ContainsFunc(s, func(r rune) bool { return r > '~' })
 }
 
 // policyInformation and policyQualifier are the ASN.1 structures of RFC 5280.
@@ -111,11 +122,16 @@ func (p policy) information() (policyInformation, error) {
 	der, err := id.MarshalBinary()
 	info := policyInformation{ID: asn1.RawValue{Tag: asn1.TagOID, Bytes: der}}
 	if p.CPS != "" {
-		info.Qualifiers = append(info.Qualifiers, policyQualifier{asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 1}, asn1.RawValue{Tag: asn1.TagIA5String, Bytes: []byte(p.CPS)}})
+		info.Qualifiers = append(info.Qualifiers, policyQualifier{
+			ID:    asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 1}, // id-qt-cps
+			Value: asn1.RawValue{Tag: asn1.TagIA5String, Bytes: []byte(p.CPS)},
+		})
 	}
 	if p.Notice != "" {
-		notice := []asn1.RawValue{{Tag: asn1.TagUTF8String, Bytes: []byte(p.Notice)}}
-		info.Qualifiers = append(info.Qualifiers, policyQualifier{asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 2}, notice})
+		info.Qualifiers = append(info.Qualifiers, policyQualifier{
+			ID:    asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 2, 2}, // id-qt-unotice
+			Value: []asn1.RawValue{{Tag: asn1.TagUTF8String, Bytes: []byte(p.Notice)}},
+		})
 	}
 	return info, err
 }
@@ -126,13 +142,15 @@ func (p policies) put(t *x509.Certificate) error {
 		return nil
 	}
 
-	all, seen := make([]policyInformation, len(p)), map[string]bool{}
+	all := make([]policyInformation, len(p))
+	seen := map[string]bool{}
 	for n, entry := range p {
 		parsed, err := parsePolicy(entry)
 		if err != nil {
 			return err
 		}
-		if all[n], err = parsed.information(); err != nil {
+		all[n], err = parsed.information()
+		if err != nil {
 			return err
 		}
 		if seen[parsed.OID] {

@@ -8,8 +8,7 @@ import (
 
 // listRoutes returns the public CRL routes. There is only one cluster, so the unified CRLs equal the local ones.
 func (h *publishing) listRoutes() (all []engine.Route) {
-	issuer := []engine.Field{ref("issuer_ref")}
-	open := func(path, help string, fields []engine.Field, answer any, read engine.Handler) {
+	add := func(path, help string, fields []engine.Field, answer any, read engine.Handler) {
 		all = append(all, engine.Route{
 			Path:    path,
 			Help:    help,
@@ -19,22 +18,33 @@ func (h *publishing) listRoutes() (all []engine.Route) {
 			Read:    read,
 		})
 	}
-	der, text := engine.Maybe{Data: engine.Stream(typeCRL)}, engine.Maybe{Data: engine.Stream(typeText)}
-	for _, list := range []struct {
-		path, whose, whoses string
-		delta               bool
+
+	issuer := []engine.Field{ref("issuer_ref")}
+	der := engine.Maybe{Data: engine.Stream(typeCRL)}
+	text := engine.Maybe{Data: engine.Stream(typeText)}
+	lists := []struct {
+		path, defaultHelp, issuerHelp string
+		delta                         bool
 	}{
-		{"crl", "The default issuer's CRL", "An issuer's CRL", false},
-		{"crl/delta", "The default issuer's delta CRL (revocations since the last complete CRL)", "An issuer's delta CRL (revocations since the last complete CRL)", true},
-	} {
+		{path: "crl", defaultHelp: "The default issuer's CRL", issuerHelp: "An issuer's CRL"},
+		{
+			path:        "crl/delta",
+			defaultHelp: "The default issuer's delta CRL (revocations since the last complete CRL)",
+			issuerHelp:  "An issuer's delta CRL (revocations since the last complete CRL)",
+			delta:       true,
+		},
+	}
+
+	for _, list := range lists {
 		for _, source := range []string{"", "unified-"} {
 			path := source + list.path
-			open(path, list.whose+", in DER format.", nil, der, h.showList(false, list.delta))
-			open(path+"/pem", list.whose+", in PEM format.", nil, text, h.showList(true, list.delta))
+			add(path, list.defaultHelp+", in DER format.", nil, der, h.showList(false, list.delta))
+			add(path+"/pem", list.defaultHelp+", in PEM format.", nil, text, h.showList(true, list.delta))
+
 			path = "issuer/{issuer_ref}/" + path
-			open(path, list.whoses+".", issuer, listShown{}, h.listJSON(list.delta, crlOfIssuer))
-			open(path+"/der", list.whoses+", in DER format.", issuer, der, h.showList(false, list.delta))
-			open(path+"/pem", list.whoses+", in PEM format.", issuer, text, h.showList(true, list.delta))
+			add(path, list.issuerHelp+".", issuer, listShown{}, h.listJSON(list.delta, crlOfIssuer))
+			add(path+"/der", list.issuerHelp+", in DER format.", issuer, der, h.showList(false, list.delta))
+			add(path+"/pem", list.issuerHelp+", in PEM format.", issuer, text, h.showList(true, list.delta))
 		}
 	}
 	return all
@@ -43,8 +53,11 @@ func (h *publishing) listRoutes() (all []engine.Route) {
 func (h *publishing) showList(asPEM, delta bool) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		i, err := h.shown(ctx, req)
-		if err != nil || i == nil {
+		if err != nil {
 			return nil, err
+		}
+		if i == nil {
+			return nil, nil
 		}
 
 		der, err := h.lists.list(ctx, req.Storage, i, delta)
@@ -70,11 +83,13 @@ func (h *publishing) listJSON(delta bool, describe func(crl string) map[string]a
 		if err != nil {
 			return nil, err
 		}
-		var der []byte
-		if i != nil {
-			if der, err = h.lists.list(ctx, req.Storage, i, delta); err != nil {
-				return nil, err
-			}
+		if i == nil {
+			return nil, engine.ErrNotFound
+		}
+
+		der, err := h.lists.list(ctx, req.Storage, i, delta)
+		if err != nil {
+			return nil, err
 		}
 		if der == nil {
 			return nil, engine.ErrNotFound

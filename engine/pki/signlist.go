@@ -83,9 +83,11 @@ func parseExtensions(given []givenExtension, own ...string) ([]pkix.Extension, e
 			return nil, err
 		}
 		value, err := base64.StdEncoding.DecodeString(g.Value)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, engine.Invalidf("the value of extension %s is not base64", g.ID)
+		}
+
+		switch {
 		case slices.Contains(own, id.String()):
 			return nil, engine.Invalidf("extension %s cannot be set, because the server adds it", g.ID)
 		case slices.ContainsFunc(out, func(e pkix.Extension) bool { return e.Id.Equal(id) }):
@@ -96,37 +98,42 @@ func parseExtensions(given []givenExtension, own ...string) ([]pkix.Extension, e
 	return out, nil
 }
 
-// ofList decodes a list of objects. The CLI sends it as a JSON string.
-func ofList[T any](d engine.Data, name string) ([]T, error) {
+// decodeList decodes a list of objects. The CLI sends it as a JSON string.
+func decodeList[T any](d engine.Data, name string) ([]T, error) {
 	raw := d.Raw(name)
 	var text string
-	if json.Unmarshal(raw, &text) == nil && len(raw) > 0 {
+	if err := json.Unmarshal(raw, &text); err == nil {
 		raw = json.RawMessage(text)
+	}
+	if len(raw) == 0 {
+		return nil, nil
 	}
 
 	var out []T
-	if len(raw) > 0 && json.Unmarshal(raw, &out) != nil {
+	if err := json.Unmarshal(raw, &out); err != nil {
 		return nil, engine.Invalidf("%s must be a JSON list of objects", name)
 	}
 	return out, nil
 }
 
 func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	extensions, err := ofList[givenExtension](req.Data, "extensions")
+	extensions, err := decodeList[givenExtension](req.Data, "extensions")
 	if err != nil {
 		return nil, err
 	}
 	t := &x509.RevocationList{}
 	// CRL number, authority key identifier and delta CRL indicator.
-	if t.ExtraExtensions, err = parseExtensions(extensions, "2.5.29.20", "2.5.29.35", "2.5.29.27"); err != nil {
+	t.ExtraExtensions, err = parseExtensions(extensions, "2.5.29.20", "2.5.29.35", "2.5.29.27")
+	if err != nil {
 		return nil, err
 	}
 
-	given, err := ofList[struct {
+	type givenRevocation struct {
 		Serial     string           `json:"serial_number"`
 		At         any              `json:"revocation_time"`
 		Extensions []givenExtension `json:"extensions"`
-	}](req.Data, "revoked_certs")
+	}
+	given, err := decodeList[givenRevocation](req.Data, "revoked_certs")
 	if err != nil {
 		return nil, err
 	}
@@ -141,10 +148,12 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 
 		digits, _ := hex.DecodeString(serial) // serialDigits has validated it
 		e := x509.RevocationListEntry{SerialNumber: new(big.Int).SetBytes(digits)}
-		if e.RevocationTime, err = parseTime(g.At); err != nil {
+		e.RevocationTime, err = parseTime(g.At)
+		if err != nil {
 			return nil, err
 		}
-		if e.ExtraExtensions, err = parseExtensions(g.Extensions); err != nil {
+		e.ExtraExtensions, err = parseExtensions(g.Extensions)
+		if err != nil {
 			return nil, err
 		}
 		if err := takeReason(&e); err != nil {
@@ -168,7 +177,8 @@ func takeReason(e *x509.RevocationListEntry) error {
 			return engine.Invalidf("the revocation reason for %s (extension 2.5.29.21) is not a DER-encoded enumerated value",
 				serialText(e.SerialNumber))
 		}
-		e.ReasonCode, e.ExtraExtensions = int(reason), slices.Delete(e.ExtraExtensions, n, n+1)
+		e.ReasonCode = int(reason)
+		e.ExtraExtensions = slices.Delete(e.ExtraExtensions, n, n+1)
 		return nil
 	}
 	return nil
@@ -218,12 +228,13 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
-	at := map[string]int{}
-	t := &x509.RevocationList{}
 	lists, err := i.ownCRLs(req.Data.Strings("crls"))
 	if err != nil {
 		return nil, err
 	}
+
+	t := &x509.RevocationList{}
+	indexBySerial := map[string]int{}
 	for _, list := range lists {
 		for _, e := range list.RevokedCertificateEntries {
 			serial := e.SerialNumber.String()
@@ -232,11 +243,11 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 				return nil, err
 			}
 
-			if was, ok := at[serial]; !ok {
-				at[serial] = len(t.RevokedCertificateEntries)
+			if n, seen := indexBySerial[serial]; !seen {
+				indexBySerial[serial] = len(t.RevokedCertificateEntries)
 				t.RevokedCertificateEntries = append(t.RevokedCertificateEntries, e)
-			} else if e.RevocationTime.Before(t.RevokedCertificateEntries[was].RevocationTime) {
-				t.RevokedCertificateEntries[was] = e
+			} else if e.RevocationTime.Before(t.RevokedCertificateEntries[n].RevocationTime) {
+				t.RevokedCertificateEntries[n] = e
 			}
 		}
 	}
@@ -251,7 +262,9 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 		return nil, err
 	}
 
-	number, base, format := req.Data.Int("crl_number"), req.Data.Int("delta_crl_base_number"), strings.ToLower(req.Data.String("format"))
+	number := req.Data.Int("crl_number")
+	base := req.Data.Int("delta_crl_base_number")
+	format := strings.ToLower(req.Data.String("format"))
 	switch {
 	case i.Key == "" || !slices.Contains(i.Usage, useCRL):
 		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or its usage setting does not include %s",
@@ -264,7 +277,8 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 		return nil, engine.Invalidf("format must be pem or der")
 	}
 
-	t.Number, t.ThisUpdate = big.NewInt(number), time.Now().UTC().Truncate(time.Second)
+	t.Number = big.NewInt(number)
+	t.ThisUpdate = time.Now().UTC().Truncate(time.Second)
 	t.NextUpdate = t.ThisUpdate.Add(req.Data.Duration("next_update"))
 	if base >= 0 {
 		t.ExtraExtensions = append(t.ExtraExtensions, deltaIndicator(base))

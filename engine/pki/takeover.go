@@ -38,7 +38,11 @@ type oldIssuer struct {
 // Import implements takeover.Importer. Issuers and roles come first, because ACME settings and certificates refer to them.
 func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	// Skip Vault's tidy status, its migration status, and the data that this server rebuilds.
-	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
+	skipped := []string{
+		"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/",
+		"tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog",
+	}
+	for _, prefix := range skipped {
 		if err := from.Skip(prefix); err != nil {
 			return err
 		}
@@ -52,8 +56,9 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
+	dropVersion := func(r takeover.Record) takeover.Record { return r.Drop("version") }
 	for _, key := range []string{"urls", "config/cluster", "config/crl"} {
-		if err := takeover.Write(ctx, from, into, key, "config/"+path.Base(key), func(r takeover.Record) takeover.Record { return r.Drop("version") }); err != nil {
+		if err := takeover.Write(ctx, from, into, key, "config/"+path.Base(key), dropVersion); err != nil {
 			return err
 		}
 	}
@@ -61,12 +66,14 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.IsBlank("allow_token_displayname") {
-			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role does not allow names based on the token's display name: use allowed_domains_template instead")
+			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, "+
+				"so the role does not allow names based on the token's display name: use allowed_domains_template instead")
 		}
 		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
@@ -97,11 +104,13 @@ func checkMigrated(from takeover.Source) error {
 
 // convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's metrics.
 func convertAutoTidy(r takeover.Record) takeover.Record {
-	tidies := !r.IsBlank("tidy_cert_store") || !r.IsBlank("tidy_revoked_certs") || !r.IsBlank("tidy_expired_issuers")
+	hasTask := !r.IsBlank("tidy_cert_store") || !r.IsBlank("tidy_revoked_certs") || !r.IsBlank("tidy_expired_issuers")
 	for name := range inertTidySettings() {
-		tidies = tidies || strings.HasPrefix(name, "tidy_") && !r.IsBlank(name)
+		if strings.HasPrefix(name, "tidy_") && !r.IsBlank(name) {
+			hasTask = true
+		}
 	}
-	if !tidies {
+	if !hasTask {
 		r.Set("enabled", false) // writeAutoTidy refuses a schedule without a task
 	}
 
@@ -165,7 +174,11 @@ type importedCAs []importedCA
 func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	for _, text := range chain {
 		block, _ := pem.Decode([]byte(text))
-		if n := slices.IndexFunc(all, func(a importedCA) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
+		if block == nil {
+			continue
+		}
+		n := slices.IndexFunc(all, func(a importedCA) bool { return slices.Equal(a.cert.Raw, block.Bytes) })
+		if n >= 0 {
 			ids = append(ids, all[n].issuer)
 		}
 	}
@@ -176,7 +189,8 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use this key cannot sign")
+			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. "+
+				"Issuers that use this key cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
@@ -231,10 +245,12 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 			old.Chain = nil
 		}
 
-		c.Issuers, all = append(c.Issuers, e), append(all, importedCA{r.authority(), r.cert, e.ID, old.Chain})
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		c.Issuers = append(c.Issuers, e)
+		all = append(all, importedCA{name: r.authority(), cert: r.cert, issuer: e.ID, chain: old.Chain})
+		err = into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, issuerPrefix+e.ID, r)
-		}); err != nil {
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -282,7 +298,10 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 		cert:        cert,
 		pem:         pemText("CERTIFICATE", cert.Raw),
 	}
-	r.Outlive = []string{outliveErr, outliveTruncate, outlivePermit, outliveAlways}[min(max(old.Outlive, 0), 3)]
+
+	// The old server stores the behavior as an index, and the usages as bits 1 to 3.
+	behaviors := []string{outliveErr, outliveTruncate, outlivePermit, outliveAlways}
+	r.Outlive = behaviors[min(max(old.Outlive, 0), len(behaviors)-1)]
 	for i, usage := range []string{useIssuing, useCRL, useOCSP} {
 		if old.Usage&(2<<i) != 0 {
 			r.Usage = append(r.Usage, usage)
@@ -307,10 +326,14 @@ func (c *config) importDefaults(from takeover.Source) error {
 			Default string `json:"default"`
 			Follow  bool   `json:"default_follows_latest_issuer"`
 		}
-		if value != nil && json.Unmarshal(value, &old) != nil {
-			return takeover.Malformed("the record at %s", key)
+		if value != nil {
+			if err := json.Unmarshal(value, &old); err != nil {
+				return takeover.Malformed("the record at %s", key)
+			}
 		}
-		*to, c.FollowLatest = old.Default, c.FollowLatest || old.Follow
+
+		*to = old.Default
+		c.FollowLatest = c.FollowLatest || old.Follow
 	}
 	return nil
 }
@@ -344,9 +367,10 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 			continue
 		}
 
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		err = into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return keep(req.Storage, cert, all.authorityOf(cert))
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -356,10 +380,10 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 		return err
 	}
 	for key, err := range from.Keys("revoked/") {
-		if err == nil {
-			err = all.importRevocation(ctx, from, into, key, last)
-		}
 		if err != nil {
+			return err
+		}
+		if err := all.importRevocation(ctx, from, into, key, last); err != nil {
 			return err
 		}
 	}
@@ -382,17 +406,22 @@ func (all importedCAs) importRevocation(
 		Issuer      string `json:"issuer_id"`
 	}
 	digits := serialDigits(path.Base(key))
-	if json.Unmarshal(value, &old) != nil || digits == "" {
+	if err := json.Unmarshal(value, &old); err != nil || digits == "" {
 		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate",
 			path.Base(key))
 	}
 
 	v := revocation{At: old.At, Authority: unknownAuthority, From: crlNumber, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
-		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.authorityOf(cert), cert.NotAfter.Unix()
+		digits = hex.EncodeToString(cert.SerialNumber.Bytes())
+		v.Authority = all.authorityOf(cert)
+		v.NotAfter = cert.NotAfter.Unix()
 	}
-	if n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
-		v.Authority = all[n].name
+	if v.Authority == unknownAuthority { // fall back to the issuer that the record names
+		n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer })
+		if n >= 0 {
+			v.Authority = all[n].name
+		}
 	}
 
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -410,8 +439,10 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 	var old struct {
 		Numbers map[string]int64 `json:"crl_number_map"`
 	}
-	if value != nil && json.Unmarshal(value, &old) != nil {
-		return 0, takeover.Malformed("the record at crls/config")
+	if value != nil {
+		if err := json.Unmarshal(value, &old); err != nil {
+			return 0, takeover.Malformed("the record at crls/config")
+		}
 	}
 
 	for _, n := range old.Numbers {

@@ -32,11 +32,14 @@ func (a *autoTidy) editInert(d engine.Data) {
 	inert := map[string]any{}
 	maps.Copy(inert, a.Inert) // a cached configuration may share a.Inert
 
-	for name, standard := range inertTidySettings() {
+	for name, defaultValue := range inertTidySettings() {
 		if d.Has(name) {
 			delete(inert, name)
 		}
-		if seconds := int64(d.Duration(name) / time.Second); seconds > 0 && standard != any(seconds) {
+
+		// A setting is a duration or a boolean, and is stored only if it differs from its default.
+		seconds := int64(d.Duration(name) / time.Second)
+		if seconds > 0 && defaultValue != any(seconds) {
 			inert[name] = seconds
 		} else if d.Bool(name) {
 			inert[name] = true

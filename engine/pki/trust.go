@@ -25,14 +25,30 @@ func (t *trust) covers(chain []*x509.Certificate, cert *x509.Certificate, at tim
 		return false
 	}
 	a := t.last.Load()
-	return a != nil && slices.Equal(a.chain, chain) && hasOnlySafeExtensions(cert) && !cert.IsCA && !at.Before(a.from) && !at.After(a.until) && !at.After(cert.NotAfter) &&
-		!slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, cert.RawSubject) })
+	if a == nil || !slices.Equal(a.chain, chain) {
+		return false
+	}
+
+	if !hasOnlySafeExtensions(cert) || cert.IsCA {
+		return false
+	}
+	if at.Before(a.from) || at.After(a.until) || at.After(cert.NotAfter) {
+		return false
+	}
+
+	hasSameSubject := func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, cert.RawSubject) }
+	return !slices.ContainsFunc(chain, hasSameSubject)
 }
 
 // add caches a verified chain, unless it constrains the certificates below it.
 func (t *trust) add(chain []*x509.Certificate) {
-	if t == nil || slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return !hasOnlySafeExtensions(c) }) {
+	if t == nil {
 		return
+	}
+	for _, c := range chain {
+		if !hasOnlySafeExtensions(c) {
+			return
+		}
 	}
 
 	a := &acceptance{chain: chain, from: chain[0].NotBefore, until: chain[0].NotAfter}
@@ -47,13 +63,21 @@ func (t *trust) add(chain []*x509.Certificate) {
 	t.last.Store(a)
 }
 
-// hasOnlySafeExtensions reports whether c has no extension that could fail verification: no name or policy constraints, and nothing unknown.
+// hasOnlySafeExtensions reports whether c has no extension that could fail verification:
+// no name or policy constraints, and nothing unknown.
 func hasOnlySafeExtensions(c *x509.Certificate) bool {
-	return !slices.ContainsFunc(c.Extensions, func(e pkix.Extension) bool {
-		if id := e.Id; len(id) == 4 && id[0] == 2 && id[1] == 5 && id[2] == 29 {
-			// Key identifiers, key usages, SANs, basic constraints and CRL locations.
-			return !slices.Contains([]int{14, 15, 17, 19, 31, 35, 37, 46}, id[3])
+	for _, e := range c.Extensions {
+		if !isSafeExtension(e) {
+			return false
 		}
-		return !e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}) // Authority Information Access
-	})
+	}
+	return true
+}
+
+func isSafeExtension(e pkix.Extension) bool {
+	if len(e.Id) == 4 && e.Id[:3].Equal(asn1.ObjectIdentifier{2, 5, 29}) {
+		// Key identifiers, key usages, SANs, basic constraints and CRL locations.
+		return slices.Contains([]int{14, 15, 17, 19, 31, 35, 37, 46}, e.Id[3])
+	}
+	return e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}) // Authority Information Access
 }
