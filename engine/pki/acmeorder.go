@@ -113,6 +113,7 @@ func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 		Replaces: o.Replaces,
 		Profile:  o.Profile,
 	}
+
 	for n, p := range o.Authorizations {
 		out.Identifiers = append(out.Identifiers, p.identifier())
 		out.Authorizations = append(out.Authorizations, v.url("authorization/"+o.id+"."+strconv.Itoa(n)))

@@ -74,5 +74,6 @@ func problemResponse(err error) (*engine.Response, error) {
 
 	body, _ := json.Marshal(t) // this type always encodes
 	return &engine.Response{
-		Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body}}, nil
+		Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body},
+	}, nil
 }

@@ -36,6 +36,7 @@ func (l *Locks) Take(ctx context.Context, name string) (release func(), err erro
 				close(mine)
 			}, nil
 		}
+
 		select {
 		case <-holder.(chan struct{}):
 		case <-ctx.Done():

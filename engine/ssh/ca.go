@@ -60,6 +60,7 @@ func decodeCA(b []byte) (*certAuthority, error) {
 		return nil, err
 	}
 	defer clear(record.Private)
+
 	key, err := x509.ParsePKCS8PrivateKey(record.Private)
 	if err != nil {
 		return nil, err
@@ -93,8 +94,15 @@ func (a *certAuthority) publicLine() []byte {
 
 func (b *backend) caRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "config/ca", Help: "The CA key that signs certificates. The private key cannot be read back.", Fields: param.Fields[caRequest](),
-			Answers: engine.Answers{engine.Read: authorityInfo{}, engine.Update: engine.Maybe{Data: authorityInfo{}}, engine.Delete: engine.Nothing{}},
+		{
+			Path:   "config/ca",
+			Help:   "The CA key that signs certificates. The private key cannot be read back.",
+			Fields: param.Fields[caRequest](),
+			Answers: engine.Answers{
+				engine.Read:   authorityInfo{},
+				engine.Update: engine.Maybe{Data: authorityInfo{}},
+				engine.Delete: engine.Nothing{},
+			},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				a, err := b.loadCA(ctx, req.Storage)
 				if err != nil {
@@ -106,8 +114,13 @@ func (b *backend) caRoutes() []engine.Route {
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 				req.Storage.Delete(caStorageKey)
 				return nil, nil
-			}},
-		{Path: "public_key", Help: "The CA's public key, as plain text. No token is required.", Public: true, Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
+			},
+		},
+		{
+			Path:    "public_key",
+			Help:    "The CA's public key, as plain text. No token is required.",
+			Public:  true,
+			Answers: engine.Answers{engine.Read: engine.Stream("text/plain")},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				a, err := b.loadCA(ctx, req.Storage)
 				if errors.Is(err, errNoCA) {
@@ -117,7 +130,8 @@ func (b *backend) caRoutes() []engine.Route {
 					return nil, err
 				}
 				return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "text/plain", Body: a.publicLine()}}, nil
-			}},
+			},
+		},
 	}
 }
 
@@ -131,6 +145,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	if err != nil {
 		return nil, err
 	}
+
 	hasKey := in.Private != "" || in.Public != ""
 	generate := !hasKey
 	if in.Generate != nil {
@@ -146,6 +161,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	case !generate && in.Private == "":
 		return nil, engine.Invalidf("private_key is missing: provide it, or set generate_signing_key=true")
 	}
+
 	record := &caRecord{}
 	if generate {
 		err = record.generate(req, in)
@@ -156,6 +172,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 		return nil, err
 	}
 	defer clear(record.Private)
+
 	if err := storage.PutJSON(req.Storage, caStorageKey, record); err != nil || in.Generate != nil && !generate {
 		return nil, err
 	}
@@ -180,6 +197,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || errors.Is(pemErr, usertext.ErrEncrypted) {
 		return engine.Invalidf("private_key has a passphrase: remove the passphrase from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
+
 	if k, ok := parsed.(*ed25519.PrivateKey); ok {
 		parsed = *k
 	}
@@ -204,6 +222,7 @@ func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	if err != nil {
 		return engine.Invalidf("private_key has a type that SSH does not support: it must be RSA, ECDSA (P-256, P-384, P-521) or Ed25519")
 	}
+
 	r.Public = string(ssh.MarshalAuthorizedKey(derived))
 	if strings.TrimSpace(public) != "" {
 		supplied, err := parsePublicKey(public)
@@ -215,6 +234,7 @@ func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 		}
 		r.Public = public // store the caller's exact string; otherwise Terraform would detect a change and replace the CA
 	}
+
 	r.Private, err = x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {
 		return engine.Invalidf("private_key has an unsupported type: it must be RSA, ECDSA or Ed25519")

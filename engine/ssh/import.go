@@ -24,16 +24,19 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			return err
 		}
 	}
+
 	defaultCA, err := importDefaultCA(ctx, from, into)
 	if err != nil {
 		return err
 	}
+
 	var passwordRoles []string
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
 			into.ReportLoss("roles/"+name, fmt.Sprintf("the role was not imported, because it uses the non-default issuer %q, and Strongroom supports only one CA per mount", issuerRef))
 			return nil
 		}
+
 		if r.Text("key_type") == typeOTP {
 			passwordRoles = append(passwordRoles, name)
 		}
@@ -41,6 +44,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}); err != nil {
 		return err
 	}
+
 	if err := importZeroAddress(ctx, from, into, passwordRoles); err != nil {
 		return err
 	}
@@ -55,6 +59,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 	if defaultCA, err = readLegacyCA(from); err != nil {
 		return defaultCA, err
 	}
+
 	var defaultID string
 	if value, err := from.Get("config/issuers"); err != nil {
 		return defaultCA, err
@@ -65,6 +70,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 		}
 		defaultID, defaultCA = r.Text("default"), foreignIssuer{}
 	}
+
 	if err := takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
 		if id != defaultID {
 			into.ReportLoss("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
@@ -98,6 +104,7 @@ func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 			*half.to = r.Text("key")
 			continue
 		}
+
 		if value, err = from.Get(half.plain); err != nil {
 			return found, err
 		}
@@ -113,11 +120,13 @@ func convertRole(r takeover.Record) takeover.Record {
 		r.Drop("not_before_duration") // this field was added in role_version 3
 	}
 	r.Drop("role_version", "issuer_ref")
+
 	if r.IsBlank("allowed_user_key_types_lengths") {
 		r.Drop("allowed_user_key_types_lengths")
 	} else {
 		r.Rename("allowed_user_key_types_lengths", "allowed_user_key_lengths")
 	}
+
 	for name := range r {
 		if r.IsBlank(name) && name != "not_before_duration" && name != "allow_commas_in_identity_templates" { // their zero values are not the defaults
 			r.Drop(name)
@@ -132,10 +141,12 @@ func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.
 	if err != nil || value == nil {
 		return err
 	}
+
 	var config rolesOf
 	if err := json.Unmarshal(value, &config); err != nil {
 		return from.MarkUnread("config/zeroaddress")
 	}
+
 	config.Roles = slices.DeleteFunc(config.Roles, func(name string) bool {
 		missing := !slices.Contains(roles, name)
 		if missing {
@@ -146,6 +157,7 @@ func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.
 	if len(config.Roles) == 0 {
 		return nil
 	}
+
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		return storage.PutJSON(req.Storage, zeroAddressKey, config)
 	})

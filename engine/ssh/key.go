@@ -36,6 +36,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 		}
 		name, bits = "ec", size
 	}
+
 	allowed := map[string][]int64{"rsa": {defaultRSABits, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
 	k := keySpec{strings.TrimPrefix(name, "ssh-"), bits}
 	sizes := allowed[k.name]
@@ -87,6 +88,7 @@ func encodePrivateKey(s crypto.Signer) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("ssh: encode key: %w", err)
 	}
+
 	return string(pem.EncodeToMemory(block)), nil
 }
 
@@ -97,6 +99,7 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 			text = string(ssh.MarshalAuthorizedKey(bare))
 		}
 	}
+
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
 		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 16,384 bits")
@@ -117,7 +120,13 @@ type keyLengths map[string][]int64
 // shortNames maps each short key type name to the OpenSSH names that it covers.
 func shortNames() map[string][]string {
 	ecdsa := []string{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256}
-	return map[string][]string{"rsa": {ssh.KeyAlgoRSA}, "dsa": {"ssh-dss"}, "ec": ecdsa, "ecdsa": ecdsa, "ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519}}
+	return map[string][]string{
+		"rsa":     {ssh.KeyAlgoRSA},
+		"dsa":     {"ssh-dss"},
+		"ec":      ecdsa,
+		"ecdsa":   ecdsa,
+		"ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519},
+	}
 }
 
 // Take implements param.Value. For each key type, the input gives the lengths as a number, a list of numbers, or a
@@ -128,6 +137,7 @@ func (l *keyLengths) Take(input any) error {
 	if err := json.Unmarshal(raw, &lengths); err != nil {
 		return fmt.Errorf("expected an object")
 	}
+
 	out := keyLengths{}
 	for name, value := range lengths {
 		list, ok := value.([]any)
@@ -148,11 +158,13 @@ func (l *keyLengths) Take(input any) error {
 			}
 			sizes = append(sizes, n)
 		}
+
 		if err := checkLengths(name, sizes); err != nil {
 			return err
 		}
 		out[name] = sizes
 	}
+
 	*l = out
 	return nil
 }
@@ -166,6 +178,7 @@ func checkLengths(name string, sizes []int64) error {
 	if !known {
 		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
+
 	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
 		return fmt.Errorf("key type %s needs at least one length, because keys of this type can have different lengths", name)
 	}
@@ -184,6 +197,7 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	if len(l) == 0 {
 		return nil
 	}
+
 	bits := keyBits(public)
 	for name, sizes := range l {
 		typeMatches := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
@@ -191,6 +205,7 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 			return nil
 		}
 	}
+
 	if bits == 0 {
 		return engine.Invalidf("the role does not allow keys of type %s (see allowed_user_key_lengths)", public.Type())
 	}

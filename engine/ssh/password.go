@@ -59,12 +59,32 @@ type rolesOf struct {
 func (b *backend) passwordRoutes() []engine.Route {
 	ip := engine.Field{Name: "ip", Required: true, Help: "IP address of the host."}
 	return []engine.Route{
-		{Path: "creds/{role}", Help: "Issue a one-time password for a user on a host.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
-			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "Username on the host. Defaults to the role's default_user."}}},
-		{Path: "verify", Help: "Verify and consume a one-time password. SSH hosts call this endpoint to check a login.", Public: true,
-			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}}, Write: verify,
-			Fields: []engine.Field{{Name: "otp", Required: true, Help: "One-time password to verify."}}},
-		{Path: "lookup", Help: "List the OTP roles that apply to a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
+		{
+			Path:    "creds/{role}",
+			Help:    "Issue a one-time password for a user on a host.",
+			Answers: engine.Answers{engine.Update: credential{}},
+			Write:   b.issueOTP,
+			Fields: []engine.Field{
+				roleField(),
+				ip,
+				{Name: "username", Help: "Username on the host. Defaults to the role's default_user."},
+			},
+		},
+		{
+			Path:    "verify",
+			Help:    "Verify and consume a one-time password. SSH hosts call this endpoint to check a login.",
+			Public:  true,
+			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}},
+			Write:   verify,
+			Fields:  []engine.Field{{Name: "otp", Required: true, Help: "One-time password to verify."}},
+		},
+		{
+			Path:    "lookup",
+			Help:    "List the OTP roles that apply to a host.",
+			Answers: engine.Answers{engine.Update: rolesOf{}},
+			Write:   b.lookup,
+			Fields:  []engine.Field{ip},
+		},
 	}
 }
 
@@ -89,6 +109,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	ip, err := parseIP(req.Data)
 	if err != nil {
 		return nil, err
@@ -100,6 +121,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 		return nil, engine.Invalidf("IP %s does not belong to role %s: the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
 	}
+
 	if err := r.checkTemplates(req.Caller); err != nil {
 		return nil, err
 	}
@@ -113,6 +135,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 		}
 		user = requested
 	}
+
 	ttl, err := r.resolveTTL(0, req.Mount)
 	if err != nil {
 		return nil, err
@@ -121,10 +144,12 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, fmt.Errorf("ssh: generate password: %w", err)
 	}
+
 	storageKey := otpStorageKey(password.String())
 	if err := storage.PutJSON(req.Storage, storageKey, otpRecord{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
 		return nil, err
 	}
+
 	return &engine.Response{
 		Data:  credential{password.String(), typeOTP, user, ip.String(), r.Port},
 		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(storageKey)},
@@ -143,6 +168,7 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	if password == echoRequest {
 		return &engine.Response{Data: echo{echoResponse}}, nil
 	}
+
 	var record otpRecord
 	storageKey := otpStorageKey(password)
 	found, err := storage.GetJSON(ctx, req.Storage, storageKey, &record)
@@ -152,6 +178,7 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	if !found || time.Now().Unix() >= record.Expires {
 		return nil, engine.Invalidf("OTP not found: it was already used, has expired, or never existed")
 	}
+
 	req.Storage.Delete(storageKey)
 	return &engine.Response{Data: record.login}, nil
 }
@@ -169,6 +196,7 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 	if err != nil {
 		return nil, err
 	}
+
 	out := rolesOf{Roles: []string{}}
 	for _, name := range names {
 		storageKey := rolePrefix + name
@@ -180,6 +208,7 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 			out.Roles = append(out.Roles, name)
 		}
 	}
+
 	out.Roles = append(out.Roles, zero.Roles...)
 	return &engine.Response{Data: out}, nil
 }

@@ -93,6 +93,7 @@ func (r *role) show() map[string]any {
 // ignoredParams returns the parameters that were set but do not apply to the role's type.
 func (r *role) ignoredParams() (names []string) {
 	all, defaults, relevant := param.Show(r), param.Show(param.New[role]()), r.show()
+
 	for name, value := range all {
 		if _, ok := relevant[name]; !ok && !equalJSON(value, defaults[name]) {
 			names = append(names, name)
@@ -112,6 +113,7 @@ func (r *role) check() error {
 	if r.MaxTTL > 0 && r.TTL > r.MaxTTL {
 		return engine.Invalidf("ttl must not be longer than max_ttl")
 	}
+
 	switch r.Type {
 	case typeCA:
 		return r.caParams.check()
@@ -140,10 +142,12 @@ func (p *otpParams) check() error {
 	if p.Port < 1 || p.Port > 65535 {
 		return engine.Invalidf("port %d is invalid: it must be between 1 and 65535", p.Port)
 	}
+
 	for name, list := range map[string]string{"cidr_list": p.CIDRs, "exclude_cidr_list": p.ExcludedCIDRs} {
 		for _, s := range splitList(list) {
 			if _, err := netip.ParsePrefix(s); err != nil {
-				return engine.Invalidf("%s: %q is not a CIDR block such as 10.0.0.0/8; for a single host, use the form 10.0.0.1/32", name, s)
+				return engine.Invalidf("%s: %q is not a CIDR block such as 10.0.0.0/8; for a single host, use the form 10.0.0.1/32",
+					name, s)
 			}
 		}
 	}
@@ -188,6 +192,7 @@ func (u *commonParams) expandList(list string, templates bool, caller engine.Cal
 	if !templates {
 		return splitList(list)
 	}
+
 	for _, entry := range splitList(list) {
 		if value, ok := u.expandEntry(entry, caller); ok {
 			out = append(out, splitValue(entry, value)...)
@@ -233,6 +238,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	if !u.DefaultUserTemplate {
 		return entry, nil
 	}
+
 	name, ok := u.expandEntry(entry, caller)
 	if !ok {
 		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, or the value contains *, +, / or a comma that allow_commas_in_identity_templates forbids", u.DefaultUser)
@@ -246,6 +252,7 @@ func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Durat
 	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {
 		maxTTL = limit
 	}
+
 	if ttl == 0 {
 		ttl = time.Duration(u.TTL) * time.Second
 	}
@@ -255,6 +262,7 @@ func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Durat
 			ttl = min(ttl, maxTTL)
 		}
 	}
+
 	if maxTTL > 0 && ttl > maxTTL {
 		return 0, engine.Invalidf("a ttl of %s exceeds the maximum of %s that the role or its mount allows: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}

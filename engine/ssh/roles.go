@@ -24,12 +24,25 @@ type roleListed struct {
 func roleRoutes() []engine.Route {
 	roleResponse := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
 	return []engine.Route{
-		{Path: "roles", Help: "List the roles.",
-			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
-			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}}, List: listRoles},
-		{Path: "roles/{role}", Help: "Manage a role. A role limits the users, hosts and permissions of the credentials that it issues." + engine.Replaces, Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
+		{
+			Path: "roles",
+			Help: "List the roles.",
+			Fields: []engine.Field{
+				{Name: "after", Help: "List only names that sort after this one."},
+				{Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."},
+			},
+			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}},
+			List:    listRoles,
+		},
+		{
+			Path:    "roles/{role}",
+			Help:    "Manage a role. A role limits the users, hosts and permissions of the credentials that it issues." + engine.Replaces,
+			Fields:  append([]engine.Field{roleField()}, param.Fields[role]()...),
 			Answers: engine.Answers{engine.Read: roleResponse, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
-			Read:    readRole, Write: writeRole, Delete: deleteRole},
+			Read:    readRole,
+			Write:   writeRole,
+			Delete:  deleteRole,
+		},
 	}
 }
 
@@ -41,6 +54,7 @@ func listRoles(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if len(names) == 0 {
 		return nil, engine.ErrNotFound
 	}
+
 	out := engine.Named[roleListed]{Keys: names, Info: map[string]roleListed{}}
 	for _, name := range names {
 		var r roleListed
@@ -68,6 +82,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if !validName(name) {
 		return nil, engine.Invalidf("the role name may contain only letters, digits, '_', '-', '.' and '@', and must not start or end with '-', '.' or '@'")
 	}
+
 	r, err := param.Decode[role](req.Data)
 	if err != nil {
 		return nil, err
@@ -76,6 +91,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err := r.check(); err != nil {
 		return nil, err
 	}
+
 	if r.Type != typeOTP {
 		if err := removeZeroAddressRole(ctx, req.Storage, name); err != nil {
 			return nil, err
@@ -84,6 +100,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err := storage.PutJSON(req.Storage, rolePrefix+name, r.show()); err != nil {
 		return nil, err
 	}
+
 	warnings := r.wildcardWarnings()
 	if unused := r.ignoredParams(); len(unused) > 0 {
 		warnings = append(warnings, fmt.Sprintf("these parameters are ignored for key_type=%s: %s", r.Type, strings.Join(unused, ", ")))

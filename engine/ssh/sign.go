@@ -46,11 +46,30 @@ type issued struct {
 func (b *backend) signRoutes() []engine.Route {
 	fields := append([]engine.Field{roleField()}, param.Fields[certificateRequest]()...)
 	return []engine.Route{
-		{Path: "sign/{role}", Help: "Sign a public key, within the role's limits.", Answers: engine.Answers{engine.Update: signed{}}, Write: b.sign,
-			Fields: append(slices.Clip(fields), engine.Field{Name: "public_key", Required: true, Help: "Public key to sign, as it appears in a .pub file."})},
-		{Path: "issue/{role}", Help: "Generate a key pair and sign its public key, within the role's limits.", Answers: engine.Answers{engine.Update: issued{}}, Write: b.issue,
-			Fields: append(slices.Clip(fields), engine.Field{Name: "key_type", Default: "rsa", Help: "Type of the key: rsa, ec or ed25519."},
-				engine.Field{Name: "key_bits", Type: engine.Int, Help: "Key size in bits. RSA: 2048 (default), 3072 or 4096; EC: 256 (default), 384 or 521."})},
+		{
+			Path:    "sign/{role}",
+			Help:    "Sign a public key, within the role's limits.",
+			Answers: engine.Answers{engine.Update: signed{}},
+			Write:   b.sign,
+			Fields: append(slices.Clip(fields), engine.Field{
+				Name:     "public_key",
+				Required: true,
+				Help:     "Public key to sign, as it appears in a .pub file.",
+			}),
+		},
+		{
+			Path:    "issue/{role}",
+			Help:    "Generate a key pair and sign its public key, within the role's limits.",
+			Answers: engine.Answers{engine.Update: issued{}},
+			Write:   b.issue,
+			Fields: append(slices.Clip(fields),
+				engine.Field{Name: "key_type", Default: "rsa", Help: "Type of the key: rsa, ec or ed25519."},
+				engine.Field{
+					Name: "key_bits",
+					Type: engine.Int,
+					Help: "Key size in bits. RSA: 2048 (default), 3072 or 4096; EC: 256 (default), 384 or 521.",
+				}),
+		},
 	}
 }
 
@@ -75,6 +94,7 @@ func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+
 	public, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {
 		return nil, fmt.Errorf("ssh: encode public key: %w", err)
@@ -83,6 +103,7 @@ func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := encodePrivateKey(signer)
 	if err != nil {
 		return nil, err
@@ -104,6 +125,7 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 	if err := r.KeyLengths.checkKey(public); err != nil {
 		return signed{}, err
 	}
+
 	c := &ssh.Certificate{Key: public}
 	if c.KeyId, err = r.keyID(name, in.KeyID, public, req.Caller); err != nil {
 		return signed{}, err
@@ -111,12 +133,14 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 	if err := r.applyRequest(c, in, req.Caller); err != nil {
 		return signed{}, err
 	}
+
 	ttl, err := r.resolveTTL(in.TTL, req.Mount)
 	if err != nil {
 		return signed{}, err
 	}
 	now := time.Now()
 	c.ValidAfter, c.ValidBefore = uint64(now.Add(-time.Duration(r.Backdate)*time.Second).Unix()), uint64(now.Add(ttl).Unix())
+
 	a, err := b.loadCA(ctx, req.Storage)
 	if err != nil {
 		return signed{}, err
@@ -138,11 +162,13 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 			return signed{}, fmt.Errorf("ssh: sign with %s: %w", algorithm, err)
 		}
 	}
+
 	var serial [8]byte
 	if _, err := rand.Read(serial[:]); err != nil {
 		return signed{}, err
 	}
 	c.Serial = binary.BigEndian.Uint64(serial[:])
+
 	if err := c.SignCert(rand.Reader, signer); err != nil {
 		return signed{}, fmt.Errorf("ssh: sign: %w", err)
 	}
@@ -159,12 +185,17 @@ func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller en
 		}
 		return requested, nil
 	}
+
 	format := c.KeyIDFormat
 	if format == "" {
 		format = "vault-{{token_display_name}}-{{public_key_hash}}"
 	}
+
 	sum := sha256.Sum256(public.Marshal())
-	id, err := maxKeyID.Expand(format, "{{token_display_name}}", caller.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:]))
+	id, err := maxKeyID.Expand(format,
+		"{{token_display_name}}", caller.DisplayName,
+		"{{role_name}}", role,
+		"{{public_key_hash}}", hex.EncodeToString(sum[:]))
 	if err != nil {
 		return "", engine.Invalidf("the role's key_id_format: %v: use fewer placeholders", err)
 	}
@@ -189,6 +220,7 @@ func (r *role) checkTemplates(caller engine.Caller) error {
 	if r.ExtensionsTemplate {
 		templates = slices.AppendSeq(templates, maps.Values(r.DefaultExtensions))
 	}
+
 	if maxGrowth.CheckGrowth(templates, caller.Fill) != nil {
 		return engine.Invalidf("your identity's values add more than %d KiB to the role's templates: use fewer templates in default_user, allowed_users, allowed_domains and default_extensions", maxGrowth>>10)
 	}
@@ -201,6 +233,7 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	if err != nil {
 		return err
 	}
+
 	switch in.Type {
 	case "user":
 		if !r.UserCertificates {
@@ -220,10 +253,12 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	if err != nil {
 		return err
 	}
+
 	c.ValidPrincipals = slices.Compact(slices.Sorted(slices.Values(c.ValidPrincipals)))
 	if len(c.ValidPrincipals) == 0 && !r.EmptyPrincipals {
 		return engine.Invalidf("valid_principals is missing: specify the users or hosts that the certificate is for")
 	}
+
 	if c.CriticalOptions, err = r.criticalOptions(in.Options); err != nil {
 		return err
 	}
@@ -245,6 +280,7 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 			}
 		}
 	}
+
 	allowed := r.expandList(r.Users, r.UsersTemplate, caller)
 	for _, name := range names {
 		if !slices.Contains(allowed, name) && r.Users != wildcard {
@@ -281,7 +317,8 @@ func (c *caParams) criticalOptions(requested map[string]string) (map[string]stri
 		return c.DefaultOptions, nil
 	}
 	if disallowed := notInList(requested, c.CriticalOptions); c.CriticalOptions != "" && len(disallowed) > 0 {
-		return nil, engine.Invalidf("critical options not on allowed list: %s (see the role's allowed_critical_options)", strings.Join(disallowed, ", "))
+		return nil, engine.Invalidf("critical options not on allowed list: %s (see the role's allowed_critical_options)",
+			strings.Join(disallowed, ", "))
 	}
 	return requested, nil
 }
@@ -290,13 +327,16 @@ func (c *caParams) criticalOptions(requested map[string]string) (map[string]stri
 func (c *caParams) extensions(requested map[string]string, caller engine.Caller) (map[string]string, error) {
 	if len(requested) > 0 {
 		if disallowed := notInList(requested, c.Extensions); c.Extensions != wildcard && len(disallowed) > 0 {
-			return nil, engine.Invalidf("extensions not on allowed list: %s (see the role's allowed_extensions)", strings.Join(disallowed, ", "))
+			return nil, engine.Invalidf("extensions not on allowed list: %s (see the role's allowed_extensions)",
+				strings.Join(disallowed, ", "))
 		}
 		return requested, nil
 	}
+
 	if !c.ExtensionsTemplate {
 		return c.DefaultExtensions, nil
 	}
+
 	out := make(map[string]string, len(c.DefaultExtensions))
 	for name, text := range c.DefaultExtensions {
 		value, ok := expandTemplates(text, caller)

@@ -26,7 +26,8 @@ func Factory(engine.Env) (engine.Engine, error) {
 // Routes returns the routes of Vault's SSH API.
 func (b *backend) Routes() []engine.Route {
 	return slices.Concat(b.caRoutes(), roleRoutes(), b.signRoutes(), b.passwordRoutes(), b.zeroAddressRoutes(), []engine.Route{{
-		Path: "tidy/dynamic-keys", Help: "Remove host keys of the obsolete dynamic key type. This server has no such keys, so the request does nothing.",
+		Path:    "tidy/dynamic-keys",
+		Help:    "Remove host keys of the obsolete dynamic key type. This server has no such keys, so the request does nothing.",
 		Answers: engine.Answers{engine.Delete: tidied{}},
 		Delete: func(context.Context, *engine.Request) (*engine.Response, error) {
 			return &engine.Response{Data: tidied{"Removed 0 of 0 host keys."}}, nil

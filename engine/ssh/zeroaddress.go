@@ -19,8 +19,11 @@ func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) 
 
 func (b *backend) zeroAddressRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "config/zeroaddress", Help: "OTP roles that are valid for every IP address.",
-		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of the roles. These roles ignore their cidr_list and exclude_cidr_list."}},
+		Path: "config/zeroaddress",
+		Help: "OTP roles that are valid for every IP address.",
+		Fields: []engine.Field{
+			{Name: "roles", Type: engine.StringList, Help: "Names of the roles. These roles ignore their cidr_list and exclude_cidr_list."},
+		},
 		Answers: engine.Answers{engine.Read: rolesOf{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			config, err := loadZeroAddressRoles(ctx, req.Storage)
@@ -60,6 +63,7 @@ func removeZeroAddressRole(ctx context.Context, v storage.View, name string) err
 	if err != nil || !slices.Contains(config.Roles, name) {
 		return err
 	}
+
 	config.Roles = slices.DeleteFunc(config.Roles, func(role string) bool { return role == name })
 	return storage.PutJSON(v, zeroAddressKey, config)
 }

@@ -14,10 +14,12 @@ func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string,
 	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {
 		return nil, Malformed("the record")
 	}
+
 	for field := range reflect.TypeFor[T]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		delete(r, name)
 	}
+
 	for name := range r.Drop(harmless...) {
 		if !r.IsBlank(name) {
 			unknown = append(unknown, name)

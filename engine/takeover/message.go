@@ -26,6 +26,7 @@ func EachField(b []byte, visit func(f Field) error) error {
 			return ErrMessage
 		}
 		b = b[n:]
+
 		f := Field{ID: int(id)}
 		switch wireType {
 		case protowire.VarintType:
@@ -43,6 +44,7 @@ func EachField(b []byte, visit func(f Field) error) error {
 			return ErrMessage
 		}
 		b = b[n:]
+
 		if err := visit(f); err != nil {
 			return err
 		}
@@ -63,6 +65,7 @@ func (f Field) Nanoseconds() (int64, error) {
 		}
 		return nil
 	})
+
 	const maxSeconds = math.MaxInt64 / int64(time.Second)
 	if seconds >= maxSeconds || seconds <= -maxSeconds {
 		return math.MaxInt64, err

@@ -90,6 +90,7 @@ func (r Record) Flatten(name string) Record {
 	var inner Record
 	_ = json.Unmarshal(r[name], &inner) // if the value is null or not an object, inner stays empty
 	delete(r, name)
+
 	for name, value := range inner {
 		if r.IsBlank(name) {
 			r[name] = value
@@ -110,6 +111,7 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 		}
 		delete(r, pair[0])
 	}
+
 	var tokenType int
 	if json.Unmarshal(r["token_type"], &tokenType) == nil && tokenType >= 0 && tokenType < len(tokenTypes) {
 		r.Set("token_type", tokenTypes[tokenType])
@@ -129,12 +131,14 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 			}
 			continue
 		}
+
 		var d time.Duration
 		if fields[i].Type == engine.Duration && json.Unmarshal(value, &d) == nil {
 			value, _ = json.Marshal(fmt.Sprintf("%.9fs", d.Seconds()))
 		}
 		out[name] = value
 	}
+
 	slices.Sort(unknown)
 	body, _ = json.Marshal(out) // cannot fail: the values of out are already JSON
 	return body, unknown
@@ -146,6 +150,7 @@ func Write(ctx context.Context, from Source, into Target, key, path string, edit
 	if err != nil || value == nil {
 		return err
 	}
+
 	r, err := Parse(key, value)
 	if err != nil {
 		return err
@@ -164,6 +169,7 @@ func EachRecord(ctx context.Context, from Source, prefix string, store func(name
 		if err != nil {
 			return err
 		}
+
 		r, err := Parse(key, value)
 		if err != nil {
 			if err := from.MarkUnread(key); err != nil {

@@ -100,6 +100,7 @@ func FormatLossList(losses []Loss, limit, more int) string {
 	for _, l := range losses {
 		paths[l.Reason] = append(paths[l.Reason], l.Path)
 	}
+
 	var lines []string
 	more += len(losses)
 	for _, l := range losses {

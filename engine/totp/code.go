@@ -43,7 +43,10 @@ type checked struct {
 }
 
 func (k *key) code(step int64) (string, error) {
-	code, err := hotp.GenerateCodeCustom(k.Secret, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(k.Digits), Algorithm: parseAlgorithm(k.Algorithm)})
+	code, err := hotp.GenerateCodeCustom(k.Secret, uint64(step), hotp.ValidateOpts{
+		Digits:    otp.Digits(k.Digits),
+		Algorithm: parseAlgorithm(k.Algorithm),
+	})
 	if err != nil {
 		return "", fmt.Errorf("totp: generate code: %w", err)
 	}
@@ -63,6 +66,7 @@ func readCode(ctx context.Context, req *engine.Request) (*engine.Response, error
 	if err != nil {
 		return nil, err
 	}
+
 	step := time.Now().Unix() / k.Period
 	code, err := k.code(step)
 	if err != nil {
@@ -81,15 +85,18 @@ func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if err != nil {
 		return nil, err
 	}
+
 	storageKey := usagePrefix + req.Data.String("name")
 	var u usage
 	if _, err := storage.GetJSON(ctx, req.Storage, storageKey, &u); err != nil {
 		return nil, fmt.Errorf("totp: read used codes: %w", err)
 	}
+
 	now := time.Now()
 	if u.Failures >= maxFailures && now.Before(time.Unix(u.LastFailure, 0).Add(lockoutDuration)) {
 		return nil, engine.Errorf(engine.TooMany, "too many wrong codes: validation is blocked until %s", time.Unix(u.LastFailure, 0).Add(lockoutDuration).UTC().Format(time.RFC3339))
 	}
+
 	valid, err := u.validate(k, code, now)
 	if err != nil {
 		return nil, err
@@ -101,6 +108,7 @@ func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, erro
 func (u *usage) validate(k *key, code string, now time.Time) (bool, error) {
 	step := now.Unix() / k.Period
 	u.Steps = slices.DeleteFunc(u.Steps, func(used int64) bool { return used < step-k.Skew })
+
 	reused := false
 	for candidate := max(0, step-k.Skew); candidate <= step+k.Skew; candidate++ {
 		want, err := k.code(candidate)
@@ -119,6 +127,7 @@ func (u *usage) validate(k *key, code string, now time.Time) (bool, error) {
 	if reused {
 		return false, engine.Invalidf("code already used; wait until the next time period")
 	}
+
 	if now.Sub(time.Unix(u.LastFailure, 0)) >= lockoutDuration {
 		u.Failures = 0
 	}

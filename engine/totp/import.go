@@ -19,6 +19,7 @@ func (backend) Import(ctx context.Context, from takeover.Source, into takeover.T
 			into.ReportLoss("keys/"+name, "the key's algorithm or period is not supported")
 			return nil
 		}
+
 		return into.Write(ctx, "keys/"+name, r.Set("algorithm", algorithms[algorithm]).Set("period", fmt.Sprint(period, "s")))
 	})
 }

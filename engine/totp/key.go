@@ -74,6 +74,7 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 	if r.URL == "" && r.Key == "" {
 		return nil, nil, engine.Invalidf("no key was given: provide the url or key parameter, or set generate=true")
 	}
+
 	secret := r.Key
 	if r.URL != "" {
 		if r.Key != "" {
@@ -84,10 +85,12 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 			return nil, nil, err
 		}
 	}
+
 	secret = strings.ToUpper(strings.NewReplacer(" ", "", "-", "", "=", "").Replace(strings.TrimSpace(secret)))
 	if b, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(secret); err != nil || len(b) == 0 {
 		return nil, nil, engine.Invalidf("the key is not valid Base32: it may contain only the letters A to Z and the digits 2 to 7")
 	}
+
 	k, err := r.newKey(secret)
 	return k, nil, err
 }
@@ -106,6 +109,7 @@ func (r *keyRequest) parseURL() (string, error) {
 	if err != nil {
 		return "", engine.Invalidf("url could not be parsed")
 	}
+
 	query := u.Query()
 	for name, to := range map[string]*int64{"digits": &r.Digits, "period": nil} {
 		text := query.Get(name)
@@ -122,6 +126,7 @@ func (r *keyRequest) parseURL() (string, error) {
 			*to = n
 		}
 	}
+
 	r.Algorithm = cmp.Or(query.Get("algorithm"), r.Algorithm)
 	r.Issuer, r.Account = cmp.Or(k.Issuer(), r.Issuer), cmp.Or(k.AccountName(), r.Account)
 	return k.Secret(), nil
@@ -141,6 +146,7 @@ func (r *keyRequest) newKey(secret string) (*key, error) {
 	case len(r.Issuer) > maxNameSize || len(r.Account) > maxNameSize:
 		return nil, engine.Invalidf("issuer and account_name must each be at most %d bytes", maxNameSize)
 	}
+
 	return &key{info{r.Account, r.Algorithm, r.Digits, r.Issuer, int64(r.Period / time.Second)}, r.Skew, secret}, nil
 }
 
@@ -168,12 +174,19 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	case r.QRSize < 0 || r.QRSize > maxQRSize:
 		return nil, nil, engine.Invalidf("qr_size must be 0 to %d pixels", maxQRSize)
 	}
+
 	k, err := r.newKey("")
 	if err != nil {
 		return nil, nil, err
 	}
-	generated, err := totp.Generate(totp.GenerateOpts{Issuer: r.Issuer, AccountName: r.Account, Period: uint(k.Period), SecretSize: uint(r.KeySize),
-		Digits: otp.Digits(r.Digits), Algorithm: parseAlgorithm(r.Algorithm)})
+	generated, err := totp.Generate(totp.GenerateOpts{
+		Issuer:      r.Issuer,
+		AccountName: r.Account,
+		Period:      uint(k.Period),
+		SecretSize:  uint(r.KeySize),
+		Digits:      otp.Digits(r.Digits),
+		Algorithm:   parseAlgorithm(r.Algorithm),
+	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("totp: generate key: %w", err)
 	}
@@ -181,6 +194,7 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	if !r.Exported {
 		return k, nil, nil
 	}
+
 	exported := &made{URL: generated.URL()}
 	if r.QRSize > 0 {
 		image, err := generated.Image(int(r.QRSize), int(r.QRSize))

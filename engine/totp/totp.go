@@ -29,14 +29,33 @@ func nameField() engine.Field {
 // Routes returns the routes of Vault's TOTP API.
 func (backend) Routes() []engine.Route {
 	return []engine.Route{
-		{Path: "keys", Help: "List the keys.",
-			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
-			Answers: engine.Answers{engine.List: engine.Keys{}}, List: listKeys},
-		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service." + engine.Replaces, Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
+		{
+			Path: "keys",
+			Help: "List the keys.",
+			Fields: []engine.Field{
+				{Name: "after", Help: "List only names that sort after this one."},
+				{Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."},
+			},
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    listKeys,
+		},
+		{
+			Path:    "keys/{name}",
+			Help:    "A TOTP key, either generated here or imported from another service." + engine.Replaces,
+			Fields:  append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
-			Read:    readKey, Write: writeKey, Delete: deleteKey},
-		{Path: "code/{name}", Help: "Generate the current code (read), or validate a code (write).", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
-			Answers: engine.Answers{engine.Read: current{}, engine.Update: checked{}}, Read: readCode, Write: checkCode},
+			Read:    readKey,
+			Write:   writeKey,
+			Delete:  deleteKey,
+		},
+		{
+			Path:    "code/{name}",
+			Help:    "Generate the current code (read), or validate a code (write).",
+			Fields:  []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
+			Answers: engine.Answers{engine.Read: current{}, engine.Update: checked{}},
+			Read:    readCode,
+			Write:   checkCode,
+		},
 	}
 }
 
@@ -80,6 +99,7 @@ func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	name := req.Data.String("name")
 	req.Storage.Delete(usagePrefix + name) // a new key must not inherit the old one's usage
 	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {

@@ -20,6 +20,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", func(r takeover.Record) takeover.Record { return r }); err != nil {
 		return err
 	}
+
 	for key, err := range from.Keys("policy/") {
 		if err != nil {
 			return err
@@ -29,10 +30,12 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		if err != nil {
 			return err
 		}
+
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
-				into.ReportLoss("keys/"+name, "the key was not imported, so its ciphertexts and signatures cannot be used on this server: "+refused.Error())
+				into.ReportLoss("keys/"+name,
+					"the key was not imported, so its ciphertexts and signatures cannot be used on this server: "+refused.Error())
 				return nil
 			}
 			return err
@@ -50,10 +53,12 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil || value == nil {
 		return err
 	}
+
 	r, err := takeover.Parse("config/keys", value)
 	if err != nil {
 		return err
 	}
+
 	stored, err := into.TryWrite(ctx, "config/keys", r)
 	if err == nil && !stored {
 		err = takeover.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
@@ -94,6 +99,7 @@ func (in *backup) storeImported(ctx context.Context, req *engine.Request, name s
 	if err != nil {
 		return err
 	}
+
 	if name == oldWrappingKey {
 		der, err := x509.MarshalPKCS8PrivateKey(versions[len(versions)-1].private)
 		if err == nil {
@@ -101,6 +107,7 @@ func (in *backup) storeImported(ctx context.Context, req *engine.Request, name s
 		}
 		return err
 	}
+
 	k.name = name
 	return k.restore(ctx, req, versions, false)
 }

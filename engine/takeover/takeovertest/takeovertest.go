@@ -36,6 +36,7 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	from, into := fakeSource{maps.Clone(records), map[string]bool{}}, &fakeTarget{Report: takeover.NewReport(false), m: m, router: router}
 	err = m.Engine.(takeover.Importer).Import(t.Context(), from, into)
 	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
@@ -45,6 +46,7 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(records)) {
 		if !from.read[key] {
 			into.ReportLoss(key, "not read")
@@ -84,8 +86,12 @@ func (f fakeSource) Skip(prefix string) error {
 	return nil
 }
 
-func (f fakeSource) MarkUnread(key string) error { f.read[key] = false; return nil }
-func (f fakeSource) BackendUUID() string         { return "" }
+func (f fakeSource) MarkUnread(key string) error {
+	f.read[key] = false
+	return nil
+}
+
+func (f fakeSource) BackendUUID() string { return "" }
 
 type fakeTarget struct {
 	*takeover.Report
@@ -110,6 +116,7 @@ func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record)
 		t.ReportLoss(path, "no such path")
 		return false, nil
 	}
+
 	body, unknown := r.RequestBody(route.Fields)
 	for _, name := range unknown {
 		t.Alert(path, "no parameter "+name)
@@ -117,6 +124,7 @@ func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record)
 	if len(unknown) > 0 {
 		return false, nil
 	}
+
 	_, err := t.m.Do(engine.Update, path, json.RawMessage(body))
 	if err != nil {
 		t.ReportLoss(path, err.Error())
