@@ -92,12 +92,14 @@ func (h *acme) configRoutes() []engine.Route {
 				{
 					Name: "enabled",
 					Type: engine.Bool,
-					Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, and tune the mount to allow the ACME response headers.",
+					Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, " +
+						"and tune the mount to allow the ACME response headers.",
 				},
 				{
 					Name: "allowed_issuers",
 					Type: engine.StringList,
-					Help: "Names or IDs of the issuers that may sign ACME certificates. The list applies to every ACME directory. * allows all issuers.",
+					Help: "Names or IDs of the issuers that may sign ACME certificates. " +
+						"The list applies to every ACME directory. * allows all issuers.",
 				},
 				{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
 				{
@@ -107,7 +109,8 @@ func (h *acme) configRoutes() []engine.Route {
 				},
 				{
 					Name: "default_directory_policy",
-					Help: "Policy for ACME directories with no role in their URL: sign-verbatim (allow any validated name), role:NAME or forbid.",
+					Help: "Policy for ACME directories with no role in their URL: " +
+						"sign-verbatim (allow any validated name), role:NAME or forbid.",
 				},
 				{
 					Name: "dns_resolver",
@@ -116,12 +119,14 @@ func (h *acme) configRoutes() []engine.Route {
 				{
 					Name: permittedRanges,
 					Type: engine.StringList,
-					Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. If empty, all addresses are permitted.",
+					Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. " +
+						"If empty, all addresses are permitted.",
 				},
 				{
 					Name: excludedRanges,
 					Type: engine.StringList,
-					Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. This list takes precedence over the permitted ranges.",
+					Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. " +
+						"This list takes precedence over the permitted ranges.",
 				},
 				{
 					Name: "eab_policy",
@@ -132,7 +137,8 @@ func (h *acme) configRoutes() []engine.Route {
 				{
 					Name: "profiles",
 					Type: engine.StringList,
-					Help: "Roles that a client may choose as the profile of its ACME order. Profiles apply only to ACME directories with no role in their URL.",
+					Help: "Roles that a client may choose as the profile of its ACME order. " +
+						"Profiles apply only to ACME directories with no role in their URL.",
 				}},
 		},
 		{

@@ -94,7 +94,8 @@ func (h *responder) routes() (all []engine.Route) {
 	request := engine.Field{
 		Name:     "request",
 		Required: true,
-		Help:     "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request.",
+		Help: "The OCSP request, as base64-encoded DER. " +
+			"A POST may instead send the DER as its body, with Content-Type application/ocsp-request.",
 	}
 	response := engine.Stream(typeOCSP)
 

@@ -54,7 +54,8 @@ func (h *listSigning) routes() []engine.Route {
 				engine.Field{
 					Name: "extensions",
 					Type: engine.Any,
-					Help: "CRL extensions, as a list of objects. Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64).",
+					Help: "CRL extensions, as a list of objects. " +
+						"Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64).",
 				}),
 		},
 		{

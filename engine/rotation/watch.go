@@ -25,7 +25,8 @@ type Queue interface{ Add(at int64, id string) }
 
 // Extend restarts the watch period for an attempt that has started. It suspends checks until Schedule is called.
 func (w *Watch) Extend(passwords ...string) {
-	w.Until, w.Next = time.Now().Add(WatchPeriod).Unix(), 0
+	w.Until = time.Now().Add(WatchPeriod).Unix()
+	w.Next = 0
 	w.Passwords = append(w.Passwords, passwords...)
 }
 

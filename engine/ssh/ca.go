@@ -153,11 +153,13 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	}
 	switch {
 	case version != 0:
-		return nil, engine.Invalidf("keys are already configured: to replace the CA, first make the hosts trust the new key. Then delete config/ca and write it again")
+		return nil, engine.Invalidf("keys are already configured: to replace the CA, first make the hosts trust the new key. " +
+			"Then delete config/ca and write it again")
 	case in.ManagedID != "" || in.Managed != "":
 		return nil, engine.Invalidf("managed keys are not supported: omit managed_key_name and managed_key_id")
 	case generate && hasKey:
-		return nil, engine.Invalidf("generate_signing_key=true cannot be combined with private_key or public_key: set generate_signing_key=false, or omit the keys")
+		return nil, engine.Invalidf("generate_signing_key=true cannot be combined with private_key or public_key: " +
+			"set generate_signing_key=false, or omit the keys")
 	case !generate && in.Private == "":
 		return nil, engine.Invalidf("private_key is missing: provide it, or set generate_signing_key=true")
 	}
@@ -173,8 +175,11 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	}
 	defer clear(record.Private)
 
-	if err := storage.PutJSON(req.Storage, caStorageKey, record); err != nil || in.Generate != nil && !generate {
+	if err := storage.PutJSON(req.Storage, caStorageKey, record); err != nil {
 		return nil, err
+	}
+	if in.Generate != nil && !generate { // an explicit generate_signing_key=false gets an empty response
+		return nil, nil
 	}
 	return &engine.Response{Data: record.authorityInfo}, nil
 }
@@ -195,7 +200,8 @@ func (r *caRecord) importKey(in *caRequest) error {
 	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
 	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || errors.Is(pemErr, usertext.ErrEncrypted) {
-		return engine.Invalidf("private_key has a passphrase: remove the passphrase from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
+		return engine.Invalidf("private_key has a passphrase: " +
+			"remove the passphrase from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
 
 	if k, ok := parsed.(*ed25519.PrivateKey); ok {
@@ -203,7 +209,8 @@ func (r *caRecord) importKey(in *caRequest) error {
 	}
 	signer, ok := parsed.(crypto.Signer)
 	if err != nil || !ok {
-		return engine.Invalidf("private_key could not be parsed: it must be an RSA, ECDSA or Ed25519 key in ssh-keygen's format, of at most 16,384 bits")
+		return engine.Invalidf("private_key could not be parsed: " +
+			"it must be an RSA, ECDSA or Ed25519 key in ssh-keygen's format, of at most 16,384 bits")
 	}
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }

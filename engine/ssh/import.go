@@ -31,9 +31,12 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 
 	var passwordRoles []string
-	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
-		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
-			into.ReportLoss("roles/"+name, fmt.Sprintf("the role was not imported, because it uses the non-default issuer %q, and Strongroom supports only one CA per mount", issuerRef))
+	err = takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
+		issuerRef := r.Text("issuer_ref")
+		usesDefaultCA := issuerRef == "" || issuerRef == "default" || issuerRef == defaultCA.id || issuerRef == defaultCA.name
+		if !usesDefaultCA {
+			into.ReportLoss("roles/"+name, fmt.Sprintf("the role was not imported, because it uses the non-default issuer %q, "+
+				"and Strongroom supports only one CA per mount", issuerRef))
 			return nil
 		}
 
@@ -41,7 +44,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			passwordRoles = append(passwordRoles, name)
 		}
 		return into.Write(ctx, "roles/"+name, convertRole(r))
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
@@ -56,61 +60,73 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 
 func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
 	// The legacy CA remains in storage after the migration to issuers. Always read it, so that the import report does not list it.
-	if defaultCA, err = readLegacyCA(from); err != nil {
+	defaultCA, err = readLegacyCA(from)
+	if err != nil {
 		return defaultCA, err
 	}
 
-	var defaultID string
-	if value, err := from.Get("config/issuers"); err != nil {
+	value, err := from.Get("config/issuers")
+	if err != nil {
 		return defaultCA, err
-	} else if value != nil {
+	}
+	var defaultID string
+	if value != nil {
 		r, err := takeover.Parse("config/issuers", value)
 		if err != nil {
 			return defaultCA, err
 		}
-		defaultID, defaultCA = r.Text("default"), foreignIssuer{}
+		defaultID = r.Text("default")
+		defaultCA = foreignIssuer{} // the issuers replace the legacy CA
 	}
 
-	if err := takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
+	err = takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
 		if id != defaultID {
 			into.ReportLoss("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
 			return nil
 		}
-		defaultCA = foreignIssuer{id, r.Text("name"), r.Text("private_key"), r.Text("public_key")}
+		defaultCA = foreignIssuer{id: id, name: r.Text("name"), private: r.Text("private_key"), public: r.Text("public_key")}
 		return nil
-	}); err != nil || defaultCA.private == "" {
+	})
+	if err != nil {
 		return defaultCA, err
 	}
-	return defaultCA, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public))
+	if defaultCA.private == "" {
+		return defaultCA, nil
+	}
+
+	keys := takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public)
+	return defaultCA, into.Write(ctx, "config/ca", keys)
 }
 
-// readLegacyCA reads the CA from the older storage layout, which has only one CA per mount. The oldest versions of that layout
-// store the keys as plain text instead of JSON.
-func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
-	var found foreignIssuer
-	for _, half := range []struct {
-		to         *string
-		key, plain string
-	}{{&found.private, "config/ca_private_key", "config/ca_bundle"}, {&found.public, "config/ca_public_key", "public_key"}} {
-		value, err := from.Get(half.key)
-		if err != nil {
-			return found, err
-		}
-		if value != nil {
-			r, err := takeover.Parse(half.key, value)
-			if err != nil {
-				return found, err
-			}
-			*half.to = r.Text("key")
-			continue
-		}
-
-		if value, err = from.Get(half.plain); err != nil {
-			return found, err
-		}
-		*half.to = string(value)
+// readLegacyCA reads the CA from the older storage layout, which has only one CA per mount.
+func readLegacyCA(from takeover.Source) (ca foreignIssuer, err error) {
+	ca.private, err = readLegacyKey(from, "config/ca_private_key", "config/ca_bundle")
+	if err != nil {
+		return ca, err
 	}
-	return found, nil
+	ca.public, err = readLegacyKey(from, "config/ca_public_key", "public_key")
+	return ca, err
+}
+
+// readLegacyKey reads a key from the JSON record at jsonPath, or else from plainPath, where the oldest versions store plain text.
+func readLegacyKey(from takeover.Source, jsonPath, plainPath string) (string, error) {
+	value, err := from.Get(jsonPath)
+	if err != nil {
+		return "", err
+	}
+	if value != nil {
+		r, err := takeover.Parse(jsonPath, value)
+		if err != nil {
+			return "", err
+		}
+		return r.Text("key"), nil
+	}
+
+	value, err = from.Get(plainPath)
+	if err != nil {
+		return "", err
+	}
+	return string(value), nil
 }
 
 func convertRole(r takeover.Record) takeover.Record {
@@ -128,7 +144,8 @@ func convertRole(r takeover.Record) takeover.Record {
 	}
 
 	for name := range r {
-		if r.IsBlank(name) && name != "not_before_duration" && name != "allow_commas_in_identity_templates" { // their zero values are not the defaults
+		zeroIsDefault := name != "not_before_duration" && name != "allow_commas_in_identity_templates"
+		if r.IsBlank(name) && zeroIsDefault {
 			r.Drop(name)
 		}
 	}
@@ -138,8 +155,11 @@ func convertRole(r takeover.Record) takeover.Record {
 // importZeroAddress imports the role list at config/zeroaddress. It leaves out any role that was not imported or is not an OTP role.
 func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.Target, roles []string) error {
 	value, err := from.Get("config/zeroaddress")
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 
 	var config rolesOf
@@ -150,7 +170,8 @@ func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.
 	config.Roles = slices.DeleteFunc(config.Roles, func(name string) bool {
 		missing := !slices.Contains(roles, name)
 		if missing {
-			into.ReportLoss("config/zeroaddress", fmt.Sprintf("the role %q was left out of config/zeroaddress, because the role was not imported or is not an OTP role", name))
+			into.ReportLoss("config/zeroaddress", fmt.Sprintf("the role %q was left out of config/zeroaddress, "+
+				"because the role was not imported or is not an OTP role", name))
 		}
 		return missing
 	})

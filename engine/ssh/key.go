@@ -31,12 +31,14 @@ type keySpec struct {
 func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
-		if err != nil || bits != 0 && bits != size {
+		conflicts := bits != 0 && bits != size
+		if err != nil || conflicts {
 			return keySpec{}, engine.Invalidf("key_type %s does not match key_bits %d: omit key_bits", name, bits)
 		}
 		name, bits = "ec", size
 	}
 
+	// The first size of each type is its default.
 	allowed := map[string][]int64{"rsa": {defaultRSABits, 2048, 3072, 4096}, "ec": {256, 384, 521}, "ed25519": {0}}
 	k := keySpec{strings.TrimPrefix(name, "ssh-"), bits}
 	sizes := allowed[k.name]
@@ -48,7 +50,8 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	case bits == 0:
 		k.bits = sizes[0]
 	case !slices.Contains(sizes, bits):
-		return k, engine.Invalidf("key_bits %d is not supported: an %s key must have %s bits", bits, k.name, map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}[k.name])
+		choices := map[string]string{"rsa": "2048, 3072 or 4096", "ec": "256, 384 or 521"}
+		return k, engine.Invalidf("key_bits %d is not supported: an %s key must have %s bits", bits, k.name, choices[k.name])
 	}
 	return k, nil
 }
@@ -78,7 +81,8 @@ func encodePrivateKey(s crypto.Signer) (string, error) {
 	var err error
 	switch k := s.(type) {
 	case *rsa.PrivateKey:
-		block.Type, block.Bytes = "RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(k)
+		block.Type = "RSA PRIVATE KEY"
+		block.Bytes = x509.MarshalPKCS1PrivateKey(k)
 	case *ecdsa.PrivateKey:
 		block.Type = "EC PRIVATE KEY"
 		block.Bytes, err = x509.MarshalECPrivateKey(k)
@@ -102,7 +106,8 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 
 	public, _, options, rest, err := ssh.ParseAuthorizedKey([]byte(text))
 	if err != nil {
-		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 16,384 bits")
+		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; " +
+			"RSA keys can have at most 16,384 bits")
 	}
 	if _, signed := public.(*ssh.Certificate); signed {
 		return nil, engine.Invalidf("public_key is a certificate: provide the public key instead (the .pub file, not the -cert.pub file)")
@@ -140,18 +145,8 @@ func (l *keyLengths) Take(input any) error {
 
 	out := keyLengths{}
 	for name, value := range lengths {
-		list, ok := value.([]any)
-		if !ok {
-			list = []any{value}
-			if text, ok := value.(string); ok {
-				list = nil
-				for _, s := range splitList(text) {
-					list = append(list, s)
-				}
-			}
-		}
 		sizes := []int64{}
-		for _, item := range list {
+		for _, item := range asList(value) {
 			n, err := strconv.ParseInt(fmt.Sprint(item), 10, 64)
 			if err != nil || n < 0 {
 				return fmt.Errorf("%s: each key length must be a number of bits, such as 3072", name)
@@ -169,17 +164,36 @@ func (l *keyLengths) Take(input any) error {
 	return nil
 }
 
+// asList returns the items of a JSON list or a comma-separated string. Any other value is a single item.
+func asList(value any) []any {
+	switch value := value.(type) {
+	case []any:
+		return value
+	case string:
+		var list []any
+		for _, s := range splitList(value) {
+			list = append(list, s)
+		}
+		return list
+	}
+	return []any{value}
+}
+
 // checkLengths rejects an unknown key type. For a variable-length type such as rsa, sizes must contain at least one length.
 func checkLengths(name string, sizes []int64) error {
 	known := false
 	for short, types := range shortNames() {
-		known = known || name == short || slices.Contains(types, name)
+		if name == short || slices.Contains(types, name) {
+			known = true
+		}
 	}
 	if !known {
 		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
 
-	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
+	needsLength := slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name)
+	hasLength := slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 })
+	if needsLength && !hasLength {
 		return fmt.Errorf("key type %s needs at least one length, because keys of this type can have different lengths", name)
 	}
 	return nil
@@ -201,7 +215,12 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	bits := keyBits(public)
 	for name, sizes := range l {
 		typeMatches := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
-		if typeMatches && (bits == 0 || slices.Contains(sizes, bits) || name == public.Type() && strings.Contains(name, "ecdsa")) {
+		if !typeMatches {
+			continue
+		}
+
+		namesCurve := name == public.Type() && strings.Contains(name, "ecdsa") // such a name implies the length
+		if bits == 0 || slices.Contains(sizes, bits) || namesCurve {
 			return nil
 		}
 	}

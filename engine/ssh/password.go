@@ -119,7 +119,8 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
-		return nil, engine.Invalidf("IP %s does not belong to role %s: the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
+		return nil, engine.Invalidf("IP %s does not belong to role %s: "+
+			"the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
 	}
 
 	if err := r.checkTemplates(req.Caller); err != nil {
@@ -146,12 +147,13 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}
 
 	storageKey := otpStorageKey(password.String())
-	if err := storage.PutJSON(req.Storage, storageKey, otpRecord{login{user, ip.String(), name}, time.Now().Add(ttl).Unix()}); err != nil {
+	record := otpRecord{login: login{User: user, IP: ip.String(), Role: name}, Expires: time.Now().Add(ttl).Unix()}
+	if err := storage.PutJSON(req.Storage, storageKey, record); err != nil {
 		return nil, err
 	}
 
 	return &engine.Response{
-		Data:  credential{password.String(), typeOTP, user, ip.String(), r.Port},
+		Data:  credential{Key: password.String(), Type: typeOTP, User: user, IP: ip.String(), Port: r.Port},
 		Lease: &engine.Lease{TTL: ttl, MaxTTL: ttl, Revoke: []byte(storageKey)},
 	}, nil
 }
@@ -204,7 +206,10 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 		if err != nil {
 			return nil, fmt.Errorf("ssh: read %s: %w", storageKey, err)
 		}
-		if r != nil && r.Type == typeOTP && r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
+		if r == nil || r.Type != typeOTP {
+			continue
+		}
+		if r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 			out.Roles = append(out.Roles, name)
 		}
 	}

@@ -16,12 +16,19 @@ func (*backend) Recoveries() map[string]engine.Recovery {
 func recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("role")
 	result, err := from.CopyEntry(ctx, rolePrefix+name, req, rolePrefix+name)
-	if err != nil || !result.Writes() {
+	if err != nil {
 		return result, err
 	}
+	if !result.Writes() {
+		return result, nil
+	}
+
 	var r roleListed
-	if _, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, &r); err != nil || r.Type == typeOTP {
+	if _, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, &r); err != nil {
 		return result, err
+	}
+	if r.Type == typeOTP {
+		return result, nil
 	}
 	return result, removeZeroAddressRole(ctx, req.Storage, name)
 }

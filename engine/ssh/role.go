@@ -92,7 +92,9 @@ func (r *role) show() map[string]any {
 
 // ignoredParams returns the parameters that were set but do not apply to the role's type.
 func (r *role) ignoredParams() (names []string) {
-	all, defaults, relevant := param.Show(r), param.Show(param.New[role]()), r.show()
+	all := param.Show(r)
+	defaults := param.Show(param.New[role]())
+	relevant := r.show()
 
 	for name, value := range all {
 		if _, ok := relevant[name]; !ok && !equalJSON(value, defaults[name]) {
@@ -169,9 +171,15 @@ const wildcard = "*"
 
 // wildcardWarnings returns a warning for each list in which * is a literal name instead of a wildcard.
 func (r *role) wildcardWarnings() (warnings []string) {
-	for _, list := range [][2]string{{"allowed_users", r.Users}, {"allowed_domains", r.Domains}, {"allowed_extensions", r.Extensions}} {
-		if list[1] != wildcard && slices.Contains(splitList(list[1]), wildcard) {
-			warnings = append(warnings, list[0]+": * is a wildcard only if it is the sole entry in the list; here it is treated as a literal name")
+	lists := []struct{ name, value string }{
+		{"allowed_users", r.Users},
+		{"allowed_domains", r.Domains},
+		{"allowed_extensions", r.Extensions},
+	}
+	for _, list := range lists {
+		if list.value != wildcard && slices.Contains(splitList(list.value), wildcard) {
+			warnings = append(warnings,
+				list.name+": * is a wildcard only if it is the sole entry in the list; here it is treated as a literal name")
 		}
 	}
 	return warnings
@@ -180,7 +188,8 @@ func (r *role) wildcardWarnings() (warnings []string) {
 // splitList returns the trimmed, non-empty entries of a comma-separated list.
 func splitList(list string) (out []string) {
 	for s := range strings.SplitSeq(list, ",") {
-		if s = strings.TrimSpace(s); s != "" {
+		s = strings.TrimSpace(s)
+		if s != "" {
 			out = append(out, s)
 		}
 	}
@@ -230,7 +239,12 @@ func expandTemplates(text string, caller engine.Caller) (string, bool) {
 // template's value contains a comma.
 func (u *commonParams) expandEntry(entry string, caller engine.Caller) (string, bool) {
 	value, ok := expandTemplates(entry, caller)
-	return value, ok && (u.Commas == nil || *u.Commas || strings.Count(value, ",") <= strings.Count(entry, ","))
+	if !ok {
+		return value, false
+	}
+
+	commasAllowed := u.Commas == nil || *u.Commas
+	return value, commasAllowed || strings.Count(value, ",") <= strings.Count(entry, ",")
 }
 
 // expandDefaultUser expands the templates in entry, which is the whole default_user value or one of its comma-separated parts.
@@ -241,7 +255,8 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 
 	name, ok := u.expandEntry(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, or the value contains *, +, / or a comma that allow_commas_in_identity_templates forbids", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, "+
+			"or the value contains *, +, / or a comma that allow_commas_in_identity_templates forbids", u.DefaultUser)
 	}
 	return name, nil
 }
@@ -249,8 +264,10 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 // resolveTTL returns a credential's lifetime. If ttl is 0, the role's default applies, or else the mount's.
 func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
 	maxTTL := m.MaxTTL
-	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {
-		maxTTL = limit
+	roleMax := time.Duration(u.MaxTTL) * time.Second
+	isStricter := maxTTL == 0 || roleMax < maxTTL
+	if roleMax > 0 && isStricter {
+		maxTTL = roleMax
 	}
 
 	if ttl == 0 {
@@ -264,7 +281,8 @@ func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Durat
 	}
 
 	if maxTTL > 0 && ttl > maxTTL {
-		return 0, engine.Invalidf("a ttl of %s exceeds the maximum of %s that the role or its mount allows: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
+		return 0, engine.Invalidf("a ttl of %s exceeds the maximum of %s that the role or its mount allows: "+
+			"request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}
 	return ttl, nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -47,7 +46,8 @@ func roleRoutes() []engine.Route {
 }
 
 func listRoles(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, rolePrefix, req.Data.String("after"), int(min(max(req.Data.Int("limit"), 0), 1<<30)))
+	limit := min(max(req.Data.Int("limit"), 0), 1<<30)
+	names, err := req.Storage.List(ctx, rolePrefix, req.Data.String("after"), int(limit))
 	if err != nil {
 		return nil, err
 	}
@@ -80,14 +80,16 @@ func readRole(ctx context.Context, req *engine.Request) (*engine.Response, error
 func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("role")
 	if !validName(name) {
-		return nil, engine.Invalidf("the role name may contain only letters, digits, '_', '-', '.' and '@', and must not start or end with '-', '.' or '@'")
+		return nil, engine.Invalidf("the role name may contain only letters, digits, '_', '-', '.' and '@', " +
+			"and must not start or end with '-', '.' or '@'")
 	}
 
 	r, err := param.Decode[role](req.Data)
 	if err != nil {
 		return nil, err
 	}
-	r.Type, r.Port = strings.ToLower(r.Type), cmp.Or(r.Port, defaultPort)
+	r.Type = strings.ToLower(r.Type)
+	r.Port = cmp.Or(r.Port, defaultPort)
 	if err := r.check(); err != nil {
 		return nil, err
 	}
@@ -120,22 +122,36 @@ func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, err
 func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType string) (*role, error) {
 	storageKey := rolePrefix + name
 	r, _, err := b.roles.Get(ctx, v, storageKey, storageKey, decodeRole)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("ssh: read %s: %w", storageKey, err)
+	}
+
+	switch {
 	case r == nil:
 		return nil, engine.Invalidf("unknown role: %s", name)
 	case r.Type != keyType && keyType == typeOTP:
-		return nil, engine.Invalidf("role %s signs keys and does not issue one-time passwords: write to sign/%[1]s, or use a role with key_type=otp", name)
+		return nil, engine.Invalidf("role %s signs keys and does not issue one-time passwords: "+
+			"write to sign/%[1]s, or use a role with key_type=otp", name)
 	case r.Type != keyType:
-		return nil, engine.Invalidf("role %s issues one-time passwords and does not sign keys: write to creds/%[1]s, or use a role with key_type=ca", name)
+		return nil, engine.Invalidf("role %s issues one-time passwords and does not sign keys: "+
+			"write to creds/%[1]s, or use a role with key_type=ca", name)
 	}
 	return r, nil
 }
 
 func validName(name string) bool {
-	validChar := func(c rune) bool {
-		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-.@", c)
+	if name == "" {
+		return false
 	}
-	return name != "" && !strings.ContainsAny(name[:1]+name[len(name)-1:], "-.@") && !slices.ContainsFunc([]rune(name), func(c rune) bool { return !validChar(c) })
+
+	for _, c := range name {
+		switch {
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', strings.ContainsRune("_-.@", c):
+		default:
+			return false
+		}
+	}
+
+	first, last := name[:1], name[len(name)-1:]
+	return !strings.ContainsAny(first+last, "-.@")
 }

@@ -127,7 +127,8 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 	}
 
 	c := &ssh.Certificate{Key: public}
-	if c.KeyId, err = r.keyID(name, in.KeyID, public, req.Caller); err != nil {
+	c.KeyId, err = r.keyID(name, in.KeyID, public, req.Caller)
+	if err != nil {
 		return signed{}, err
 	}
 	if err := r.applyRequest(c, in, req.Caller); err != nil {
@@ -139,7 +140,9 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 		return signed{}, err
 	}
 	now := time.Now()
-	c.ValidAfter, c.ValidBefore = uint64(now.Add(-time.Duration(r.Backdate)*time.Second).Unix()), uint64(now.Add(ttl).Unix())
+	backdate := time.Duration(r.Backdate) * time.Second
+	c.ValidAfter = uint64(now.Add(-backdate).Unix())
+	c.ValidBefore = uint64(now.Add(ttl).Unix())
 
 	a, err := b.loadCA(ctx, req.Storage)
 	if err != nil {
@@ -149,16 +152,21 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 }
 
 func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (signed, error) {
-	var signer ssh.Signer = a.AlgorithmSigner
 	explicit := algorithm != "" && algorithm != "default"
-	if rsa := a.PublicKey().Type() == ssh.KeyAlgoRSA; explicit && !rsa {
-		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, but the CA key has type %s: set algorithm_signer=default", algorithm, a.PublicKey().Type())
-	} else if rsa {
+	isRSA := a.PublicKey().Type() == ssh.KeyAlgoRSA
+	if explicit && !isRSA {
+		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, but the CA key has type %s: set algorithm_signer=default",
+			algorithm, a.PublicKey().Type())
+	}
+
+	var signer ssh.Signer = a.AlgorithmSigner
+	if isRSA {
 		if !explicit {
 			algorithm = ssh.KeyAlgoRSASHA256
 		}
 		var err error
-		if signer, err = ssh.NewSignerWithAlgorithms(a.AlgorithmSigner, []string{algorithm}); err != nil {
+		signer, err = ssh.NewSignerWithAlgorithms(a.AlgorithmSigner, []string{algorithm})
+		if err != nil {
 			return signed{}, fmt.Errorf("ssh: sign with %s: %w", algorithm, err)
 		}
 	}
@@ -181,7 +189,8 @@ const maxKeyID templatelimit.Limit = 64 << 10
 func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
 	if requested != "" {
 		if !c.KeyIDs {
-			return "", engine.Invalidf("the role does not let callers choose the key_id: omit key_id, or set allow_user_key_ids=true on the role")
+			return "", engine.Invalidf("the role does not let callers choose the key_id: " +
+				"omit key_id, or set allow_user_key_ids=true on the role")
 		}
 		return requested, nil
 	}
@@ -222,7 +231,8 @@ func (r *role) checkTemplates(caller engine.Caller) error {
 	}
 
 	if maxGrowth.CheckGrowth(templates, caller.Fill) != nil {
-		return engine.Invalidf("your identity's values add more than %d KiB to the role's templates: use fewer templates in default_user, allowed_users, allowed_domains and default_extensions", maxGrowth>>10)
+		return engine.Invalidf("your identity's values add more than %d KiB to the role's templates: "+
+			"use fewer templates in default_user, allowed_users, allowed_domains and default_extensions", maxGrowth>>10)
 	}
 	return nil
 }
@@ -248,7 +258,7 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 		c.CertType = ssh.HostCert
 		c.ValidPrincipals, err = r.hostPrincipals(in.Principals, caller)
 	default:
-		err = engine.Invalidf("unknown cert_type %q: it must be user or host", in.Type)
+		return engine.Invalidf("unknown cert_type %q: it must be user or host", in.Type)
 	}
 	if err != nil {
 		return err
@@ -259,7 +269,8 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 		return engine.Invalidf("valid_principals is missing: specify the users or hosts that the certificate is for")
 	}
 
-	if c.CriticalOptions, err = r.criticalOptions(in.Options); err != nil {
+	c.CriticalOptions, err = r.criticalOptions(in.Options)
+	if err != nil {
 		return err
 	}
 	c.Extensions, err = r.extensions(in.Extensions, caller)
@@ -292,10 +303,12 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 
 // hostPrincipals returns the requested hosts, if the role allows them.
 func (r *role) hostPrincipals(requested string, caller engine.Caller) ([]string, error) {
-	names, domains := splitList(requested), r.expandList(r.Domains, r.DomainsTemplate, caller)
+	names := splitList(requested)
+	domains := r.expandList(r.Domains, r.DomainsTemplate, caller)
 	for _, name := range names {
 		if !r.allowsHost(name, domains) {
-			return nil, engine.Invalidf("%s is not a valid value for valid_principals: the role's allowed_domains, allow_bare_domains and allow_subdomains do not allow it", name)
+			return nil, engine.Invalidf("%s is not a valid value for valid_principals: "+
+				"the role's allowed_domains, allow_bare_domains and allow_subdomains do not allow it", name)
 		}
 	}
 	return names, nil
@@ -305,10 +318,18 @@ func (r *role) allowsHost(name string, domains []string) bool {
 	if r.Domains == wildcard {
 		return true
 	}
-	return slices.ContainsFunc(domains, func(domain string) bool {
-		name, domain := engine.FoldCase(name), engine.FoldCase(domain)
-		return r.BareDomains && name == domain || r.Subdomains && strings.HasSuffix(name, "."+domain)
-	})
+
+	name = engine.FoldCase(name)
+	for _, domain := range domains {
+		domain = engine.FoldCase(domain)
+		if r.BareDomains && name == domain {
+			return true
+		}
+		if r.Subdomains && strings.HasSuffix(name, "."+domain) {
+			return true
+		}
+	}
+	return false
 }
 
 // criticalOptions returns the requested options if the role allows them, or the defaults if none are requested.
@@ -341,7 +362,8 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	for name, text := range c.DefaultExtensions {
 		value, ok := expandTemplates(text, caller)
 		if !ok {
-			return nil, engine.Invalidf("default_extensions: cannot expand a template in %s: your identity has no value for the template, or the value contains *, + or /", name)
+			return nil, engine.Invalidf("default_extensions: cannot expand a template in %s: "+
+				"your identity has no value for the template, or the value contains *, + or /", name)
 		}
 		out[name] = value
 	}
@@ -350,5 +372,6 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 
 func notInList(requested map[string]string, list string) []string {
 	allowed := splitList(list)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(requested)), func(name string) bool { return slices.Contains(allowed, name) })
+	names := slices.Sorted(maps.Keys(requested))
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(allowed, name) })
 }

@@ -27,8 +27,11 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 		Answers: engine.Answers{engine.Read: rolesOf{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			config, err := loadZeroAddressRoles(ctx, req.Storage)
-			if err != nil || len(config.Roles) == 0 {
-				return nil, orNotFound(err)
+			if err != nil {
+				return nil, err
+			}
+			if len(config.Roles) == 0 {
+				return nil, engine.ErrNotFound
 			}
 			return &engine.Response{Data: config}, nil
 		},
@@ -51,17 +54,13 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 	}}
 }
 
-func orNotFound(err error) error {
-	if err == nil {
-		return engine.ErrNotFound
-	}
-	return err
-}
-
 func removeZeroAddressRole(ctx context.Context, v storage.View, name string) error {
 	config, err := loadZeroAddressRoles(ctx, v)
-	if err != nil || !slices.Contains(config.Roles, name) {
+	if err != nil {
 		return err
+	}
+	if !slices.Contains(config.Roles, name) {
+		return nil
 	}
 
 	config.Roles = slices.DeleteFunc(config.Roles, func(role string) bool { return role == name })

@@ -11,7 +11,10 @@ import (
 // fields, except those in harmless, because they might restrict access.
 func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string, err error) {
 	var r Record
-	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {
+	if err := json.Unmarshal(value, &r); err != nil || r == nil {
+		return nil, Malformed("the record")
+	}
+	if err := json.Unmarshal(value, into); err != nil {
 		return nil, Malformed("the record")
 	}
 

@@ -34,7 +34,8 @@ func EachField(b []byte, visit func(f Field) error) error {
 		case protowire.BytesType:
 			f.Bytes, n = protowire.ConsumeBytes(b)
 		default:
-			if n = protowire.ConsumeFieldValue(id, wireType, b); n < 0 {
+			n = protowire.ConsumeFieldValue(id, wireType, b)
+			if n < 0 {
 				return ErrMessage
 			}
 			b = b[n:]

@@ -113,7 +113,8 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 	}
 
 	var tokenType int
-	if json.Unmarshal(r["token_type"], &tokenType) == nil && tokenType >= 0 && tokenType < len(tokenTypes) {
+	err := json.Unmarshal(r["token_type"], &tokenType)
+	if err == nil && tokenType >= 0 && tokenType < len(tokenTypes) {
 		r.Set("token_type", tokenTypes[tokenType])
 	}
 	return r
@@ -132,9 +133,11 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 			continue
 		}
 
-		var d time.Duration
-		if fields[i].Type == engine.Duration && json.Unmarshal(value, &d) == nil {
-			value, _ = json.Marshal(fmt.Sprintf("%.9fs", d.Seconds()))
+		if fields[i].Type == engine.Duration {
+			var d time.Duration
+			if err := json.Unmarshal(value, &d); err == nil {
+				value, _ = json.Marshal(fmt.Sprintf("%.9fs", d.Seconds()))
+			}
 		}
 		out[name] = value
 	}
@@ -147,8 +150,11 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 // Write converts the record at key with edit, and sends it to the engine's route at path. A missing record is ignored.
 func Write(ctx context.Context, from Source, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 
 	r, err := Parse(key, value)

@@ -81,7 +81,8 @@ func (r *Report) Note(path, text string) {
 
 // Dangerous returns the items that r.Alert added. They come first in r.Lost.
 func (r *Report) Dangerous() []Loss {
-	return r.Lost[:sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })]
+	firstHarmless := sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })
+	return r.Lost[:firstHarmless]
 }
 
 // Complete reports whether everything was imported.
@@ -102,21 +103,29 @@ func FormatLossList(losses []Loss, limit, more int) string {
 	}
 
 	var lines []string
-	more += len(losses)
+	omitted := more + len(losses)
 	for _, l := range losses {
-		switch group := paths[l.Reason]; {
-		case len(lines) >= limit || group == nil:
-		case len(group) > foldedPaths+1:
-			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", strings.Join(group[:foldedPaths], ", "), len(group)-foldedPaths, l.Reason))
-			more -= len(group)
+		if len(lines) >= limit {
+			break
+		}
+		group := paths[l.Reason]
+		if group == nil {
+			continue // already folded into an earlier line
+		}
+
+		if len(group) > foldedPaths+1 {
+			examples := strings.Join(group[:foldedPaths], ", ")
+			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", examples, len(group)-foldedPaths, l.Reason))
+			omitted -= len(group)
 			delete(paths, l.Reason)
-		default:
+		} else {
 			lines = append(lines, fmt.Sprintf("  %s: %s", l.Path, l.Reason))
-			more--
+			omitted--
 		}
 	}
-	if more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", more))
+
+	if omitted > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", omitted))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -18,5 +18,6 @@ func WithholdMount(format string, args ...any) error {
 
 // UnknownParameters returns the reason for skipping an object that sets the named unsupported parameters.
 func UnknownParameters(names []string) string {
-	return fmt.Sprintf("not imported: the object has settings that this server does not support (%s), and they might restrict access. Create the object again without the unsupported settings", strings.Join(names, ", "))
+	return fmt.Sprintf("not imported: the object has settings that this server does not support (%s), and they might restrict access. "+
+		"Create the object again without the unsupported settings", strings.Join(names, ", "))
 }

@@ -55,10 +55,13 @@ func (k *key) code(step int64) (string, error) {
 
 func requireKey(ctx context.Context, req *engine.Request) (*key, error) {
 	k, found, err := loadKey(ctx, req)
-	if err == nil && !found {
-		err = engine.Invalidf("unknown key: %s", req.Data.String("name"))
+	if err != nil {
+		return k, err
 	}
-	return k, err
+	if !found {
+		return k, engine.Invalidf("unknown key: %s", req.Data.String("name"))
+	}
+	return k, nil
 }
 
 func readCode(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -93,8 +96,10 @@ func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	}
 
 	now := time.Now()
-	if u.Failures >= maxFailures && now.Before(time.Unix(u.LastFailure, 0).Add(lockoutDuration)) {
-		return nil, engine.Errorf(engine.TooMany, "too many wrong codes: validation is blocked until %s", time.Unix(u.LastFailure, 0).Add(lockoutDuration).UTC().Format(time.RFC3339))
+	lockedUntil := time.Unix(u.LastFailure, 0).Add(lockoutDuration)
+	if u.Failures >= maxFailures && now.Before(lockedUntil) {
+		return nil, engine.Errorf(engine.TooMany, "too many wrong codes: validation is blocked until %s",
+			lockedUntil.UTC().Format(time.RFC3339))
 	}
 
 	valid, err := u.validate(k, code, now)
@@ -131,6 +136,7 @@ func (u *usage) validate(k *key, code string, now time.Time) (bool, error) {
 	if now.Sub(time.Unix(u.LastFailure, 0)) >= lockoutDuration {
 		u.Failures = 0
 	}
-	u.Failures, u.LastFailure = u.Failures+1, now.Unix()
+	u.Failures++
+	u.LastFailure = now.Unix()
 	return false, nil
 }

@@ -15,11 +15,16 @@ var algorithms = []string{"SHA1", "SHA256", "SHA512"}
 func (backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return takeover.EachRecord(ctx, from, "key/", func(name string, r takeover.Record) error {
 		var algorithm, period int
-		if json.Unmarshal(r["algorithm"], &algorithm) != nil || algorithm < 0 || algorithm >= len(algorithms) || json.Unmarshal(r["period"], &period) != nil {
+		algorithmErr := json.Unmarshal(r["algorithm"], &algorithm)
+		periodErr := json.Unmarshal(r["period"], &period)
+		knownAlgorithm := algorithmErr == nil && algorithm >= 0 && algorithm < len(algorithms)
+		if !knownAlgorithm || periodErr != nil {
 			into.ReportLoss("keys/"+name, "the key's algorithm or period is not supported")
 			return nil
 		}
 
-		return into.Write(ctx, "keys/"+name, r.Set("algorithm", algorithms[algorithm]).Set("period", fmt.Sprint(period, "s")))
+		r.Set("algorithm", algorithms[algorithm])
+		r.Set("period", fmt.Sprint(period, "s"))
+		return into.Write(ctx, "keys/"+name, r)
 	})
 }

@@ -81,13 +81,16 @@ func (r *keyRequest) buildKey() (*key, *made, error) {
 			return nil, nil, engine.Invalidf("the url parameter already contains the key: provide url or key, not both")
 		}
 		var err error
-		if secret, err = r.parseURL(); err != nil {
+		secret, err = r.parseURL()
+		if err != nil {
 			return nil, nil, err
 		}
 	}
 
-	secret = strings.ToUpper(strings.NewReplacer(" ", "", "-", "", "=", "").Replace(strings.TrimSpace(secret)))
-	if b, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(secret); err != nil || len(b) == 0 {
+	separators := strings.NewReplacer(" ", "", "-", "", "=", "")
+	secret = strings.ToUpper(separators.Replace(strings.TrimSpace(secret)))
+	decoded, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(secret)
+	if err != nil || len(decoded) == 0 {
 		return nil, nil, engine.Invalidf("the key is not valid Base32: it may contain only the letters A to Z and the digits 2 to 7")
 	}
 
@@ -111,24 +114,24 @@ func (r *keyRequest) parseURL() (string, error) {
 	}
 
 	query := u.Query()
-	for name, to := range map[string]*int64{"digits": &r.Digits, "period": nil} {
-		text := query.Get(name)
-		if text == "" {
-			continue
-		}
-		n, err := strconv.ParseInt(text, 10, 32)
+	if digits := query.Get("digits"); digits != "" {
+		n, err := strconv.ParseInt(digits, 10, 32)
 		if err != nil {
-			return "", engine.Invalidf("url: %s must be a number", name)
+			return "", engine.Invalidf("url: digits must be a number")
 		}
-		if to == nil {
-			r.Period = time.Duration(n) * time.Second
-		} else {
-			*to = n
+		r.Digits = n
+	}
+	if period := query.Get("period"); period != "" {
+		seconds, err := strconv.ParseInt(period, 10, 32)
+		if err != nil {
+			return "", engine.Invalidf("url: period must be a number")
 		}
+		r.Period = time.Duration(seconds) * time.Second
 	}
 
 	r.Algorithm = cmp.Or(query.Get("algorithm"), r.Algorithm)
-	r.Issuer, r.Account = cmp.Or(k.Issuer(), r.Issuer), cmp.Or(k.AccountName(), r.Account)
+	r.Issuer = cmp.Or(k.Issuer(), r.Issuer)
+	r.Account = cmp.Or(k.AccountName(), r.Account)
 	return k.Secret(), nil
 }
 
@@ -147,7 +150,8 @@ func (r *keyRequest) newKey(secret string) (*key, error) {
 		return nil, engine.Invalidf("issuer and account_name must each be at most %d bytes", maxNameSize)
 	}
 
-	return &key{info{r.Account, r.Algorithm, r.Digits, r.Issuer, int64(r.Period / time.Second)}, r.Skew, secret}, nil
+	settings := info{Account: r.Account, Algorithm: r.Algorithm, Digits: r.Digits, Issuer: r.Issuer, Period: int64(r.Period / time.Second)}
+	return &key{info: settings, Skew: r.Skew, Secret: secret}, nil
 }
 
 // parseAlgorithm returns the named hash algorithm, or -1 if the name is unknown.
@@ -168,7 +172,8 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	case r.URL != "" || r.Key != "":
 		return nil, nil, engine.Invalidf("generate=true cannot be combined with url or key")
 	case r.Issuer == "" || r.Account == "":
-		return nil, nil, engine.Invalidf("a new key needs issuer and account_name, because authenticator apps show these values next to the code")
+		return nil, nil, engine.Invalidf("a new key needs issuer and account_name, " +
+			"because authenticator apps show these values next to the code")
 	case r.KeySize < minKeySize || r.KeySize > maxKeySize:
 		return nil, nil, engine.Invalidf("key_size must be %d to %d bytes", minKeySize, maxKeySize)
 	case r.QRSize < 0 || r.QRSize > maxQRSize:
@@ -199,7 +204,8 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	if r.QRSize > 0 {
 		image, err := generated.Image(int(r.QRSize), int(r.QRSize))
 		if err != nil {
-			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase qr_size, or set qr_size=0 to omit the QR code", r.QRSize)
+			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: "+
+				"increase qr_size, or set qr_size=0 to omit the QR code", r.QRSize)
 		}
 		var out bytes.Buffer
 		if err := png.Encode(&out, image); err != nil {

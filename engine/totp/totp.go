@@ -60,7 +60,8 @@ func (backend) Routes() []engine.Route {
 }
 
 func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, keyPrefix, req.Data.String("after"), int(min(max(req.Data.Int("limit"), 0), 1<<30)))
+	limit := min(max(req.Data.Int("limit"), 0), 1<<30)
+	names, err := req.Storage.List(ctx, keyPrefix, req.Data.String("after"), int(limit))
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +103,12 @@ func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) 
 
 	name := req.Data.String("name")
 	req.Storage.Delete(usagePrefix + name) // a new key must not inherit the old one's usage
-	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
+	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil {
 		return nil, err
+	}
+
+	if exported == nil {
+		return nil, nil
 	}
 	return &engine.Response{Data: exported}, nil
 }

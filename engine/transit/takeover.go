@@ -17,7 +17,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
 	}
-	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", func(r takeover.Record) takeover.Record { return r }); err != nil {
+	unchanged := func(r takeover.Record) takeover.Record { return r }
+	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", unchanged); err != nil {
 		return err
 	}
 
@@ -31,7 +32,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			return err
 		}
 
-		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
+		err = into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
 				into.ReportLoss("keys/"+name,
@@ -39,7 +40,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 				return nil
 			}
 			return err
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -50,8 +52,11 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 // callers create keys through the encrypt endpoint.
 func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 
 	r, err := takeover.Parse("config/keys", value)
@@ -60,23 +65,34 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 
 	stored, err := into.TryWrite(ctx, "config/keys", r)
-	if err == nil && !stored {
-		err = takeover.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
+	if err != nil {
+		return err
 	}
-	return err
+	if !stored {
+		return takeover.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
+	}
+	return nil
 }
 
 func readOldKey(from takeover.Source, name string) (*backup, error) {
 	in := new(backup)
-	for _, part := range []struct {
+	parts := []struct {
 		key string
 		out any
-	}{{"policy/" + name, &in.Policy}, {"archive/" + name, &in.Archive}} {
+	}{
+		{"policy/" + name, &in.Policy},
+		{"archive/" + name, &in.Archive},
+	}
+
+	for _, part := range parts {
 		value, err := from.Get(part.key)
 		if err != nil {
 			return nil, err
 		}
-		if value != nil && json.Unmarshal(value, part.out) != nil {
+		if value == nil {
+			continue
+		}
+		if err := json.Unmarshal(value, part.out); err != nil {
 			return nil, takeover.Malformed("the stored key at %s", part.key)
 		}
 		clear(value)
@@ -102,10 +118,11 @@ func (in *backup) storeImported(ctx context.Context, req *engine.Request, name s
 
 	if name == oldWrappingKey {
 		der, err := x509.MarshalPKCS8PrivateKey(versions[len(versions)-1].private)
-		if err == nil {
-			req.Storage.Put(wrappingKey, der)
+		if err != nil {
+			return err
 		}
-		return err
+		req.Storage.Put(wrappingKey, der)
+		return nil
 	}
 
 	k.name = name

@@ -37,7 +37,8 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 		t.Fatal(err)
 	}
 
-	from, into := fakeSource{maps.Clone(records), map[string]bool{}}, &fakeTarget{Report: takeover.NewReport(false), m: m, router: router}
+	from := fakeSource{records: maps.Clone(records), read: map[string]bool{}}
+	into := &fakeTarget{Report: takeover.NewReport(false), m: m, router: router}
 	err = m.Engine.(takeover.Importer).Import(t.Context(), from, into)
 	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
 		into.Alert("", withheld.Reason)
@@ -125,9 +126,9 @@ func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record)
 		return false, nil
 	}
 
-	_, err := t.m.Do(engine.Update, path, json.RawMessage(body))
-	if err != nil {
+	if _, err := t.m.Do(engine.Update, path, json.RawMessage(body)); err != nil {
 		t.ReportLoss(path, err.Error())
+		return false, nil
 	}
-	return err == nil, nil
+	return true, nil
 }
