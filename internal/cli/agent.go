@@ -39,6 +39,7 @@ suitable only for testing.
 			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
 			f.StringVar(&program, "exec", "env", "The `command` to run. It receives the secrets as environment variables.")
 			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if kind != "env-template" {
 					return usagef("-type=env-template is required: it is the only supported type")
@@ -46,12 +47,14 @@ suitable only for testing.
 				if len(paths) == 0 {
 					return usagef("No secret was given: add a path, such as -path=secret/app")
 				}
+
 				g := &generator{call: c, client: client, names: map[string]string{}}
 				for _, path := range paths {
 					if err := g.add(ctx, path); err != nil {
 						return err
 					}
 				}
+
 				file := "agent.hcl"
 				if len(c.args) > 0 {
 					file = c.args[0]
@@ -79,6 +82,7 @@ func (g *generator) add(ctx context.Context, path string) error {
 	if !all {
 		return g.secret(ctx, target)
 	}
+
 	listed, err := g.client.Logical().ListWithContext(ctx, target.path("metadata"))
 	if err != nil {
 		return apiError("Error listing "+path, err)
@@ -86,6 +90,7 @@ func (g *generator) add(ctx context.Context, path string) error {
 	if listed == nil {
 		return answerf("No secrets found below %s", folder)
 	}
+
 	for _, name := range texts(listed.Data["keys"]) {
 		below := folder + "/" + strings.TrimSuffix(name, "/")
 		if strings.HasSuffix(name, "/") {
@@ -112,17 +117,20 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 	if secret == nil {
 		return answerf("No value found at %s", path)
 	}
+
 	data, holder := secret.Data, ".Data"
 	if target.v2 {
 		data, _ = secret.Data["data"].(map[string]any)
 		holder = ".Data.data"
 	}
+
 	for _, key := range sortedKeys(data) {
 		name := unfit.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
 		if other, twice := g.names[name]; twice {
 			return answerf("%s and %s would both become the variable %s: pass only one of them, and add the other to the generated configuration by hand", other, path, name)
 		}
 		g.names[name] = path
+
 		value := holder + "." + key
 		if !plainKey.MatchString(key) {
 			value = "index " + holder + " " + strconv.Quote(key)
@@ -166,6 +174,7 @@ exec {
   restart_stop_signal       = "SIGTERM"
 }
 `, string(tokenFileIn(home)), g.client.Address(), g.blocks.String(), strings.Join(command, ", "))
+
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return usagef("%s already exists: choose another file name, or remove the file", path)
@@ -173,10 +182,12 @@ exec {
 	if err != nil {
 		return usagef("Error writing the configuration: %w", err)
 	}
+
 	_, err = f.WriteString(text)
 	if err := errors.Join(err, f.Close()); err != nil {
 		return usagef("Error writing the configuration: %w", err)
 	}
+
 	g.println(fmt.Sprintf("Wrote %s. Start the agent with: vault agent -config=%[1]s", path))
 	g.complain(ansiYellow, "This configuration logs in with your own token. Before you deploy it, replace token_file with a method such as approle or kubernetes.")
 	return nil

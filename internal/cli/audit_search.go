@@ -46,16 +46,19 @@ namespace. If a node cannot be searched, the command names it above the results,
 			}
 			errorsOnly := f.Bool("errors-only", false, "Print only records of failed requests.")
 			limit := f.Int("limit", 100, "Maximum number of records, up to 1000.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if *limit < 1 || *limit > 1000 {
 					return usagef("-limit must be between 1 and 1000.")
 				}
+
 				query, err := auditQuery(filters)
 				if err != nil {
 					return err
 				}
 				query.Set("path_prefix", strings.TrimLeft(strings.Join(c.args, ""), "/"))
 				query.Set("errors_only", strconv.FormatBool(*errorsOnly))
+
 				found := &auditResults{Records: []json.RawMessage{}}
 				err = found.search(ctx, client, query, *limit)
 				if found.Searched == nil { // no page was read
@@ -72,6 +75,7 @@ func auditQuery(filters map[string]*string) (url.Values, error) {
 	if kind := *filters["type"]; kind != "" && kind != "request" && kind != "response" {
 		return nil, usagef("-type must be request, response or empty.")
 	}
+
 	operations := []string{"create", "read", "update", "patch", "delete", "list", "scan", "recover", "subscribe"}
 	if op := *filters["operation"]; op != "" && !slices.Contains(operations, op) {
 		return nil, usagef("-operation must be one of %s. A write is recorded as create or update.", strings.Join(operations, ", "))
@@ -91,6 +95,7 @@ func auditQuery(filters map[string]*string) (url.Values, error) {
 			query.Set(name, *value)
 		}
 	}
+
 	if len(times) == 2 && times["from"].After(times["to"]) {
 		return nil, usagef("-from must be earlier than -to.")
 	}
@@ -122,6 +127,7 @@ func (r *auditResults) search(ctx context.Context, client *api.Client, query url
 		if err != nil {
 			return err
 		}
+
 		for _, record := range page.Records {
 			size += len(record)
 		}
@@ -151,6 +157,7 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 	if err = cmp.Or(err, json.Unmarshal(text, &page)); err != nil {
 		return nil, apiError("Error decoding the audit records", err)
 	}
+
 	if page.Searched == nil {
 		page.Searched = []string{page.Node}
 		if id := query.Get("node_id"); id == "" {
@@ -169,6 +176,7 @@ func (r *auditResults) print(c *call, path string) error {
 	for _, n := range r.Starts {
 		c.complain(ansiYellow, printable(n.Message))
 	}
+
 	// An auditor's token may be unable to look up the mount, so this relies on the path alone.
 	if len(r.Records) == 0 && len(r.Searched) > 0 && strings.Contains(strings.TrimSuffix(path, "/"), "/") && !regexp.MustCompile(`(^|/)(sys|auth|identity|data|metadata)(/|$)`).MatchString(path) {
 		c.complain(ansiYellow, "For a KV version 2 secret, add data/ after the mount, as in secret/data/payroll.")
@@ -192,6 +200,7 @@ func (r *auditResults) table() string {
 	default:
 		return "No records match."
 	}
+
 	type caller struct {
 		Name string `json:"display_name"`
 	}
@@ -208,6 +217,7 @@ func (r *auditResults) table() string {
 			}
 		}
 		_ = json.Unmarshal(text, &record) // the server has validated it
+
 		req, outcome := record.Request, "success"
 		if record.Error != "" {
 			outcome = "failed"
@@ -216,6 +226,7 @@ func (r *auditResults) table() string {
 		}
 		rows = append(rows, row(formatTime(record.Time), printable(cmp.Or(record.Auth.Name, record.Response.Auth.Name)), printable(req.Operation), printable(req.Namespace.Path+req.Path), outcome))
 	}
+
 	if r.Next != "" {
 		return table(rows) + "\n\nTo search older records, add -cursor=" + r.Next
 	}

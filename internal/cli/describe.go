@@ -33,6 +33,7 @@ func printInterceptedRequest(ctx context.Context, c *call, err error) error {
 	if err != nil {
 		return usagef("Error describing the request: %w", err)
 	}
+
 	c.println(text)
 	return nil
 }
@@ -43,6 +44,7 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	words, tls := []string{"curl"}, c.options.tls
 	if tls.Insecure {
 		words = append(words, "--insecure")
@@ -55,6 +57,7 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 			words = append(words, file[0], singleQuoted(file[1]))
 		}
 	}
+
 	for _, name := range sortedKeys(r.Header) {
 		for _, value := range r.Header[name] {
 			switch line := name + ": " + value; {
@@ -67,11 +70,13 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 			}
 		}
 	}
+
 	if c.upload != "" {
 		words = append(words, "--data-binary", singleQuoted("@"+c.upload))
 	} else if len(body) > 0 {
 		words = append(words, "-d", singleQuoted(string(body)))
 	}
+
 	url := r.URL.String()
 	if strings.ContainsAny(url, "&;$()'*![]") {
 		url = singleQuoted(url)
@@ -111,10 +116,12 @@ func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (st
 	if err != nil || match == nil {
 		return text, err
 	}
+
 	first := policyRule{match[1], strings.Split(match[2], `", "`)}
 	if !slices.Contains(first.capabilities, "sudo") && needsSudo(ctx, c, first.path) {
 		first.capabilities = append(first.capabilities, "sudo")
 	}
+
 	var later strings.Builder
 	for _, rule := range c.laterRules {
 		if rule.path == first.path {
@@ -131,6 +138,7 @@ func needsSudo(ctx context.Context, c *call, path string) bool {
 	if !pkiSudoPaths.MatchString(path) {
 		return sudoPaths.MatchString(path)
 	}
+
 	client, err := c.client()
 	return err == nil && mountType(ctx, client, path) == "pki"
 }

@@ -25,6 +25,7 @@ func withNextCommand(c *call, err error, advice, command, path string) error {
 	if strings.HasPrefix(path, "-") {
 		words = append(words, "--")
 	}
+
 	gap := "\n\n"
 	if strings.HasSuffix(err.Error(), gap) {
 		gap = ""
@@ -43,14 +44,17 @@ func adviseOnDenial(c *call, err error) error {
 	case !c.ErrIsTerminal || !c.authenticated || refused.RawError: // a raw error comes from a proxy
 		return err
 	}
+
 	text := strings.Join(refused.Errors, " ")
 	if strings.Contains(text, "invalid token") { // "policy explain" would be denied too
-		return fmt.Errorf("%w%s", err, `The token is wrong, has expired or was revoked: run "`+c.words[0]+` login". VAULT_TOKEN overrides the saved token.`)
+		return fmt.Errorf("%w%s", err,
+			`The token is wrong, has expired or was revoked: run "`+c.words[0]+` login". VAULT_TOKEN overrides the saved token.`)
 	}
 	address, parseErr := url.Parse(refused.URL)
 	if parseErr != nil || !strings.Contains(text, "permission denied") && !strings.Contains(text, "preflight capability check") {
 		return err
 	}
+
 	_, path, _ := strings.Cut(address.Path, "/v1/")
 	flags := "-api -capability=" + requestCapability(refused.HTTPMethod, address.Query())
 	if hidden, ok := strings.CutPrefix(path, "sys/internal/ui/mounts/"); ok {
@@ -85,6 +89,7 @@ func adviseOnFolder(ctx context.Context, c *call, client *api.Client, target kvT
 	if !c.ErrIsTerminal || !c.OutIsTerminal || !slices.Equal(c.words[1:], []string{"kv", "get"}) {
 		return err
 	}
+
 	if target.key != "" {
 		if keys, _ := (&page{limit: 1}).list(ctx, c, client, target.path("metadata")); keys == nil {
 			return err

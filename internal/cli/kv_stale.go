@@ -28,7 +28,9 @@ Without PATH, the command checks all KV mounts.
 			mountFlag(f, &mount)
 			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. Pass 0 to disable this check.")
 			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000. A secret has one row for each reason why it is stale.")
-			f.Var(&expiresWithin, "expires-within", "List a secret if it contains a certificate that expires within this time. The default is 30d.")
+			f.Var(&expiresWithin, "expires-within",
+				"List a secret if it contains a certificate that expires within this time. The default is 30d.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				query := url.Values{"unread_days": {strconv.Itoa(*unreadDays)}, "limit": {strconv.Itoa(*limit)}}
 				if path := cleanPath(cleanPath(mount) + "/" + cleanPath(strings.Join(c.args, ""))); path != "" {
@@ -37,6 +39,7 @@ Without PATH, the command checks all KV mounts.
 				if c.given("expires-within") {
 					query.Set("expires_within", expiresWithin.Duration.String())
 				}
+
 				secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/kv/stale", query)
 				switch {
 				case err != nil:
@@ -46,6 +49,7 @@ Without PATH, the command checks all KV mounts.
 				case secret.WrapInfo != nil:
 					return c.printSecret(secret)
 				}
+
 				c.warnings(secret.Warnings)
 				return c.print(secret, func() string { return staleTable(secret.Data) })
 			}).action()
@@ -58,13 +62,16 @@ func staleTable(data map[string]any) string {
 	if len(entries) == 0 {
 		return fmt.Sprintf("No stale secrets (%v checked).", data["checked"])
 	}
+
 	rows := []string{row("Path", "Reason", "Date", "Details")}
 	for _, entry := range entries {
 		e, _ := entry.(map[string]any)
 		rows = append(rows, row(e["path"], e["reason"], e["date"], e["message"]))
 	}
+
 	if data["truncated"] == true {
-		return fmt.Sprintf("%s\n\nShowing %d of %v. To see the rest, raise -limit or check one folder at a time.", table(rows), len(entries), data["total"])
+		return fmt.Sprintf("%s\n\nShowing %d of %v. To see the rest, raise -limit or check one folder at a time.",
+			table(rows), len(entries), data["total"])
 	}
 	return table(rows)
 }

@@ -17,6 +17,7 @@ func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.
 	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
 		return secret, nil
 	}
+
 	payload, requestID := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
 	for _, method := range methods {
 		code, err := c.promptFactor(ctx, client, requestID, method)
@@ -25,6 +26,7 @@ func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.
 		}
 		payload[method.ID] = []string{code}
 	}
+
 	validated, err := client.Sys().MFAValidateWithContext(ctx, requestID, payload)
 	if err != nil {
 		return nil, apiError("Error validating the second factor", err)
@@ -43,6 +45,7 @@ func (c *call) promptFactor(ctx context.Context, client *api.Client, requestID s
 	if !method.UsesPasscode {
 		return "", nil
 	}
+
 	fmt.Fprintf(c.Stderr, "Code for the %s method %s (will be hidden): ", method.Type, cmp.Or(method.Name, method.ID))
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
@@ -61,6 +64,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	if secret == nil || secret.Auth == nil || secret.Auth.MFARequirement == nil {
 		return nil
 	}
+
 	constraints, offered := secret.Auth.MFARequirement.MFAConstraints, 0
 	var methods []*api.MFAMethodID
 	for _, name := range sortedKeys(constraints) {
@@ -69,6 +73,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 			return nil
 		}
 		offered += len(c.Any)
+
 		switch first := c.Any[0]; {
 		case slices.ContainsFunc(methods, func(m *api.MFAMethodID) bool { return m.ID == first.ID }):
 		case isPasskey(first): // prompt for it first, because codes would expire while the browser is open
@@ -77,6 +82,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 			methods = append(methods, first)
 		}
 	}
+
 	if offered > 1 && !slices.ContainsFunc(methods, isPasskey) {
 		return nil
 	}
