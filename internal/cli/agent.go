@@ -127,7 +127,8 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 	for _, key := range sortedKeys(data) {
 		name := unfit.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
 		if other, twice := g.names[name]; twice {
-			return answerf("%s and %s would both become the variable %s: pass only one of them, and add the other to the generated configuration by hand", other, path, name)
+			return answerf("%s and %s would both become the variable %s: "+
+				"pass only one of them, and add the other to the generated configuration by hand", other, path, name)
 		}
 		g.names[name] = path
 
@@ -184,11 +185,13 @@ exec {
 	}
 
 	_, err = f.WriteString(text)
-	if err := errors.Join(err, f.Close()); err != nil {
+	closeErr := f.Close()
+	if err := errors.Join(err, closeErr); err != nil {
 		return usagef("Error writing the configuration: %w", err)
 	}
 
 	g.println(fmt.Sprintf("Wrote %s. Start the agent with: vault agent -config=%[1]s", path))
-	g.complain(ansiYellow, "This configuration logs in with your own token. Before you deploy it, replace token_file with a method such as approle or kubernetes.")
+	g.complain(ansiYellow, "This configuration logs in with your own token. "+
+		"Before you deploy it, replace token_file with a method such as approle or kubernetes.")
 	return nil
 }

@@ -64,7 +64,9 @@ namespace. If a node cannot be searched, the command names it above the results,
 				if found.Searched == nil { // no page was read
 					return err
 				}
-				return cmp.Or(err, found.print(c, query.Get("path_prefix")))
+
+				printErr := found.print(c, query.Get("path_prefix"))
+				return cmp.Or(err, printErr)
 			}).action()
 		},
 	}
@@ -80,7 +82,10 @@ func auditQuery(filters map[string]*string) (url.Values, error) {
 	if op := *filters["operation"]; op != "" && !slices.Contains(operations, op) {
 		return nil, usagef("-operation must be one of %s. A write is recorded as create or update.", strings.Join(operations, ", "))
 	}
-	query, times, now := url.Values{}, map[string]time.Time{}, time.Now()
+
+	query := url.Values{}
+	times := map[string]time.Time{}
+	now := time.Now()
 	for name, value := range filters {
 		switch {
 		case *value == "":
@@ -121,7 +126,8 @@ type nodeNote struct {
 
 // search reads pages until r has limit records or maxAuditBytes, or the logs are exhausted. After an error, r has the earlier pages.
 func (r *auditResults) search(ctx context.Context, client *api.Client, query url.Values, limit int) error {
-	for size := 0; ; query.Set("cursor", r.Next) {
+	size := 0
+	for {
 		query.Set("limit", strconv.Itoa(limit-len(r.Records)))
 		page, err := readAuditPage(ctx, client, query)
 		if err != nil {
@@ -131,37 +137,54 @@ func (r *auditResults) search(ctx context.Context, client *api.Client, query url
 		for _, record := range page.Records {
 			size += len(record)
 		}
-		page.Records, page.Starts, page.Skipped = append(r.Records, page.Records...), append(r.Starts, page.Starts...), r.Skipped+page.Skipped
-		if *r = *page; r.Next == "" || len(r.Records) >= limit || size >= maxAuditBytes {
+		page.Records = append(r.Records, page.Records...)
+		page.Starts = append(r.Starts, page.Starts...)
+		page.Skipped += r.Skipped
+		*r = *page
+
+		if r.Next == "" || len(r.Records) >= limit || size >= maxAuditBytes {
 			return nil
 		}
+		query.Set("cursor", r.Next)
 	}
 }
 
 func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*auditResults, error) {
 	secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/audit/search", query)
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return nil, answerf("Interrupted: the search is incomplete")
-	case err != nil && strings.Contains(err.Error(), "cursor must be"):
-		return nil, answerf("The node rejected the cursor: it is incomplete, belongs to another namespace, or the node runs an older release. During an upgrade, set -address to an upgraded node.")
-	case err != nil:
+	if err != nil {
+		if ctx.Err() != nil {
+			return nil, answerf("Interrupted: the search is incomplete")
+		}
+		if strings.Contains(err.Error(), "cursor must be") {
+			return nil, answerf("The node rejected the cursor: it is incomplete, belongs to another namespace, " +
+				"or the node runs an older release. During an upgrade, set -address to an upgraded node.")
+		}
 		return nil, apiError("Error searching the audit log", err)
-	case secret != nil && secret.WrapInfo != nil:
+	}
+
+	if secret != nil && secret.WrapInfo != nil {
 		return nil, usagef("The response is wrapped: search without -wrap-ttl or VAULT_WRAP_TTL.")
-	case secret == nil || secret.Data == nil:
-		return nil, answerf("No value found at sys/internal/audit/search: check the namespace. An older release searches only from the root namespace.")
+	}
+	if secret == nil || secret.Data == nil {
+		return nil, answerf("No value found at sys/internal/audit/search: check the namespace. " +
+			"An older release searches only from the root namespace.")
+	}
+
+	text, err := json.Marshal(secret.Data)
+	if err != nil {
+		return nil, apiError("Error decoding the audit records", err)
 	}
 	var page auditResults
-	text, err := json.Marshal(secret.Data)
-	if err = cmp.Or(err, json.Unmarshal(text, &page)); err != nil {
+	if err := json.Unmarshal(text, &page); err != nil {
 		return nil, apiError("Error decoding the audit records", err)
 	}
 
 	if page.Searched == nil {
 		page.Searched = []string{page.Node}
 		if id := query.Get("node_id"); id == "" {
-			page.Missing = []nodeNote{{Reason: "unsupported", Message: fmt.Sprintf("Only node %s was searched: it runs an older release, which does not ask the other nodes, and needs paths without their namespace.", page.Node)}}
+			message := fmt.Sprintf("Only node %s was searched: it runs an older release, "+
+				"which does not ask the other nodes, and needs paths without their namespace.", page.Node)
+			page.Missing = []nodeNote{{Reason: "unsupported", Message: message}}
 		} else if id != page.Node {
 			return nil, answerf("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", printable(page.Node), id)
 		}
@@ -177,28 +200,40 @@ func (r *auditResults) print(c *call, path string) error {
 		c.complain(ansiYellow, printable(n.Message))
 	}
 
-	// An auditor's token may be unable to look up the mount, so this relies on the path alone.
-	if len(r.Records) == 0 && len(r.Searched) > 0 && strings.Contains(strings.TrimSuffix(path, "/"), "/") && !regexp.MustCompile(`(^|/)(sys|auth|identity|data|metadata)(/|$)`).MatchString(path) {
+	foundNothing := len(r.Records) == 0 && len(r.Searched) > 0
+	if foundNothing && mayLackDataSegment(path) {
 		c.complain(ansiYellow, "For a KV version 2 secret, add data/ after the mount, as in secret/data/payroll.")
 	}
 	if r.Skipped > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("WARNING! Lines skipped because they are damaged or over 1 MiB: %d.", r.Skipped))
 	}
-	if err := c.print(r, r.table); err != nil || len(r.Missing) == 0 {
+
+	if err := c.print(r, r.table); err != nil {
 		return err
 	}
-	return silent(exitIncomplete)
+	if len(r.Missing) > 0 {
+		return silent(exitIncomplete)
+	}
+	return nil
+}
+
+// mayLackDataSegment reports whether path could name a KV version 2 secret without its data/.
+// An auditor's token may be unable to look up the mount, so this relies on the path alone.
+func mayLackDataSegment(path string) bool {
+	isBelowMount := strings.Contains(strings.TrimSuffix(path, "/"), "/")
+	return isBelowMount && !regexp.MustCompile(`(^|/)(sys|auth|identity|data|metadata)(/|$)`).MatchString(path)
 }
 
 func (r *auditResults) table() string {
-	switch {
-	case len(r.Records) > 0:
-	case len(r.Searched) == 0:
-		return "No node could be searched."
-	case r.Next != "":
-		return "No records found so far. To search older records, add -cursor=" + r.Next
-	default:
-		return "No records match."
+	if len(r.Records) == 0 {
+		switch {
+		case len(r.Searched) == 0:
+			return "No node could be searched."
+		case r.Next != "":
+			return "No records found so far. To search older records, add -cursor=" + r.Next
+		default:
+			return "No records match."
+		}
 	}
 
 	type caller struct {
@@ -218,13 +253,16 @@ func (r *auditResults) table() string {
 		}
 		_ = json.Unmarshal(text, &record) // the server has validated it
 
-		req, outcome := record.Request, "success"
+		outcome := "success"
 		if record.Error != "" {
 			outcome = "failed"
 		} else if record.Type == "request" {
 			outcome = "request"
 		}
-		rows = append(rows, row(formatTime(record.Time), printable(cmp.Or(record.Auth.Name, record.Response.Auth.Name)), printable(req.Operation), printable(req.Namespace.Path+req.Path), outcome))
+
+		name := printable(cmp.Or(record.Auth.Name, record.Response.Auth.Name))
+		path := printable(record.Request.Namespace.Path + record.Request.Path)
+		rows = append(rows, row(formatTime(record.Time), name, printable(record.Request.Operation), path, outcome))
 	}
 
 	if r.Next != "" {

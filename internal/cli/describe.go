@@ -45,16 +45,24 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 		return "", err
 	}
 
-	words, tls := []string{"curl"}, c.options.tls
+	tls := c.options.tls
+	words := []string{"curl"}
 	if tls.Insecure {
 		words = append(words, "--insecure")
 	}
 	if r.Method != http.MethodGet {
 		words = append(words, "-X", r.Method)
 	}
-	for _, file := range [][2]string{{"--cacert", tls.CACert}, {"--capath", tls.CAPath}, {"--cert", tls.ClientCert}, {"--key", tls.ClientKey}} {
-		if file[1] != "" {
-			words = append(words, file[0], singleQuoted(file[1]))
+
+	tlsFiles := []struct{ flag, path string }{
+		{"--cacert", tls.CACert},
+		{"--capath", tls.CAPath},
+		{"--cert", tls.ClientCert},
+		{"--key", tls.ClientKey},
+	}
+	for _, file := range tlsFiles {
+		if file.path != "" {
+			words = append(words, file.flag, singleQuoted(file.path))
 		}
 	}
 
@@ -105,16 +113,21 @@ var (
 	// libraryRule parses the client library's policy, because the library exports neither the path nor the method.
 	libraryRule = regexp.MustCompile(`(?s)^path "(.*)" \{\n  capabilities = \["(.*)"\]\n\}$`)
 	// sudoPaths need sudo on this server and are missing from the client library's list.
-	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-import|-auto/(resume|run)/.+)|cluster-ca/rotate)|rotate/keyring|rekey.*|seals/(apply|update)|generate-root.*)$`)
+	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|` +
+		`storage/export|storage/raft/(snapshot(-import|-auto/(resume|run)/.+)|cluster-ca/rotate)|` +
+		`rotate/keyring|rekey.*|seals/(apply|update)|generate-root.*)$`)
 	// pkiSudoPaths need sudo on a PKI engine. The client library knows them only for an engine at pki/.
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )
 
 func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (string, error) {
 	text, err := request.HCLString()
-	match := libraryRule.FindStringSubmatch(text)
-	if err != nil || match == nil {
+	if err != nil {
 		return text, err
+	}
+	match := libraryRule.FindStringSubmatch(text)
+	if match == nil {
+		return text, nil
 	}
 
 	first := policyRule{match[1], strings.Split(match[2], `", "`)}

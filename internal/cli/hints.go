@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,8 +15,12 @@ import (
 // withNextCommand adds to err a command for the user to run, on the same server and in the same namespace.
 // It leaves out -header and -mfa, which hold secrets.
 func withNextCommand(c *call, err error, advice, command, path string) error {
+	connectionFlags := []string{
+		"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
+		"tls-server-name", "tls-skip-verify", "namespace", "ns",
+	}
 	words := []string{c.words[0], command}
-	for _, name := range []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key", "tls-server-name", "tls-skip-verify", "namespace", "ns"} {
+	for _, name := range connectionFlags {
 		if c.given(name) {
 			words = append(words, "-"+name+"="+quote(c.flags.Lookup(name).Value.String()))
 		}
@@ -50,8 +53,13 @@ func adviseOnDenial(c *call, err error) error {
 		return fmt.Errorf("%w%s", err,
 			`The token is wrong, has expired or was revoked: run "`+c.words[0]+` login". VAULT_TOKEN overrides the saved token.`)
 	}
+	isPolicyDenial := strings.Contains(text, "permission denied") || strings.Contains(text, "preflight capability check")
+	if !isPolicyDenial {
+		return err
+	}
+
 	address, parseErr := url.Parse(refused.URL)
-	if parseErr != nil || !strings.Contains(text, "permission denied") && !strings.Contains(text, "preflight capability check") {
+	if parseErr != nil {
 		return err
 	}
 
@@ -69,8 +77,8 @@ func adviseOnDenial(c *call, err error) error {
 	return withNextCommand(c, err, "To see why, run:", strings.TrimSpace("policy explain "+flags), path)
 }
 
-// requestCapability is the capability to explain for a request. The client cannot tell whether a write needed create, so it asks about update.
-// The server then proposes a rule with both, if the path distinguishes them.
+// requestCapability is the capability to explain for a request. The client cannot tell whether a write needed create,
+// so it asks about update. The server then proposes a rule with both, if the path distinguishes them.
 func requestCapability(method string, query url.Values) string {
 	for _, verb := range []string{"list", "scan"} {
 		if query.Get(verb) == "true" {
@@ -80,7 +88,15 @@ func requestCapability(method string, query url.Values) string {
 	if query.Has("recover_snapshot_id") {
 		return "recover"
 	}
-	return cmp.Or(map[string]string{http.MethodGet: "read", http.MethodPut: "update", http.MethodPost: "update"}[method], strings.ToLower(method))
+
+	switch method {
+	case http.MethodGet:
+		return "read"
+	case http.MethodPut, http.MethodPost:
+		return "update"
+	default:
+		return strings.ToLower(method)
+	}
 }
 
 // adviseOnFolder adds "kv list" to the error of "kv get", if the target is a folder.
@@ -91,7 +107,8 @@ func adviseOnFolder(ctx context.Context, c *call, client *api.Client, target kvT
 	}
 
 	if target.key != "" {
-		if keys, _ := (&page{limit: 1}).list(ctx, c, client, target.path("metadata")); keys == nil {
+		firstKey := &page{limit: 1}
+		if keys, _ := firstKey.list(ctx, c, client, target.path("metadata")); keys == nil {
 			return err
 		}
 	}

@@ -55,7 +55,8 @@ func (f kitFile) secrets() (secrets []map[string]string, valid bool) {
 	return secrets, valid
 }
 
-// keys returns the file's password and shares. The first run's keys take precedence if the file has only their start, or is another cluster's.
+// keys returns the file's password and shares.
+// The first run's keys take precedence if the file has only their start, or is another cluster's.
 func (f kitFile) keys(current recoveryKit) kitKeys {
 	if current.Shares != nil && f.hasOtherUnsealKey(current) {
 		return current.kitKeys
@@ -108,7 +109,8 @@ func (f kitFile) problems(current recoveryKit) []string {
 		case !inCluster:
 			problems = append(problems, "It has "+name+", which the cluster lacks.")
 		case value != want && name == kitCAKey:
-			problems = append(problems, "Its TLS_CA differs from the cluster's, and a rewrite drops it. If clients still need that CA, follow the doctor's fix instead.")
+			problems = append(problems, "Its TLS_CA differs from the cluster's, and a rewrite drops it. "+
+				"If clients still need that CA, follow the doctor's fix instead.")
 		case value != want:
 			problems = append(problems, "Its "+name+" differs from the cluster's.")
 		}

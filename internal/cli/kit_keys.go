@@ -22,7 +22,8 @@ func isKit(text string) bool {
 func kitShares(text, location string) ([]string, error) {
 	keys, _ := parseKitKeys(text)
 	if len(keys.Shares) == 0 {
-		return nil, usagef("The recovery kit %s has no key shares. Add them as comments below its line \"# Key shares\", or give them without the kit", location)
+		return nil, usagef("The recovery kit %s has no key shares. "+
+			"Add them as comments below its line \"# Key shares\", or give them without the kit", location)
 	}
 	return keys.Shares, nil
 }

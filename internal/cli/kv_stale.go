@@ -41,12 +41,13 @@ Without PATH, the command checks all KV mounts.
 				}
 
 				secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/kv/stale", query)
-				switch {
-				case err != nil:
+				if err != nil {
 					return apiError("Error listing stale secrets", err)
-				case secret == nil:
+				}
+				if secret == nil {
 					return answerf("No value found at sys/kv/stale: check the namespace, or upgrade the server")
-				case secret.WrapInfo != nil:
+				}
+				if secret.WrapInfo != nil {
 					return c.printSecret(secret)
 				}
 

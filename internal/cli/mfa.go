@@ -18,7 +18,8 @@ func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.
 		return secret, nil
 	}
 
-	payload, requestID := map[string]any{}, secret.Auth.MFARequirement.MFARequestID
+	requestID := secret.Auth.MFARequirement.MFARequestID
+	payload := map[string]any{}
 	for _, method := range methods {
 		code, err := c.promptFactor(ctx, client, requestID, method)
 		if err != nil {
@@ -65,7 +66,8 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 		return nil
 	}
 
-	constraints, offered := secret.Auth.MFARequirement.MFAConstraints, 0
+	constraints := secret.Auth.MFARequirement.MFAConstraints
+	offered := 0
 	var methods []*api.MFAMethodID
 	for _, name := range sortedKeys(constraints) {
 		c := constraints[name]
@@ -74,11 +76,13 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 		}
 		offered += len(c.Any)
 
-		switch first := c.Any[0]; {
-		case slices.ContainsFunc(methods, func(m *api.MFAMethodID) bool { return m.ID == first.ID }):
-		case isPasskey(first): // prompt for it first, because codes would expire while the browser is open
+		first := c.Any[0]
+		if slices.ContainsFunc(methods, func(m *api.MFAMethodID) bool { return m.ID == first.ID }) {
+			continue
+		}
+		if isPasskey(first) { // prompt for it first, because codes would expire while the browser is open
 			methods = slices.Insert(methods, 0, first)
-		default:
+		} else {
 			methods = append(methods, first)
 		}
 	}
