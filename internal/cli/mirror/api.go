@@ -81,12 +81,14 @@ func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data
 	if r.lastState(apiPath).sum == current.sum {
 		return nil
 	}
+
 	if existing, err := read(ctx, r.to, apiPath); err != nil || existing == nil || !containsFields(existing, data) {
 		if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, data); err != nil {
 			return err
 		}
 		r.countWrite()
 	}
+
 	r.saveState(apiPath, current)
 	return nil
 }
@@ -98,6 +100,7 @@ func containsFields(existing, want map[string]any) bool {
 			return false
 		}
 	}
+
 	for name, value := range want {
 		if got, ok := existing[name]; !ok || !equalJSON(got, value) {
 			return false
@@ -118,9 +121,15 @@ func withoutNils(data map[string]any) map[string]any {
 	return out
 }
 
-func asBool(v any) bool { typed, _ := v.(bool); return typed }
+func asBool(v any) bool {
+	typed, _ := v.(bool)
+	return typed
+}
 
-func asString(v any) string { typed, _ := v.(string); return typed }
+func asString(v any) string {
+	typed, _ := v.(string)
+	return typed
+}
 
 // asInt returns 0 if v is not an integer.
 func asInt(v any) int64 {
@@ -135,7 +144,10 @@ func asInt(v any) int64 {
 	return n
 }
 
-func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
+func asMap(v any) map[string]any {
+	typed, _ := v.(map[string]any)
+	return typed
+}
 
 func asStrings(v any) (all []string) {
 	items, _ := v.([]any)

@@ -18,6 +18,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	if data == nil {
 		return false, err
 	}
+
 	serials := asMap(data["serials"])
 	dstData, err := read(ctx, m.to, apiPath)
 	if isFatal(err) {
@@ -35,6 +36,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 		m.countWrite()
 	}
 	m.saveState(apiPath, stateOf(serials))
+
 	if asString(asMap(data["cdp"])["url"]) != "" {
 		m.alert(apiPath, "the new server does not fetch CRLs from a URL. On the old server, upload the CRL in place of its URL, and then run this command again. Repeat this whenever the CRL changes")
 		return false, nil
@@ -52,8 +54,12 @@ func buildCRL(serials map[string]any) (string, error) {
 		if !ok {
 			return "", fmt.Errorf("the serial number %q is not decimal", digits)
 		}
-		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: n, RevocationTime: now})
+		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{
+			SerialNumber:   n,
+			RevocationTime: now,
+		})
 	}
+
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return "", err

@@ -20,7 +20,10 @@ type mountLayout struct {
 	uncopyable   map[string]string // maps a LIST path to the reason that its objects cannot be copied
 }
 
-var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"}}
+var jwtLayout = mountLayout{
+	objects:   []string{"config", "role/"},
+	writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"},
+}
 
 var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string]string{
 	"static-role": "not copied, because both servers would then rotate the same password; create the role after you switch to the new server",
@@ -31,21 +34,31 @@ var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string
 // mountLayouts describes the mount types that the new server supports. TestMirrorCoversVault tests these layouts against
 // responses recorded from Vault.
 var mountLayouts = map[string]mountLayout{
-	"auth/approle":    {objects: []string{"role/"}},
-	"auth/cert":       {restrictions: []string{"config", "crls/"}, objects: []string{"certs/"}},
-	"auth/github":     {restrictions: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
-	"auth/jwt":        jwtLayout,
-	"auth/oidc":       jwtLayout,
-	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read from the old server; set it on the new server"}},
-	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read from the old server; set it on the new server"}},
-	"auth/token":      {objects: []string{"roles/"}},
-	"auth/userpass":   {objects: []string{"users/"}},
-	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch to the new server"}},
-	"generic":         {},
-	"kubernetes":      {objects: []string{"config", "roles/"}, writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"}},
-	"kv":              {},
-	"ldap":            ldapLayout,
-	"openldap":        ldapLayout,
+	"auth/approle": {objects: []string{"role/"}},
+	"auth/cert":    {restrictions: []string{"config", "crls/"}, objects: []string{"certs/"}},
+	"auth/github":  {restrictions: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
+	"auth/jwt":     jwtLayout,
+	"auth/oidc":    jwtLayout,
+	"auth/kubernetes": {
+		objects:   []string{"config", "role/"},
+		writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read from the old server; set it on the new server"},
+	},
+	"auth/ldap": {
+		restrictions: []string{"groups/", "users/"},
+		objects:      []string{"config"},
+		writeOnly:    map[string]string{"binddn": "bindpass cannot be read from the old server; set it on the new server"},
+	},
+	"auth/token":    {objects: []string{"roles/"}},
+	"auth/userpass": {objects: []string{"users/"}},
+	"database":      {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch to the new server"}},
+	"generic":       {},
+	"kubernetes": {
+		objects:   []string{"config", "roles/"},
+		writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"},
+	},
+	"kv":       {},
+	"ldap":     ldapLayout,
+	"openldap": ldapLayout,
 	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, uncopyable: map[string]string{
 		"keys":                    "private keys cannot be read; import a snapshot, or create a new issuer",
 		"issuers":                 "issuers are not copied, because their private keys cannot be read; import a snapshot, or create a new issuer",
@@ -64,11 +77,13 @@ func (m *mount) copy(ctx context.Context) error {
 	if m.v2 {
 		c.restrictions = []string{"config"}
 	}
+
 	cause := m.withholdReason()
 	for _, name := range c.restrictions {
 		if m.qualifiedType() == m.mountType && m.reportIfUnreadable(ctx, name) {
 			continue
 		}
+
 		complete, err := m.copyAll(ctx, name)
 		if err != nil {
 			return err
@@ -80,6 +95,7 @@ func (m *mount) copy(ctx context.Context) error {
 	if cause != "" {
 		return m.withholdContent(ctx, c, cause)
 	}
+
 	for _, name := range c.objects {
 		if _, err := m.copyAll(ctx, name); err != nil {
 			return err
@@ -90,17 +106,23 @@ func (m *mount) copy(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if m.mountType == "kv" || m.mountType == "generic" {
 		if err := m.copySecrets(ctx); err != nil {
 			return err
 		}
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.mountType == "token" {
 		m.report.Counts["token roles"] += int(m.records.Load())
 	} else {
-		m.report.Mounts = append(m.report.Mounts, takeover.Mount{Path: m.namespaceCopy.path + m.path, Type: m.mountType, Records: int(m.records.Load())})
+		m.report.Mounts = append(m.report.Mounts, takeover.Mount{
+			Path:    m.namespaceCopy.path + m.path,
+			Type:    m.mountType,
+			Records: int(m.records.Load()),
+		})
 	}
 	return nil
 }
@@ -112,6 +134,7 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
+
 	m.alert(m.path+name, "the token cannot read this configuration, so the mount is copied without the configured settings and limits. Grant the token read access and copy again")
 	return true
 }
@@ -123,18 +146,21 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
+
 	if m.mountType == "ldap" || m.mountType == "github" { // these methods allow logins even without roles or users, and their configuration cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
 			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; disable the auth method on the new server")
 		}
 		return nil
 	}
+
 	list := m.path + c.objects[len(c.objects)-1] // API path that lists the roles, users or certificates
 	names, listedAll, err := m.listSource(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
 	}
 	reportTargetOnly(ctx, m.namespaceCopy, listedAll, list, names)
+
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
 		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
@@ -150,10 +176,12 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	if !strings.HasSuffix(name, "/") {
 		return m.copySingleton(ctx, name)
 	}
+
 	names, listedAll, err := m.listSource(ctx, m.path+strings.TrimSuffix(name, "/"))
 	if err != nil {
 		return false, err
 	}
+
 	var failed atomic.Bool
 	err = forEachParallel(ctx, names, func(ctx context.Context, n string) error {
 		copied, err := m.copier(name)(ctx, m.path+name+n)
@@ -167,6 +195,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	if err != nil {
 		return false, err
 	}
+
 	m.prune(ctx, listedAll, m.path+name, names)
 	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods, report objects that exist only on the new server, except CRLs, which grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
@@ -215,6 +244,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	if data == nil {
 		return true, nil
 	}
+
 	for parameter, reason := range mountLayouts[m.qualifiedType()].writeOnly {
 		if !isZero(data[parameter]) {
 			m.reportLoss(apiPath, reason)
@@ -224,6 +254,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it; write the config to the new server, or import a snapshot")
 		return false, nil
 	}
+
 	switch name {
 	case "config/ca":
 		m.reportLoss(apiPath, "the private key of the CA cannot be read; import a snapshot, or create a new CA")
@@ -250,6 +281,7 @@ func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
 	if _, err := m.copyFields(ctx, apiPath+"/role-id", "role_id"); err != nil {
 		return false, err
 	}
+
 	ids, err := list(ctx, m.from, apiPath+"/secret-id")
 	if len(ids) > 0 {
 		m.reportLoss(apiPath+"/secret-id", "secret IDs cannot be read; create new ones")
@@ -263,9 +295,11 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	if data == nil {
 		return false, err
 	}
+
 	if existing, err := read(ctx, m.to, apiPath); err == nil && existing == nil {
 		data["password"] = rand.Text()
 	}
+
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
 		m.reportLoss(apiPath, "its password cannot be read; set a new password for this user on the new server")
@@ -280,6 +314,7 @@ func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, er
 	if data == nil {
 		return false, err
 	}
+
 	value, _ := data["value"].(string)
 	data = map[string]any{"value": value}
 	for policy := range strings.SplitSeq(value, ",") {
@@ -304,6 +339,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	if data == nil {
 		return false, err
 	}
+
 	maps.Copy(data, asMap(data["connection_details"]))
 	data["root_rotation_statements"], data["verify_connection"] = data["root_credentials_rotate_statements"], false
 	for _, name := range []string{"connection_details", "root_credentials_rotate_statements", "backend"} {
@@ -312,6 +348,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	if strings.Contains(asString(data["plugin_version"]), "+builtin") {
 		delete(data, "plugin_version")
 	}
+
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
 		m.reportLoss(apiPath, "the database password cannot be read; set the password on the new server")
@@ -325,6 +362,7 @@ func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, err
 	if data == nil {
 		return false, err
 	}
+
 	if m.lastState(m.path+"config/"+asString(data["db_name"])) == (syncState{}) {
 		m.reportLoss(apiPath, "not copied, because the role's database connection is not copied")
 		return false, nil

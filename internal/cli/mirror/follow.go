@@ -54,16 +54,19 @@ func (m *Mirror) subscribe(ctx context.Context) {
 	if m.events.setSubscribed(true) {
 		return
 	}
+
 	client := *m.From.CloneConfig().HttpClient
 	client.Timeout = 0 // the request timeout must not close the stream
 	if t, ok := reconnect.Base(client.Transport); ok {
 		client.Transport = eventstream.HTTP1(t)
 	}
+
 	header := m.From.Headers()
 	if header == nil {
 		header = http.Header{}
 	}
 	header.Set("X-Vault-Token", m.From.Token())
+
 	openCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	stream, err := eventstream.Open(openCtx, &client, m.From.Address(), header)
@@ -71,6 +74,7 @@ func (m *Mirror) subscribe(ctx context.Context) {
 		m.events.setSubscribed(false)
 		return
 	}
+
 	go func() {
 		defer m.events.setSubscribed(false) // makes Run subscribe again before the next full sync
 		defer stream.Close()
@@ -99,15 +103,18 @@ func (m *Mirror) followEvents(ctx context.Context) {
 func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	mountTable, err := read(ctx, m.From, "sys/mounts")
 	if err != nil {
 		return
 	}
+
 	for name, v := range mountTable {
 		relPath, inMount := strings.CutPrefix(apiPath, name)
 		if !inMount {
 			continue
 		}
+
 		r := &namespaceCopy{Mirror: m, from: m.From, to: m.To}
 		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(asMap(asMap(v)["options"])["version"]) == "2"}
 		if err := kvMount.syncSecret(ctx, relPath); err != nil && ctx.Err() == nil {
@@ -124,6 +131,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 		name = strings.TrimPrefix(relPath, "data/")
 		copySecret, apiPath = m.copySecretV2, m.path+"metadata/"+name
 	}
+
 	srcData, err := read(ctx, m.from, apiPath)
 	if err != nil {
 		return err
@@ -131,6 +139,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
+
 	if copied := m.lastState(apiPath); copied != (syncState{}) { // delete the copy only if this process has synced the secret before
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)

@@ -23,15 +23,21 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for id, group := range groups {
 		r.restrictGroup(groups, id, cmp.Or(r.mfa.identities[id], r.missing.policyCause(group)))
 	}
-	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error { return r.copyEntity(ctx, id, data) }); err != nil {
+
+	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error {
+		return r.copyEntity(ctx, id, data)
+	}); err != nil {
 		return err
 	}
 	if len(r.identityIDs)+len(groups) > 0 {
-		r.reportLoss("identity/entity/id", "entities and groups have different IDs on the new server; check any policies and paths that contain an ID")
+		r.reportLoss("identity/entity/id",
+			"entities and groups have different IDs on the new server; check any policies and paths that contain an ID")
 	}
+
 	visited := map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		if err := r.copyGroup(ctx, groups, id, visited); err != nil {
@@ -48,6 +54,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 	if err != nil {
 		return err
 	}
+
 	var names []string
 	for _, id := range ids {
 		data, err := read(ctx, r.from, "identity/"+kind+"/id/"+id)
@@ -58,6 +65,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 			return err
 		}
 	}
+
 	if !listedAll {
 		r.missing.all = "the token cannot read every object under " + r.path + "identity/" + kind + " on the old server"
 		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
@@ -78,6 +86,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // not deleted, but renamed: only the letter case changed
 			continue
 		}
+
 		if dstData, err := r.lookup(ctx, kind, name); err != nil {
 			r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
 		} else if dstData != nil {
@@ -101,6 +110,7 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 	if cause == "" || r.missing.identities[id] != "" {
 		return
 	}
+
 	r.missing.identities[id] = cause
 	r.restrictMethod(asMap(groups[id]["alias"]), cause)
 	for _, member := range slices.Concat(asStrings(groups[id]["member_entity_ids"]), asStrings(groups[id]["member_group_ids"])) {
@@ -117,11 +127,16 @@ func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 
 func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string]any) error {
 	apiPath := "identity/entity/name/" + asString(data["name"])
-	want := withoutNils(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, asStrings(data["policies"])...), "disabled": data["disabled"]})
+	want := withoutNils(map[string]any{
+		"metadata": data["metadata"],
+		"policies": append([]string{}, asStrings(data["policies"])...),
+		"disabled": data["disabled"],
+	})
 	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.policyCause(data)); cause != "" && !asBool(data["disabled"]) {
 		want["disabled"] = true
 		r.alert(apiPath, "copied as disabled, because "+cause)
 	}
+
 	dstData, err := r.putIdentity(ctx, "entity", asString(data["name"]), id, want)
 	if err != nil {
 		return err
@@ -129,6 +144,7 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 	if dstData != nil {
 		r.countObject("entities")
 	}
+
 	aliases, _ := data["aliases"].([]any)
 	for _, alias := range aliases {
 		if dstData == nil || !r.copyAlias(ctx, "identity/entity-alias", dstData["id"], dstData["aliases"], asMap(alias)) {
@@ -144,6 +160,7 @@ func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, wa
 		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
 		return nil, nil
 	}
+
 	dstData, err := r.lookup(ctx, kind, name)
 	if dstData != nil {
 		r.identityIDs[id] = asString(dstData["id"])
@@ -160,12 +177,14 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 	if r.lastState(apiPath).sum == current.sum {
 		return nil
 	}
+
 	if existing, err := r.lookup(ctx, kind, name); err != nil || !containsFields(existing, want) {
 		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
 			return err
 		}
 		r.countWrite()
 	}
+
 	r.saveState(apiPath, current)
 	return nil
 }
@@ -178,7 +197,13 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		r.reportLoss(apiPath+"/id/"+asString(srcAlias["id"]), "the alias's auth method does not exist on the new server")
 		return false
 	}
-	want := map[string]any{"name": srcAlias["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": srcAlias["custom_metadata"]}
+
+	want := map[string]any{
+		"name":            srcAlias["name"],
+		"mount_accessor":  accessor,
+		"canonical_id":    owner,
+		"custom_metadata": srcAlias["custom_metadata"],
+	}
 	all, _ := existing.([]any)
 	i := slices.IndexFunc(all, func(a any) bool {
 		return asMap(a)["name"] == srcAlias["name"] && asMap(a)["mount_accessor"] == accessor
@@ -192,10 +217,12 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		// Read the alias itself, because the entity's response omits those two fields.
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
-			r.addNote(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))
+			r.addNote(apiPath+"/id/"+asString(srcAlias["id"]),
+				"copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))
 		}
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}
+
 	if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(want)); err != nil {
 		r.reportLoss(apiPath+"/"+asString(srcAlias["name"]), "the new server rejected it: "+summarizeError(err))
 		return false
@@ -211,15 +238,22 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 		return nil
 	}
 	visited[id] = true
+
 	for _, member := range asStrings(data["member_group_ids"]) {
 		if err := r.copyGroup(ctx, groups, member, visited); err != nil {
 			return err
 		}
 	}
-	want := map[string]any{"type": data["type"], "metadata": data["metadata"], "policies": append([]string{}, asStrings(data["policies"])...)}
+
+	want := map[string]any{
+		"type":     data["type"],
+		"metadata": data["metadata"],
+		"policies": append([]string{}, asStrings(data["policies"])...),
+	}
 	if asString(data["type"]) != "external" {
 		want["member_entity_ids"], want["member_group_ids"] = r.translateIDs(data["member_entity_ids"]), r.translateIDs(data["member_group_ids"])
 	}
+
 	dstData, err := r.putIdentity(ctx, "group", asString(data["name"]), id, withoutNils(want))
 	cause := "the group " + asString(data["name"]) + " is not copied completely"
 	if dstData == nil {
@@ -227,6 +261,7 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 		return err
 	}
 	r.countObject("groups")
+
 	if alias := asMap(data["alias"]); len(alias) > 0 && !r.copyAlias(ctx, "identity/group-alias", dstData["id"], []any{dstData["alias"]}, alias) {
 		r.restrictMethod(alias, cause)
 	}

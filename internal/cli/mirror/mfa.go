@@ -23,6 +23,7 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	if !listedAll {
 		r.mfa.all = "the token cannot list " + r.path + apiPath + " on the old server"
 	}
+
 	for _, name := range names {
 		dstData, err := read(ctx, r.to, apiPath+"/"+name)
 		if isFatal(err) {
@@ -32,6 +33,7 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		if isFatal(err) {
 			return err
 		}
+
 		cause := "the MFA enforcement " + r.path + name + " is not copied"
 		if err != nil {
 			r.mfa.all = cause
@@ -54,17 +56,22 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
 	}
+
 	for _, kind := range asStrings(old["auth_method_types"]) {
 		if !has("auth_method_types", kind) {
 			r.mfa.methods[kind], found = cause, true
 		}
 	}
+
 	for _, accessor := range asStrings(old["auth_method_accessors"]) {
-		byType := slices.ContainsFunc(r.mounts, func(m *mount) bool { return m.accessor == accessor && has("auth_method_types", m.mountType) })
+		byType := slices.ContainsFunc(r.mounts, func(m *mount) bool {
+			return m.accessor == accessor && has("auth_method_types", m.mountType)
+		})
 		if !byType && !has("auth_method_accessors", r.accessors[accessor]) {
 			r.mfa.methods[accessor], found = cause, true
 		}
 	}
+
 	for _, kind := range []string{"entity", "group"} {
 		field := "identity_" + kind + "_ids"
 		for _, id := range asStrings(old[field]) {

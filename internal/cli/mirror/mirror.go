@@ -69,10 +69,12 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 	var last *takeover.Report
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	for {
 		if m.Interval > 0 {
 			m.subscribe(ctx)
 		}
+
 		start := time.Now()
 		report, err := m.fullSync(ctx)
 		switch {
@@ -88,6 +90,7 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 			m.Progress(fmt.Sprintf("%s: %s", start.Format(time.TimeOnly), m.summarizeSync(last == nil)))
 			last = report
 		}
+
 		if m.followEvents(ctx); ctx.Err() != nil {
 			return last, nil
 		}
@@ -108,6 +111,7 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	m.mu.Lock()
 	m.report, m.reported, m.writes = takeover.NewReport(false), map[string]bool{}, 0
 	m.mu.Unlock()
+
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
 		return nil, fmt.Errorf("cannot look up the token on the old server: %w", err)
 	}
@@ -129,15 +133,28 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 // controls apply.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
-		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
-		missing: newRestrictions(), mfa: &restrictions{all: mfa.all, methods: maps.Clone(mfa.methods), identities: maps.Clone(mfa.identities)},
+		Mirror:      m,
+		path:        nsPath,
+		from:        clientInNamespace(m.From, nsPath),
+		to:          clientInNamespace(m.To, nsPath),
+		accessors:   map[string]string{},
+		identityIDs: map[string]string{},
+		missing:     newRestrictions(),
+		mfa:         &restrictions{all: mfa.all, methods: maps.Clone(mfa.methods), identities: maps.Clone(mfa.identities)},
 	}
+
 	mounts, err := enableMounts(ctx, r)
 	if err != nil {
 		return err
 	}
+
 	access := accessCopy{r}
-	steps := []func(context.Context) error{access.copyPolicies, access.checkSentinel, mfaCopy{r, mounts}.checkEnforcements, identityCopy{r}.copyIdentities}
+	steps := []func(context.Context) error{
+		access.copyPolicies,
+		access.checkSentinel,
+		mfaCopy{r, mounts}.checkEnforcements,
+		identityCopy{r}.copyIdentities,
+	}
 	for _, mount := range mounts {
 		steps = append(steps, mount.copy)
 	}
@@ -156,6 +173,7 @@ func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 		r.reportLoss("sys/namespaces", "cannot list it on the old server: "+summarizeError(err))
 	}
 	reportTargetOnly(ctx, r, err == nil, "sys/namespaces/", children)
+
 	for _, child := range children {
 		apiPath := "sys/namespaces/" + strings.Trim(child, "/")
 		data, err := r.readSource(ctx, apiPath)
@@ -203,12 +221,15 @@ func (m *Mirror) reportOnce(add func(r *takeover.Report, apiPath, text string), 
 func (m *Mirror) reportLoss(apiPath, reason string) {
 	m.reportOnce((*takeover.Report).AddLoss, apiPath, reason)
 }
+
 func (r *namespaceCopy) reportLoss(apiPath, reason string) {
 	r.Mirror.reportLoss(r.path+apiPath, reason)
 }
+
 func (r *namespaceCopy) alert(apiPath, reason string) {
 	r.reportOnce((*takeover.Report).Alert, r.path+apiPath, reason)
 }
+
 func (r *namespaceCopy) addNote(apiPath, text string) {
 	r.reportOnce((*takeover.Report).Note, r.path+apiPath, text)
 }
@@ -271,8 +292,10 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	for _, name := range names {
 		exists[name] = true
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	found := map[string]syncState{}
 	for apiPath, copied := range r.states {
 		rest, ok := strings.CutPrefix(apiPath, r.path+prefix)
@@ -280,6 +303,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // keep a subpath such as role-id while its role exists
 			continue
 		}
+
 		found[prefix+rest] = copied
 		delete(r.states, apiPath)
 	}

@@ -34,16 +34,21 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 		if err != nil {
 			return nil, err
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(existing)) {
 			if table.class != "" && all != nil && all[name] == nil && name != "token/" {
 				r.alert(table.class+name, onlyOnTarget)
 			}
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			entry := asMap(all[name])
 			m := &mount{
-				namespaceCopy: r, path: table.class + name, mountType: strings.TrimPrefix(asString(entry["type"]), "ns_"),
-				accessor: asString(entry["accessor"]), v2: asString(asMap(entry["options"])["version"]) == "2",
+				namespaceCopy: r,
+				path:          table.class + name,
+				mountType:     strings.TrimPrefix(asString(entry["type"]), "ns_"),
+				accessor:      asString(entry["accessor"]),
+				v2:            asString(asMap(entry["options"])["version"]) == "2",
 			}
 			r.gains.mounts = append(r.gains.mounts, m)
 
@@ -68,6 +73,7 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 		return
 	}
 	m.accessors[m.accessor] = asString(existing["accessor"])
+
 	want := map[string]any{}
 	for _, name := range []string{"default_lease_ttl", "max_lease_ttl", "token_type", "audit_non_hmac_request_keys", "audit_non_hmac_response_keys", "listing_visibility"} {
 		if value := asMap(entry["config"])[name]; !isZero(value) && !equalJSON(value, asMap(existing["config"])[name]) {
@@ -87,23 +93,33 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		m.reportLoss(m.path, "the new server has a mount of type "+asString(existing["type"])+" at this path; disable that mount first")
 		return false
 	}
+
 	config := withoutNils(asMap(entry["config"]))
 	delete(config, "user_lockout_config") // lockout settings can be set only at the tune path, which uses different field names
 	if existing == nil {
-		body := map[string]any{"type": m.mountType, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
-			"external_entropy_access": entry["external_entropy_access"], "config": config}
+		body := map[string]any{
+			"type":                    m.mountType,
+			"description":             entry["description"],
+			"options":                 entry["options"],
+			"local":                   entry["local"],
+			"seal_wrap":               entry["seal_wrap"],
+			"external_entropy_access": entry["external_entropy_access"],
+			"config":                  config,
+		}
 		if _, err := m.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(body)); err != nil {
 			m.reportLoss(m.path, "cannot enable the mount on the new server: "+summarizeError(err))
 			return false
 		}
 		m.countWrite()
 	}
+
 	config["description"] = entry["description"]
 	lockout, readable := m.readLockout(ctx, apiPath, entry)
 	if len(lockout) > 0 {
 		config["user_lockout_config"] = lockout
 	}
 	m.tuneFailed = !readable || (existing != nil || len(lockout) > 0) && !m.writeOrReport(ctx, apiPath+"/tune", withoutNils(config))
+
 	if mounted, err := read(ctx, m.to, apiPath); err == nil && mounted != nil {
 		m.accessors[m.accessor] = asString(mounted["accessor"])
 	}
@@ -121,6 +137,7 @@ func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[strin
 			return nil, false
 		}
 	}
+
 	config = map[string]any{}
 	for name, value := range tuned {
 		if strings.HasPrefix(name, "user_lockout_") {

@@ -19,11 +19,13 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 	if !isZero(config["issuer"]) {
 		r.writeOrReport(ctx, prefix+"config", config)
 	}
+
 	for _, kind := range []string{"key", "role", "scope", "assignment", "provider"} {
 		names, listedAll, err := r.listSource(ctx, prefix+kind)
 		if err != nil {
 			return err
 		}
+
 		for _, name := range names {
 			apiPath := prefix + kind + "/" + name
 			data, err := r.readSource(ctx, apiPath)
@@ -33,6 +35,7 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 			if data == nil || apiPath == prefix+"assignment/allow_all" { // built in
 				continue
 			}
+
 			r.translateOIDC(kind, apiPath, data)
 			if _, err := r.putRestricted(ctx, apiPath, data); err != nil {
 				return err
@@ -40,7 +43,9 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 		}
 		r.prune(ctx, listedAll, prefix+kind+"/", names)
 	}
-	return r.reportAll(ctx, prefix+"client", "not copied, because the API cannot set a client ID or client secret; create the client again, or import a snapshot")
+
+	return r.reportAll(ctx, prefix+"client",
+		"not copied, because the API cannot set a client ID or client secret; create the client again, or import a snapshot")
 }
 
 // translateOIDC rewrites the entity and group IDs, mount accessors and issuer in data for the new server.
@@ -61,6 +66,7 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 		if err != nil || issuer.Host == "" || apiPath == "identity/oidc/provider/default" {
 			return
 		}
+
 		if origin := issuer.Scheme + "://" + issuer.Host; origin != r.from.Address() {
 			data["issuer"] = origin
 			r.addNote(apiPath, "the copied provider keeps the issuer URL "+origin+", so that URL must point to the new server")

@@ -35,10 +35,12 @@ func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string)
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil
 	}
+
 	help, err := r.to.HelpWithContext(ctx, apiPath)
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, match := range helpParameter.FindAllStringSubmatch(help.Help, -1) {
 		names = append(names, match[1])
@@ -54,11 +56,13 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 		r.withhold(ctx, apiPath, data, cause)
 		return false, nil
 	}
+
 	known, err := r.supportedParameters(ctx, apiPath)
 	if err != nil {
 		r.reportLoss(apiPath, "not copied: cannot find out which parameters the new server accepts at this path: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
+
 	want := withoutNils(data)
 	var unknown, dropped []string
 	for _, name := range slices.Sorted(maps.Keys(want)) {
@@ -77,12 +81,14 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support. Without those settings, the copy might grant more access")
 		return false, nil
 	}
+
 	if err := r.writeIfChanged(ctx, apiPath, want); isFatal(err) {
 		return false, err
 	} else if err != nil {
 		r.reportRejected(ctx, apiPath, data, err)
 		return false, nil
 	}
+
 	if len(dropped) > 0 {
 		r.reportLoss(apiPath, "copied without "+strings.Join(dropped, ", ")+", which the new server does not support")
 	}

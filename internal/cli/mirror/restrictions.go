@@ -34,6 +34,7 @@ func (s *restrictions) policyCause(data map[string]any) string {
 			}
 		}
 	}
+
 	for _, pattern := range asStrings(data["allowed_policies_glob"]) {
 		for name, cause := range s.policies {
 			if glob.Glob(pattern, name) {
@@ -79,6 +80,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	if !listedAll {
 		r.missing.all = "the token cannot list " + r.path + apiPath + " on the old server"
 	}
+
 	for _, name := range names {
 		if slices.Contains(builtinPolicies, name) {
 			continue
@@ -94,6 +96,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	if cause := r.missing.policies["default"]; cause != "" {
 		r.missing.all = cause
 	}
+
 	r.prune(ctx, listedAll, apiPath+"/", names)
 	reportTargetOnly(ctx, r.namespaceCopy, listedAll, apiPath+"/", slices.Concat(names, builtinPolicies, []string{"default"}))
 	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
@@ -105,6 +108,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if data == nil {
 		return false, err
 	}
+
 	if expiry := asString(data["expiration"]); expiry != "" && expiry != "0001-01-01T00:00:00Z" {
 		r.alert(apiPath, "not copied: the policy expires at "+expiry+", but policies cannot expire on the new server. Delete any earlier copy when that access should end")
 		return false, nil
@@ -112,6 +116,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if asBool(data["cas_required"]) {
 		r.reportLoss(apiPath, "copied without cas_required, which the new server does not support")
 	}
+
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
@@ -119,18 +124,21 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 			return false, nil
 		}
 	}
+
 	body := policyBody(rules, data)
 	replaces := r.replacesOtherPolicy(ctx, apiPath, body)
 	if err := r.writeIfChanged(ctx, apiPath, body); err != nil {
 		r.alert(apiPath, "not copied; correct the policy on the old server: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
+
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
 	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last sync's report is printed, so repeat this alert in every sync
 		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
+
 	r.gains.addPolicy(r.path, strings.TrimPrefix(apiPath, "sys/policies/acl/"), rules)
 	r.countObject("policies")
 	return true, nil
@@ -161,6 +169,7 @@ func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath string, bod
 	if written == stateOf(body) {
 		return false
 	}
+
 	dstData, _ := read(ctx, r.to, apiPath) // if the token cannot read the policy, the comparison is skipped
 	existing := asString(dstData["policy"])
 	if state := stateOf(policyBody(existing, dstData)); existing == "" || state == stateOf(body) || state == written {
@@ -195,6 +204,7 @@ func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, d
 	if err != nil || dstData == nil {
 		return err == nil
 	}
+
 	equal := data != nil
 	for name, value := range data {
 		if got, ok := dstData[name]; ok && !(isZero(got) && isZero(value)) && !equalJSON(got, value) {
@@ -204,6 +214,7 @@ func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, d
 	if !equal && r.lastState(apiPath) == (syncState{}) {
 		return false
 	}
+
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
 		return false
 	}

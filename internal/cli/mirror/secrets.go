@@ -17,10 +17,12 @@ func (m *mount) copySecrets(ctx context.Context) error {
 	if m.v2 {
 		prefix, copySecret = "metadata/", m.copySecretV2
 	}
+
 	all, listedAll, err := m.walk(ctx, prefix, "", copySecret)
 	if err != nil || !listedAll {
 		return err
 	}
+
 	for apiPath, copied := range m.takeDeleted(m.path+prefix, all) {
 		m.removeSecret(ctx, apiPath, copied)
 	}
@@ -53,11 +55,14 @@ func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool
 
 // walk calls copySecret for each secret in folder and its subfolders. prefix is "metadata/" for KV v2, and empty for KV v1. It
 // returns the secrets' names, and whether every folder could be listed.
-func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error) (all []string, listedAll bool, err error) {
+func (m *mount) walk(
+	ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error,
+) (all []string, listedAll bool, err error) {
 	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
 	if err != nil {
 		return nil, false, err
 	}
+
 	for _, name := range names {
 		if !strings.HasSuffix(name, "/") {
 			all = append(all, folder+name)
@@ -92,6 +97,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	if data == nil {
 		return nil
 	}
+
 	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
 		dstData, err := read(ctx, m.to, m.path+name)
 		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
@@ -99,6 +105,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 			return nil
 		}
 	}
+
 	m.writeOrReport(ctx, m.path+name, data)
 	return nil
 }
@@ -113,21 +120,25 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		}
 		return fatalOnly(err)
 	}
+
 	delete(srcData, "last_read") // reading a secret does not count as a change
 	if err := raiseMaxVersions(ctx, m, apiPath, srcData); err != nil {
 		return err
 	}
+
 	current := stateOf(srcData)
 	current.created, current.version = asString(srcData["created_time"]), asInt(srcData["current_version"])
 	changed, previous := m.updateState(apiPath, current)
 	if !changed {
 		return nil
 	}
+
 	dstData, err := read(ctx, m.to, apiPath)
 	if isFatal(err) {
 		m.clearState(apiPath)
 		return err
 	}
+
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
 	copied := previous.created != ""
 	switch {
@@ -143,6 +154,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		}
 		s.dstData = nil
 	}
+
 	err = s.copy(ctx)
 	if err != nil {
 		m.clearState(apiPath)
@@ -160,12 +172,14 @@ func raiseMaxVersions(ctx context.Context, m *mount, apiPath string, metadata ma
 	if limit == 0 || m.FromStrongroom {
 		return nil
 	}
+
 	config, err := read(ctx, m.from, m.path+"config")
 	kept := config["max_versions"]
 	if err != nil { // keep at least the versions that exist, which a later copy could not add
 		versions, _ := metadata["versions"].(map[string]any)
 		kept = json.Number(strconv.Itoa(len(versions)))
 	}
+
 	if asInt(kept) > limit {
 		metadata["max_versions"] = kept
 		m.addNote(apiPath, takeover.RaisedMaxVersions)
@@ -189,6 +203,7 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 	if asBool(s.srcData["metadata_cas_required"]) {
 		s.reportLoss(s.path+"metadata/"+s.name, "copied without metadata_cas_required, which the new server does not support")
 	}
+
 	want := map[string]any{}
 	for _, name := range secretSettings {
 		if v := s.srcData[name]; v != nil {
@@ -200,12 +215,14 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 			want[name] = asString(s.srcData[name])
 		}
 	}
+
 	if s.dstData == nil || !containsFields(s.dstData, want) {
 		if _, err := s.to.Logical().WriteWithContext(ctx, s.path+"metadata/"+s.name, want); err != nil {
 			return err
 		}
 		s.countWrite()
 	}
+
 	dstVersion := asInt(s.dstData["current_version"])
 	for n := dstVersion + 1; n <= asInt(s.srcData["current_version"]); n++ {
 		if err := s.copyVersion(ctx, n); err != nil {
@@ -247,12 +264,14 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 		case asBool(v["destroyed"]) && !asBool(other["destroyed"]):
 			destroyed = append(destroyed, n)
 		case !asBool(v["destroyed"]) && isDeleted(v):
-			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n), "the version is deleted, so its data cannot be read; to copy it, undelete it on the old server")
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n),
+				"the version is deleted, so its data cannot be read; to copy it, undelete it on the old server")
 			if !isDeleted(other) {
 				deleted = append(deleted, n)
 			}
 		}
 	}
+
 	for action, numbers := range map[string][]string{"delete": deleted, "destroy": destroyed} {
 		if len(numbers) == 0 {
 			continue

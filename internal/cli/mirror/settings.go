@@ -23,6 +23,7 @@ func (r *namespaceCopy) copyFields(ctx context.Context, apiPath string, fields .
 	if data == nil {
 		return false, err
 	}
+
 	want := withoutNils(data)
 	maps.DeleteFunc(want, func(name string, _ any) bool { return !slices.Contains(fields, name) })
 	return r.writeOrReport(ctx, apiPath, want), nil
@@ -34,6 +35,7 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		copied, err := r.copyFields(ctx, apiPath+"/"+name, fields...)
 		if err != nil {
@@ -43,6 +45,7 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 			r.countObject(countKey)
 		}
 	}
+
 	r.prune(ctx, listedAll, apiPath+"/", names)
 	return nil
 }
@@ -55,7 +58,8 @@ func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) e
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
 		if i == maxListedLosses {
-			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied; the reason is the same as for the listed objects", len(names)-i))
+			r.reportLoss(apiPath,
+				fmt.Sprintf("%d more objects at this path are not copied; the reason is the same as for the listed objects", len(names)-i))
 			break
 		}
 		r.reportLoss(apiPath+"/"+name, reason)
@@ -84,7 +88,8 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 }
 
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
-	return r.reportAll(ctx, "identity/mfa/method", "not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
+	return r.reportAll(ctx, "identity/mfa/method",
+		"not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
 }
 
 // clusterCopy copies the settings that exist only in the root namespace.
@@ -102,6 +107,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	if r.to.Namespace() != "" {
 		return r.reportClusterSettings(ctx)
 	}
+
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count"} {
 		if err := r.copyListed(ctx, apiPath, "quotas", "path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"); err != nil {
 			return err
@@ -110,6 +116,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	if _, err := r.copyFields(ctx, "sys/quotas/config", "enable_rate_limit_audit_logging", "enable_rate_limit_response_headers", "rate_limit_exempt_paths", "absolute_rate_limit_exempt_paths"); err != nil {
 		return err
 	}
+
 	cors, err := r.readSource(ctx, "sys/config/cors")
 	if err != nil {
 		return err
@@ -120,6 +127,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 		r.clearState("sys/config/cors")
 		r.remove(ctx, "sys/config/cors")
 	}
+
 	if err := r.reportAll(ctx, "sys/config/ui/headers", "not copied; set custom_response_headers in the listener's configuration"); err != nil {
 		return err
 	}
@@ -158,9 +166,12 @@ func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for _, setting := range []struct{ at, field string }{
-		{"sys/quotas/config", "enable_rate_limit_audit_logging"}, {"sys/quotas/config", "enable_rate_limit_response_headers"},
-		{"sys/config/cors", "enabled"}, {"sys/config/auditing/request-headers", "headers"},
+		{"sys/quotas/config", "enable_rate_limit_audit_logging"},
+		{"sys/quotas/config", "enable_rate_limit_response_headers"},
+		{"sys/config/cors", "enabled"},
+		{"sys/config/auditing/request-headers", "headers"},
 	} {
 		data, err := r.readSource(ctx, setting.at)
 		if err != nil {
@@ -170,6 +181,7 @@ func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 			r.reportLoss(setting.at, reason)
 		}
 	}
+
 	devices, err := r.readSource(ctx, "sys/audit")
 	for name := range devices {
 		r.alert("sys/audit/"+name, "audit devices are not copied; check that the new server has an audit device in its root namespace")
@@ -184,12 +196,14 @@ func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	existing, _ := read(ctx, r.to, apiPath) // ignore the error: if access is denied, the writes below fail too and report it
 	for name, settings := range asMap(config["headers"]) {
 		if !equalJSON(settings, asMap(existing["headers"])[name]) {
 			r.writeOrReport(ctx, apiPath+"/"+name, asMap(settings))
 		}
 	}
+
 	devices, err := r.readSource(ctx, "sys/audit")
 	existing, _ = read(ctx, r.to, "sys/audit") // if this read fails, all of the old server's audit devices are reported as missing
 	for name := range devices {

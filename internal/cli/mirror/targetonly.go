@@ -17,10 +17,12 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 	if !listedAll {
 		return
 	}
+
 	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
 	if err != nil && !isNotConfigured(err) {
 		r.alert(strings.TrimSuffix(prefix, "/"), "the new server may still have objects that were deleted on the old server; check this path yourself. Listing it on the new server failed: "+summarizeError(err))
 	}
+
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
 		exists[strings.ToLower(name)] = true

@@ -22,11 +22,13 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 		return false, err
 	}
 	delete(data, "backup_info") // ignore this field in comparisons, because every backup changes it
+
 	dstData, err := read(ctx, m.to, apiPath)
 	if err == nil && m.lastState(apiPath) == stateOf([]any{data, dstData}) {
 		return true, nil
 	}
 	m.clearState(apiPath)
+
 	if !asBool(data["exportable"]) || !asBool(data["allow_plaintext_backup"]) {
 		m.reportLoss(apiPath, "the key does not allow backups; set exportable=true allow_plaintext_backup=true in the key's config on the old server, or import a snapshot")
 		return false, nil
@@ -52,6 +54,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 	if err != nil {
 		return false, err
 	}
+
 	if dstData != nil {
 		var dstBackup map[string]any
 		if asBool(dstData["exportable"]) && asBool(dstData["allow_plaintext_backup"]) {
@@ -63,14 +66,23 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 			m.alert(apiPath, "not copied: the new server has a key with this name. Either the two keys differ, or the new server's key could not be backed up for comparison. The new server's key is kept, and might not decrypt the old server's data. Back up the old server's key, and restore it on the new server under another name")
 			return false, nil
 		}
+
 		compared := map[string]any{}
-		for _, name := range []string{"latest_version", "min_available_version", "min_decryption_version", "min_encryption_version", "deletion_allowed", "auto_rotate_period"} {
+		for _, name := range []string{
+			"latest_version",
+			"min_available_version",
+			"min_decryption_version",
+			"min_encryption_version",
+			"deletion_allowed",
+			"auto_rotate_period",
+		} {
 			compared[name] = data[name]
 		}
 		if containsFields(dstData, withoutNils(compared)) {
 			return true, nil
 		}
 	}
+
 	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": dstData != nil}); err != nil {
 		return false, err
 	}
@@ -85,6 +97,7 @@ func extendsBackup(backup, earlier string) bool {
 	if _, shared := versions[latest]; err != nil || ownErr != nil || !shared {
 		return false
 	}
+
 	for n, sum := range earlierVersions {
 		if other, ok := versions[n]; ok && other != sum {
 			return false
@@ -130,11 +143,13 @@ func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int,
 			Keys []keyVersion `json:"keys"` // element i holds version Policy.Oldest+i; version 0 is an empty placeholder
 		} `json:"archived_keys"`
 	}
+
 	raw, err := base64.StdEncoding.DecodeString(backup)
 	defer clear(raw)
 	if err := errors.Join(err, json.Unmarshal(raw, &in)); err != nil {
 		return nil, 0, err
 	}
+
 	versions = map[int][sha256.Size]byte{}
 	for i, v := range in.Archive.Keys {
 		versions[in.Policy.Oldest+i] = v.fingerprint()
