@@ -15,8 +15,11 @@ import (
 
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, apiPath)
-	if err != nil || secret == nil {
+	if err != nil {
 		return nil, err
+	}
+	if secret == nil {
+		return nil, nil
 	}
 	return asStrings(secret.Data["keys"]), nil
 }
@@ -24,8 +27,11 @@ func list(ctx context.Context, client *api.Client, apiPath string) ([]string, er
 // read returns the data at a path, or nil if the path does not exist.
 func read(ctx context.Context, client *api.Client, apiPath string) (map[string]any, error) {
 	secret, err := client.Logical().ReadWithContext(ctx, apiPath)
-	if err != nil || secret == nil {
+	if err != nil {
 		return nil, err
+	}
+	if secret == nil {
+		return nil, nil
 	}
 	return secret.Data, nil
 }
@@ -39,13 +45,22 @@ func summarizeError(err error) string {
 	if respErr.StatusCode == http.StatusForbidden {
 		return "permission denied"
 	}
-	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
+
+	summary := fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))
+	return strings.Join(strings.Fields(summary), " ")
 }
 
 // isFatal reports whether err stops the sync: a connection failure, a 5xx or a 429.
 func isFatal(err error) bool {
-	var respErr *api.ResponseError
-	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)
+	if err == nil {
+		return false
+	}
+
+	respErr, ok := errors.AsType[*api.ResponseError](err)
+	if !ok {
+		return true
+	}
+	return respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests
 }
 
 // isNotConfigured reports whether err means that a feature is not configured, or that the server has no such path.
@@ -82,7 +97,9 @@ func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data
 		return nil
 	}
 
-	if existing, err := read(ctx, r.to, apiPath); err != nil || existing == nil || !containsFields(existing, data) {
+	existing, err := read(ctx, r.to, apiPath)
+	upToDate := err == nil && existing != nil && containsFields(existing, data)
+	if !upToDate {
 		if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, data); err != nil {
 			return err
 		}

@@ -25,11 +25,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 		return false, err
 	}
 	if dstData == nil || !equalJSON(dstData["serials"], serials) {
-		list, err := buildCRL(serials)
-		if err == nil {
-			_, err = m.to.Logical().WriteWithContext(ctx, apiPath, map[string]any{"crl": list})
-		}
-		if err != nil {
+		if err := m.writeCRL(ctx, apiPath, serials); err != nil {
 			m.alert(apiPath, "not copied: "+summarizeError(err))
 			return false, nil
 		}
@@ -38,10 +34,22 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	m.saveState(apiPath, stateOf(serials))
 
 	if asString(asMap(data["cdp"])["url"]) != "" {
-		m.alert(apiPath, "the new server does not fetch CRLs from a URL. On the old server, upload the CRL in place of its URL, and then run this command again. Repeat this whenever the CRL changes")
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL. "+
+			"On the old server, upload the CRL in place of its URL, and then run this command again. "+
+			"Repeat this whenever the CRL changes")
 		return false, nil
 	}
 	return true, nil
+}
+
+func (m *mount) writeCRL(ctx context.Context, apiPath string, serials map[string]any) error {
+	crl, err := buildCRL(serials)
+	if err != nil {
+		return err
+	}
+
+	_, err = m.to.Logical().WriteWithContext(ctx, apiPath, map[string]any{"crl": crl})
+	return err
 }
 
 // buildCRL returns a PEM CRL with these decimal serial numbers. The CRL must be rebuilt because the old server stores only the
@@ -64,6 +72,8 @@ func buildCRL(serials map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	der, err := x509.CreateRevocationList(rand.Reader, list, &x509.Certificate{KeyUsage: x509.KeyUsageCRLSign, SubjectKeyId: []byte{1}}, key)
+
+	issuer := &x509.Certificate{KeyUsage: x509.KeyUsageCRLSign, SubjectKeyId: []byte{1}}
+	der, err := x509.CreateRevocationList(rand.Reader, list, issuer, key)
 	return string(pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})), err
 }

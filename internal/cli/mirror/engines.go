@@ -26,9 +26,10 @@ var jwtLayout = mountLayout{
 }
 
 var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string]string{
-	"static-role": "not copied, because both servers would then rotate the same password; create the role after you switch to the new server",
-	"role":        "dynamic roles are not supported",
-	"library":     "service account libraries are not supported",
+	"static-role": "not copied, because both servers would then rotate the same password; " +
+		"create the role after you switch to the new server",
+	"role":    "dynamic roles are not supported",
+	"library": "service account libraries are not supported",
 }}
 
 // mountLayouts describes the mount types that the new server supports. TestMirrorCoversVault tests these layouts against
@@ -50,8 +51,14 @@ var mountLayouts = map[string]mountLayout{
 	},
 	"auth/token":    {objects: []string{"roles/"}},
 	"auth/userpass": {objects: []string{"users/"}},
-	"database":      {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch to the new server"}},
-	"generic":       {},
+	"database": {
+		objects: []string{"config/", "roles/"},
+		uncopyable: map[string]string{
+			"static-roles": "not copied, because the new server would rotate the password immediately; " +
+				"create the role after you switch to the new server",
+		},
+	},
+	"generic": {},
 	"kubernetes": {
 		objects:   []string{"config", "roles/"},
 		writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"},
@@ -59,13 +66,17 @@ var mountLayouts = map[string]mountLayout{
 	"kv":       {},
 	"ldap":     ldapLayout,
 	"openldap": ldapLayout,
-	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, uncopyable: map[string]string{
-		"keys":                    "private keys cannot be read; import a snapshot, or create a new issuer",
-		"issuers":                 "issuers are not copied, because their private keys cannot be read; import a snapshot, or create a new issuer",
-		"certs":                   "certificates and their revocations are not copied",
-		"eab":                     "the EAB key cannot be read; create a new one",
-		"acme/mgmt/account/keyid": "ACME accounts are not copied; ACME clients must register again",
-	}},
+	"pki": {
+		objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"},
+		uncopyable: map[string]string{
+			"keys":    "private keys cannot be read; import a snapshot, or create a new issuer",
+			"issuers": "issuers are not copied, because their private keys cannot be read; import a snapshot, or create a new issuer",
+			"certs":   "certificates and their revocations are not copied",
+			"eab":     "the EAB key cannot be read; create a new one",
+
+			"acme/mgmt/account/keyid": "ACME accounts are not copied; ACME clients must register again",
+		},
+	},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
 	"totp":    {uncopyable: map[string]string{"keys": "the key's secret cannot be read; create the key again"}},
 	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
@@ -80,8 +91,10 @@ func (m *mount) copy(ctx context.Context) error {
 
 	cause := m.withholdReason()
 	for _, name := range c.restrictions {
-		if m.qualifiedType() == m.mountType && m.reportIfUnreadable(ctx, name) {
-			continue
+		if !m.isAuthMethod() {
+			if unreadable := m.reportIfUnreadable(ctx, name); unreadable {
+				continue
+			}
 		}
 
 		complete, err := m.copyAll(ctx, name)
@@ -135,7 +148,8 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 		return false
 	}
 
-	m.alert(m.path+name, "the token cannot read this configuration, so the mount is copied without the configured settings and limits. Grant the token read access and copy again")
+	m.alert(m.path+name, "the token cannot read this configuration, "+
+		"so the mount is copied without the configured settings and limits. Grant the token read access and copy again")
 	return true
 }
 
@@ -143,13 +157,17 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 // users from the new server.
 func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
 	m.alert(m.path, "the mount's content is not copied, because "+cause)
-	if m.qualifiedType() == m.mountType { // a secrets engine
+	if !m.isAuthMethod() {
 		return nil
 	}
 
-	if m.mountType == "ldap" || m.mountType == "github" { // these methods allow logins even without roles or users, and their configuration cannot be deleted
-		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
-			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; disable the auth method on the new server")
+	// These methods allow logins even without roles or users, and their configuration cannot be deleted.
+	if m.mountType == "ldap" || m.mountType == "github" {
+		dstData, _ := read(ctx, m.to, m.path+"config")
+		allowsLogins := !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"])
+		if allowsLogins {
+			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; "+
+				"disable the auth method on the new server")
 		}
 		return nil
 	}
@@ -163,10 +181,14 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
-		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
-			m.alert(list+name, "the new server has its own version of this object. That version allows logins, but some of the auth method's restrictions were not copied. Review that version")
+		if err != nil {
+			return err
 		}
-		return err
+		if gone := m.deleteEarlierCopy(ctx, list+name, data); !gone {
+			m.alert(list+name, "the new server has its own version of this object. "+
+				"That version allows logins, but some of the auth method's restrictions were not copied. Review that version")
+		}
+		return nil
 	})
 }
 
@@ -197,7 +219,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	}
 
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods, report objects that exist only on the new server, except CRLs, which grant no access
+	if m.isAuthMethod() && name != "crls/" { // CRLs grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
@@ -238,7 +260,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)
 	if err != nil && !isNotConfigured(err) {
-		_, err = m.readSource(ctx, apiPath)
+		_, err = m.readSource(ctx, apiPath) // reports a read that the server rejects
 		return false, err
 	}
 	if data == nil {
@@ -251,7 +273,8 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		}
 	}
 	if class := m.qualifiedType(); class == "ldap" || class == "openldap" {
-		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it; write the config to the new server, or import a snapshot")
+		m.reportLoss(apiPath, "bindpass cannot be read, and the config is not valid without it; "+
+			"write the config to the new server, or import a snapshot")
 		return false, nil
 	}
 
@@ -265,7 +288,9 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		}
 	case "config/auto-tidy":
 		// The new server tidies only certificates and issuers.
-		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
+		hasWork := asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"])
+		data["enabled"] = asBool(data["enabled"]) && hasWork
+
 		// These two fields configure only Vault's metrics.
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
@@ -341,7 +366,8 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	}
 
 	maps.Copy(data, asMap(data["connection_details"]))
-	data["root_rotation_statements"], data["verify_connection"] = data["root_credentials_rotate_statements"], false
+	data["root_rotation_statements"] = data["root_credentials_rotate_statements"]
+	data["verify_connection"] = false
 	for _, name := range []string{"connection_details", "root_credentials_rotate_statements", "backend"} {
 		delete(data, name)
 	}

@@ -44,14 +44,15 @@ func (n *eventQueue) drain() map[string]bool {
 func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	was, n.subscribed = n.subscribed, subscribed
+	was = n.subscribed
+	n.subscribed = subscribed
 	return was
 }
 
 // subscribe opens the old server's event stream, unless it is open. Run calls it before each full sync, so that changes during the sync
 // are not missed. Without event support or permission, only the full syncs find changes.
 func (m *Mirror) subscribe(ctx context.Context) {
-	if m.events.setSubscribed(true) {
+	if wasSubscribed := m.events.setSubscribed(true); wasSubscribed {
 		return
 	}
 
@@ -116,7 +117,8 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 		}
 
 		r := &namespaceCopy{Mirror: m, from: m.From, to: m.To}
-		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(asMap(asMap(v)["options"])["version"]) == "2"}
+		options := asMap(asMap(v)["options"])
+		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(options["version"]) == "2"}
 		if err := kvMount.syncSecret(ctx, relPath); err != nil && ctx.Err() == nil {
 			m.Progress(apiPath + ": " + summarizeError(err) + "; retrying at the next full sync")
 		}
@@ -126,10 +128,13 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 
 // syncSecret copies a secret, or deletes the copy if the old server no longer has the secret.
 func (m *mount) syncSecret(ctx context.Context, relPath string) error {
-	copySecret, apiPath, name := m.copySecretV1, m.path+relPath, relPath
+	name := relPath
+	apiPath := m.path + relPath
+	copySecret := m.copySecretV1
 	if m.v2 {
 		name = strings.TrimPrefix(relPath, "data/")
-		copySecret, apiPath = m.copySecretV2, m.path+"metadata/"+name
+		apiPath = m.path + "metadata/" + name
+		copySecret = m.copySecretV2
 	}
 
 	srcData, err := read(ctx, m.from, apiPath)

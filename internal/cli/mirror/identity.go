@@ -28,9 +28,10 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 		r.restrictGroup(groups, id, cmp.Or(r.mfa.identities[id], r.missing.policyCause(group)))
 	}
 
-	if err := r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error {
+	err = r.eachIdentity(ctx, "entity", func(id string, data map[string]any) error {
 		return r.copyEntity(ctx, id, data)
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	if len(r.identityIDs)+len(groups) > 0 {
@@ -58,20 +59,23 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 	var names []string
 	for _, id := range ids {
 		data, err := read(ctx, r.from, "identity/"+kind+"/id/"+id)
-		if listedAll = listedAll && err == nil; data != nil {
-			names, err = append(names, asString(data["name"])), fn(id, data)
+		if err != nil {
+			listedAll = false
+		}
+		if data != nil {
+			names = append(names, asString(data["name"]))
+			err = fn(id, data)
 		}
 		if isFatal(err) {
 			return err
 		}
 	}
 
-	if !listedAll {
-		r.missing.all = "the token cannot read every object under " + r.path + "identity/" + kind + " on the old server"
-		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
-	}
 	if listedAll {
 		r.pruneIdentities(ctx, kind, names)
+	} else {
+		r.missing.all = "the token cannot read every object under " + r.path + "identity/" + kind + " on the old server"
+		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
 	}
 	reportTargetOnly(ctx, r.namespaceCopy, listedAll, "identity/"+kind+"/name/", names)
 	return nil
@@ -83,7 +87,8 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
-		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // not deleted, but renamed: only the letter case changed
+		onlyCaseChanged := slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+		if onlyCaseChanged {
 			continue
 		}
 
@@ -98,8 +103,11 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 // lookup finds an entity or group by name on the new server. It returns nil if there is none.
 func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string]any, error) {
 	secret, err := r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name})
-	if err != nil || secret == nil {
+	if err != nil {
 		return nil, err
+	}
+	if secret == nil {
+		return nil, nil
 	}
 	return secret.Data, nil
 }
@@ -132,7 +140,8 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 		"policies": append([]string{}, asStrings(data["policies"])...),
 		"disabled": data["disabled"],
 	})
-	if cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.policyCause(data)); cause != "" && !asBool(data["disabled"]) {
+	cause := cmp.Or(r.mfa.identities[id], r.missing.identities[id], r.missing.policyCause(data))
+	if cause != "" && !asBool(data["disabled"]) {
 		want["disabled"] = true
 		r.alert(apiPath, "copied as disabled, because "+cause)
 	}
@@ -147,7 +156,11 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 
 	aliases, _ := data["aliases"].([]any)
 	for _, alias := range aliases {
-		if dstData == nil || !r.copyAlias(ctx, "identity/entity-alias", dstData["id"], dstData["aliases"], asMap(alias)) {
+		copied := false
+		if dstData != nil {
+			copied = r.copyAlias(ctx, "identity/entity-alias", dstData["id"], dstData["aliases"], asMap(alias))
+		}
+		if !copied {
 			r.restrictMethod(asMap(alias), "the entity "+asString(data["name"])+" or one of its aliases is not copied")
 		}
 	}
@@ -178,7 +191,9 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 		return nil
 	}
 
-	if existing, err := r.lookup(ctx, kind, name); err != nil || !containsFields(existing, want) {
+	existing, err := r.lookup(ctx, kind, name)
+	upToDate := err == nil && containsFields(existing, want)
+	if !upToDate {
 		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
 			return err
 		}
@@ -208,12 +223,16 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 	i := slices.IndexFunc(all, func(a any) bool {
 		return asMap(a)["name"] == srcAlias["name"] && asMap(a)["mount_accessor"] == accessor
 	})
-	switch {
-	case i >= 0 && maps.Equal(asMap(asMap(all[i])["custom_metadata"]), asMap(srcAlias["custom_metadata"])):
-		return true
-	case i >= 0 && srcAlias["custom_metadata"] == nil:
-		want["custom_metadata"] = map[string]any{}
-	case i < 0 && apiPath == "identity/entity-alias": // only a new alias can be given external_id and issuer
+
+	if i >= 0 {
+		dstAlias := asMap(all[i])
+		if maps.Equal(asMap(dstAlias["custom_metadata"]), asMap(srcAlias["custom_metadata"])) {
+			return true
+		}
+		if srcAlias["custom_metadata"] == nil {
+			want["custom_metadata"] = map[string]any{}
+		}
+	} else if apiPath == "identity/entity-alias" { // only a new alias can be given external_id and issuer
 		// Read the alias itself, because the entity's response omits those two fields.
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
@@ -251,7 +270,8 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 		"policies": append([]string{}, asStrings(data["policies"])...),
 	}
 	if asString(data["type"]) != "external" {
-		want["member_entity_ids"], want["member_group_ids"] = r.translateIDs(data["member_entity_ids"]), r.translateIDs(data["member_group_ids"])
+		want["member_entity_ids"] = r.translateIDs(data["member_entity_ids"])
+		want["member_group_ids"] = r.translateIDs(data["member_group_ids"])
 	}
 
 	dstData, err := r.putIdentity(ctx, "group", asString(data["name"]), id, withoutNils(want))
@@ -262,7 +282,11 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 	}
 	r.countObject("groups")
 
-	if alias := asMap(data["alias"]); len(alias) > 0 && !r.copyAlias(ctx, "identity/group-alias", dstData["id"], []any{dstData["alias"]}, alias) {
+	alias := asMap(data["alias"])
+	if len(alias) == 0 {
+		return nil
+	}
+	if copied := r.copyAlias(ctx, "identity/group-alias", dstData["id"], []any{dstData["alias"]}, alias); !copied {
 		r.restrictMethod(alias, cause)
 	}
 	return nil
@@ -273,8 +297,8 @@ func (r *namespaceCopy) translateIDs(ids any) []string {
 	all, _ := ids.([]any)
 	found := []string{}
 	for _, id := range all {
-		if dstData := r.identityIDs[asString(id)]; dstData != "" {
-			found = append(found, dstData)
+		if newID := r.identityIDs[asString(id)]; newID != "" {
+			found = append(found, newID)
 		}
 	}
 	return found

@@ -38,13 +38,19 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		if err != nil {
 			r.mfa.all = cause
 		}
-		switch uncovered := r.restrictUncovered(ctx, data, dstData, cause); {
+		uncovered := r.restrictUncovered(ctx, data, dstData, cause)
+
+		switch {
 		case err != nil:
 			r.alert(apiPath+"/"+name, "not copied: the token cannot read it on the old server")
 		case uncovered && dstData == nil:
-			r.alert(apiPath+"/"+name, "not copied, because this enforcement needs the users' second factors, which cannot be read from the old server. On the new server, create an enforcement that has this name and covers the same logins. Then copy again. Or import a snapshot")
+			r.alert(apiPath+"/"+name, "not copied, because this enforcement needs the users' second factors, "+
+				"which cannot be read from the old server. "+
+				"On the new server, create an enforcement that has this name and covers the same logins. "+
+				"Then copy again. Or import a snapshot")
 		case uncovered:
-			r.alert(apiPath+"/"+name, "this enforcement covers fewer logins on the new server than on the old server. On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. Then copy again")
+			r.alert(apiPath+"/"+name, "this enforcement covers fewer logins on the new server than on the old server. "+
+				"On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. Then copy again")
 		}
 	}
 	return nil
@@ -59,7 +65,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 
 	for _, kind := range asStrings(old["auth_method_types"]) {
 		if !has("auth_method_types", kind) {
-			r.mfa.methods[kind], found = cause, true
+			r.mfa.methods[kind] = cause
+			found = true
 		}
 	}
 
@@ -68,7 +75,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 			return m.accessor == accessor && has("auth_method_types", m.mountType)
 		})
 		if !byType && !has("auth_method_accessors", r.accessors[accessor]) {
-			r.mfa.methods[accessor], found = cause, true
+			r.mfa.methods[accessor] = cause
+			found = true
 		}
 	}
 
@@ -76,7 +84,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 		field := "identity_" + kind + "_ids"
 		for _, id := range asStrings(old[field]) {
 			if dstData == nil || !has(field, r.newID(ctx, kind, id)) {
-				r.mfa.identities[id], found = cause, true
+				r.mfa.identities[id] = cause
+				found = true
 			}
 		}
 	}

@@ -77,21 +77,25 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 
 		start := time.Now()
 		report, err := m.fullSync(ctx)
-		switch {
-		case ctx.Err() != nil && last != nil:
+		if ctx.Err() != nil && last != nil {
 			return last, nil
-		case err != nil && last == nil:
+		}
+		if err != nil && last == nil { // a failed first sync is not retried
 			return nil, err
-		case m.Interval == 0:
+		}
+		if m.Interval == 0 {
 			return report, nil
-		case err != nil:
+		}
+
+		if err != nil {
 			m.Progress(fmt.Sprintf("%s: sync failed and will be retried: %s", start.Format(time.TimeOnly), summarizeError(err)))
-		default:
+		} else {
 			m.Progress(fmt.Sprintf("%s: %s", start.Format(time.TimeOnly), m.summarizeSync(last == nil)))
 			last = report
 		}
 
-		if m.followEvents(ctx); ctx.Err() != nil {
+		m.followEvents(ctx)
+		if ctx.Err() != nil {
 			return last, nil
 		}
 	}
@@ -109,7 +113,9 @@ func (m *Mirror) summarizeSync(first bool) string {
 // fullSync compares all data on both servers, and copies the differences.
 func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	m.mu.Lock()
-	m.report, m.reported, m.writes = takeover.NewReport(false), map[string]bool{}, 0
+	m.report = takeover.NewReport(false)
+	m.reported = map[string]bool{}
+	m.writes = 0
 	m.mu.Unlock()
 
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
@@ -158,7 +164,9 @@ func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrict
 	for _, mount := range mounts {
 		steps = append(steps, mount.copy)
 	}
-	for _, step := range append(steps, oidcCopy{r}.copyOIDC, access.reportMFAMethods, r.syncChildNamespaces, clusterCopy{r}.copyClusterSettings) {
+	steps = append(steps, oidcCopy{r}.copyOIDC, access.reportMFAMethods, r.syncChildNamespaces, clusterCopy{r}.copyClusterSettings)
+
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -180,7 +188,9 @@ func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !r.writeOrReport(ctx, apiPath, withoutNils(map[string]any{"custom_metadata": data["custom_metadata"]})) {
+
+		want := withoutNils(map[string]any{"custom_metadata": data["custom_metadata"]})
+		if written := r.writeOrReport(ctx, apiPath, want); !written {
 			continue
 		}
 		if err := r.Mirror.syncNamespace(ctx, r.path+child, r.mfa); err != nil {
@@ -299,8 +309,13 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	found := map[string]syncState{}
 	for apiPath, copied := range r.states {
 		rest, ok := strings.CutPrefix(apiPath, r.path+prefix)
+		if !ok || exists[rest] {
+			continue
+		}
+
+		// Keep a subpath such as role-id while its role exists.
 		owner, _, nested := strings.Cut(rest, "/")
-		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // keep a subpath such as role-id while its role exists
+		if nested && exists[owner] && !slashNames.MatchString(prefix) {
 			continue
 		}
 

@@ -36,7 +36,8 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 		}
 
 		for _, name := range slices.Sorted(maps.Keys(existing)) {
-			if table.class != "" && all != nil && all[name] == nil && name != "token/" {
+			isOnlyOnTarget := all != nil && all[name] == nil
+			if table.class == "auth/" && isOnlyOnTarget && name != "token/" {
 				r.alert(table.class+name, onlyOnTarget)
 			}
 		}
@@ -60,8 +61,10 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 				if m.mountType == "token" {
 					mounts = append(mounts, m)
 				}
-			case m.enable(ctx, apiPath, entry, asMap(existing[name])):
-				mounts = append(mounts, m)
+			default:
+				if enabled := m.enable(ctx, apiPath, entry, asMap(existing[name])); enabled {
+					mounts = append(mounts, m)
+				}
 			}
 		}
 	}
@@ -74,19 +77,27 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 	}
 	m.accessors[m.accessor] = asString(existing["accessor"])
 
+	settings := []string{
+		"default_lease_ttl", "max_lease_ttl", "token_type",
+		"audit_non_hmac_request_keys", "audit_non_hmac_response_keys", "listing_visibility",
+	}
 	want := map[string]any{}
-	for _, name := range []string{"default_lease_ttl", "max_lease_ttl", "token_type", "audit_non_hmac_request_keys", "audit_non_hmac_response_keys", "listing_visibility"} {
+	for _, name := range settings {
 		if value := asMap(entry["config"])[name]; !isZero(value) && !equalJSON(value, asMap(existing["config"])[name]) {
 			want[name] = value
 		}
 	}
-	m.tuneFailed = len(want) > 0 && !m.writeOrReport(ctx, apiPath+"/tune", want)
+
+	if len(want) > 0 {
+		m.tuneFailed = !m.writeOrReport(ctx, apiPath+"/tune", want)
+	}
 }
 
 // enable enables and tunes a mount on the new server, as entry describes it. It reports whether the mount exists afterwards.
 func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[string]any) bool {
 	if _, known := mountLayouts[m.qualifiedType()]; !known {
-		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot of the old server")
+		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. "+
+			"If it is a plugin, register it on the new server and import a snapshot of the old server")
 		return false
 	}
 	if existing != nil && asString(existing["type"]) != m.mountType {
@@ -118,7 +129,11 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 	if len(lockout) > 0 {
 		config["user_lockout_config"] = lockout
 	}
-	m.tuneFailed = !readable || (existing != nil || len(lockout) > 0) && !m.writeOrReport(ctx, apiPath+"/tune", withoutNils(config))
+	m.tuneFailed = !readable
+	needsTuning := existing != nil || len(lockout) > 0
+	if readable && needsTuning {
+		m.tuneFailed = !m.writeOrReport(ctx, apiPath+"/tune", withoutNils(config))
+	}
 
 	if mounted, err := read(ctx, m.to, apiPath); err == nil && mounted != nil {
 		m.accessors[m.accessor] = asString(mounted["accessor"])
@@ -132,7 +147,8 @@ func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[strin
 	tuned := asMap(asMap(entry["config"])["user_lockout_config"])
 	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.qualifiedType()) {
 		var err error
-		if tuned, err = read(ctx, m.from, apiPath+"/tune"); err != nil {
+		tuned, err = read(ctx, m.from, apiPath+"/tune")
+		if err != nil {
 			m.reportLoss(apiPath+"/tune", "cannot read it on the old server: "+summarizeError(err))
 			return nil, false
 		}
@@ -150,18 +166,20 @@ func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[strin
 // qualifiedType returns the mount's key in mountLayouts. A secrets engine and an auth method can have the same type, as LDAP and
 // Kubernetes do.
 func (m *mount) qualifiedType() string {
-	if strings.HasPrefix(m.path, "auth/") {
+	if m.isAuthMethod() {
 		return "auth/" + m.mountType
 	}
 	return m.mountType
 }
+
+func (m *mount) isAuthMethod() bool { return strings.HasPrefix(m.path, "auth/") }
 
 // withholdReason returns the reason not to copy the mount's content, or "".
 func (m *mount) withholdReason() string {
 	switch {
 	case m.tuneFailed:
 		return "the mount's tune settings could not be copied"
-	case m.qualifiedType() == m.mountType || m.mountType == "token": // secrets engines and the token auth method have no logins
+	case !m.isAuthMethod() || m.mountType == "token": // secrets engines and the token auth method have no logins
 		return ""
 	}
 	return cmp.Or(m.missing.all, m.missing.methods[m.accessor], m.mfa.all, m.mfa.methods[m.accessor], m.mfa.methods[m.mountType])

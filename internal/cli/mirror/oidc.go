@@ -52,7 +52,8 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
-		r.addNote(apiPath, "on the new server, this role's tokens have a different signing key and subject; services that verify the tokens must fetch the public keys again")
+		r.addNote(apiPath, "on the new server, this role's tokens have a different signing key and subject; "+
+			"services that verify the tokens must fetch the public keys again")
 		fallthrough
 	case "scope":
 		data["template"] = r.translateAccessors(asString(data["template"]))

@@ -10,7 +10,14 @@ import (
 
 // isInformational reports whether a field can be dropped without a warning: it is not a setting, or the new server does not need it.
 func isInformational(name string, value any) bool {
-	return name == "schema" && value == "openldap" || name == "not_after_bound" && value == "permit" || slices.Contains([]string{
+	switch name {
+	case "schema":
+		return value == "openldap"
+	case "not_after_bound":
+		return value == "permit"
+	}
+
+	return slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
 		"disable_automated_rotation", "skip_static_role_import_rotation", "min_startup_backoff_duration", "max_startup_backoff_duration",
 		"not_before_bound", // a request can never set not_before on the new server
@@ -78,13 +85,16 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 		delete(want, name)
 	}
 	if len(unknown) > 0 {
-		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support. Without those settings, the copy might grant more access")
+		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support. "+
+			"Without those settings, the copy might grant more access")
 		return false, nil
 	}
 
-	if err := r.writeIfChanged(ctx, apiPath, want); isFatal(err) {
+	err = r.writeIfChanged(ctx, apiPath, want)
+	if isFatal(err) {
 		return false, err
-	} else if err != nil {
+	}
+	if err != nil {
 		r.reportRejected(ctx, apiPath, data, err)
 		return false, nil
 	}

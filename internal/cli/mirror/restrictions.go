@@ -110,7 +110,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	}
 
 	if expiry := asString(data["expiration"]); expiry != "" && expiry != "0001-01-01T00:00:00Z" {
-		r.alert(apiPath, "not copied: the policy expires at "+expiry+", but policies cannot expire on the new server. Delete any earlier copy when that access should end")
+		r.alert(apiPath, "not copied: the policy expires at "+expiry+", but policies cannot expire on the new server. "+
+			"Delete any earlier copy when that access should end")
 		return false, nil
 	}
 	if asBool(data["cas_required"]) {
@@ -120,7 +121,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
-			r.alert(apiPath, "not copied: the policy denies access by entity or group ID, and those IDs are different on the new server. Use names in the policy instead, or import a snapshot")
+			r.alert(apiPath, "not copied: the policy denies access by entity or group ID, "+
+				"and those IDs are different on the new server. Use names in the policy instead, or import a snapshot")
 			return false, nil
 		}
 	}
@@ -135,8 +137,10 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
-	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last sync's report is printed, so repeat this alert in every sync
-		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
+	// Only the last sync's report is printed, so repeat this alert in every sync.
+	if _, replaced := r.replaced.Load(r.path + apiPath); replaced {
+		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. "+
+			"If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
 
 	r.gains.addPolicy(r.path, strings.TrimPrefix(apiPath, "sys/policies/acl/"), rules)
@@ -175,7 +179,9 @@ func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath string, bod
 	if state := stateOf(policyBody(existing, dstData)); existing == "" || state == stateOf(body) || state == written {
 		return false
 	}
-	return apiPath != "sys/policies/acl/default" || fmt.Sprintf("%x", sha256.Sum256([]byte(existing))) != defaultPolicySum
+
+	isStockDefault := apiPath == "sys/policies/acl/default" && fmt.Sprintf("%x", sha256.Sum256([]byte(existing))) == defaultPolicySum
+	return !isStockDefault
 }
 
 // translateAccessors replaces each old mount accessor in template with the new server's accessor.
@@ -192,7 +198,7 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 // object counts as a copy if it matches data, or if this process wrote it. Otherwise someone else created it, so it is kept.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
-	if !r.deleteEarlierCopy(ctx, apiPath, data) {
+	if gone := r.deleteEarlierCopy(ctx, apiPath, data); !gone {
 		reason += ". The new server has a different version of this object; review that version"
 	}
 	r.alert(apiPath, reason)
@@ -201,13 +207,21 @@ func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[s
 // deleteEarlierCopy deletes an earlier copy of an object. It returns true if the new server has no object at apiPath afterwards.
 func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, data map[string]any) bool {
 	dstData, err := read(ctx, r.to, apiPath)
-	if err != nil || dstData == nil {
-		return err == nil
+	if err != nil {
+		return false
+	}
+	if dstData == nil {
+		return true
 	}
 
 	equal := data != nil
 	for name, value := range data {
-		if got, ok := dstData[name]; ok && !(isZero(got) && isZero(value)) && !equalJSON(got, value) {
+		got, ok := dstData[name]
+		if !ok {
+			continue
+		}
+		bothUnset := isZero(got) && isZero(value)
+		if !bothUnset && !equalJSON(got, value) {
 			equal = false
 		}
 	}

@@ -19,8 +19,11 @@ func (m *mount) copySecrets(ctx context.Context) error {
 	}
 
 	all, listedAll, err := m.walk(ctx, prefix, "", copySecret)
-	if err != nil || !listedAll {
+	if err != nil {
 		return err
+	}
+	if !listedAll {
+		return nil
 	}
 
 	for apiPath, copied := range m.takeDeleted(m.path+prefix, all) {
@@ -32,17 +35,21 @@ func (m *mount) copySecrets(ctx context.Context) error {
 // removeSecret deletes the copy of a deleted secret, unless someone has modified the copy.
 func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncState) {
 	dstData, err := read(ctx, m.to, apiPath)
-	switch {
-	case err != nil:
+	if err != nil {
 		m.saveState(apiPath, copied)
 		m.reportLoss(apiPath, "deleted on the old server, but not on the new server, because reading the copy failed: "+summarizeError(err))
-	case dstData == nil:
-	case m.modifiedSinceCopy(dstData, copied):
+		return
+	}
+	if dstData == nil {
+		return
+	}
+
+	if m.modifiedSinceCopy(dstData, copied) {
 		m.saveState(apiPath, copied)
 		m.reportLoss(apiPath, "deleted on the old server, but kept on the new server because the copy was modified")
-	default:
-		m.remove(ctx, apiPath)
+		return
 	}
+	m.remove(ctx, apiPath)
 }
 
 // modifiedSinceCopy reports whether a secret was written on the new server after it was copied.
@@ -72,36 +79,35 @@ func (m *mount) walk(
 		m.records.Add(1)
 		return copySecret(ctx, name)
 	})
+	if err != nil {
+		return nil, false, err
+	}
+
 	for _, name := range names {
-		if err != nil {
-			return nil, false, err
-		}
 		if !strings.HasSuffix(name, "/") {
 			continue
 		}
-		children, listedChildren, walkErr := m.walk(ctx, prefix, folder+name, copySecret)
-		all, listedAll, err = append(all, children...), listedAll && listedChildren, walkErr
+		children, listedChildren, err := m.walk(ctx, prefix, folder+name, copySecret)
+		if err != nil {
+			return nil, false, err
+		}
+		all = append(all, children...)
+		listedAll = listedAll && listedChildren
 	}
-	return all, listedAll, err
+	return all, listedAll, nil
 }
 
 func (m *mount) copySecretV1(ctx context.Context, name string) error {
-	data, err := read(ctx, m.from, m.path+name)
-	if isFatal(err) {
-		return err
-	}
-	if err != nil {
-		m.reportLoss(m.path+name, "cannot read it on the old server: "+summarizeError(err))
-		return nil
-	}
+	data, err := m.readSource(ctx, m.path+name)
 	if data == nil {
-		return nil
+		return err
 	}
 
 	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
 		dstData, err := read(ctx, m.to, m.path+name)
 		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
-			m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server; to get the old server's data, delete the secret on the new server")
+			m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server; "+
+				"to get the old server's data, delete the secret on the new server")
 			return nil
 		}
 	}
@@ -113,12 +119,9 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 // copySecretV2 copies a KV v2 secret if it has changed.
 func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	apiPath := m.path + "metadata/" + name
-	srcData, err := read(ctx, m.from, apiPath)
-	if err != nil || srcData == nil {
-		if err != nil && !isFatal(err) {
-			m.reportLoss(apiPath, "cannot read it on the old server: "+summarizeError(err))
-		}
-		return fatalOnly(err)
+	srcData, err := m.readSource(ctx, apiPath)
+	if srcData == nil {
+		return err
 	}
 
 	delete(srcData, "last_read") // reading a secret does not count as a change
@@ -127,7 +130,8 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	current := stateOf(srcData)
-	current.created, current.version = asString(srcData["created_time"]), asInt(srcData["current_version"])
+	current.created = asString(srcData["created_time"])
+	current.version = asInt(srcData["current_version"])
 	changed, previous := m.updateState(apiPath, current)
 	if !changed {
 		return nil
@@ -140,30 +144,37 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
-	copied := previous.created != ""
-	switch {
-	case dstData == nil:
-	case copied && m.modifiedSinceCopy(dstData, previous), !copied && asInt(dstData["current_version"]) > current.version:
-		m.saveState(apiPath, previous)
-		m.reportLoss(apiPath, "not copied, because the secret was modified on the new server; to get the old server's data, delete the secret on the new server")
-		return nil
-	case copied && (previous.created != current.created || s.wasUndeleted()):
-		if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
-			m.clearState(apiPath)
-			return fmt.Errorf("copy %s again: %w", apiPath, err)
+	if dstData != nil {
+		copied := previous.created != ""
+		baseline := current
+		if copied {
+			baseline = previous
 		}
-		s.dstData = nil
+		if m.modifiedSinceCopy(dstData, baseline) {
+			m.saveState(apiPath, previous)
+			m.reportLoss(apiPath, "not copied, because the secret was modified on the new server; "+
+				"to get the old server's data, delete the secret on the new server")
+			return nil
+		}
+
+		historyChanged := previous.created != current.created || s.wasUndeleted()
+		if copied && historyChanged {
+			if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
+				m.clearState(apiPath)
+				return fmt.Errorf("copy %s again: %w", apiPath, err)
+			}
+			s.dstData = nil
+		}
 	}
 
-	err = s.copy(ctx)
-	if err != nil {
+	if err := s.copy(ctx); err != nil {
 		m.clearState(apiPath)
-	}
-	if err != nil && !isFatal(err) {
+		if isFatal(err) {
+			return err
+		}
 		m.reportLoss(apiPath, "the new server rejected it: "+summarizeError(err))
-		return nil
 	}
-	return err
+	return nil
 }
 
 // raiseMaxVersions sets max_versions in a secret's metadata to the number of versions that Vault keeps.
@@ -238,7 +249,8 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	data := map[string]any{}
 	v := asMap(asMap(s.srcData["versions"])[strconv.FormatInt(n, 10)])
 	if v != nil && !asBool(v["destroyed"]) && !isDeleted(v) {
-		secret, err := s.from.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, map[string][]string{"version": {strconv.FormatInt(n, 10)}})
+		query := map[string][]string{"version": {strconv.FormatInt(n, 10)}}
+		secret, err := s.from.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, query)
 		if isFatal(err) {
 			return err
 		}
@@ -248,11 +260,13 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 			data = asMap(secret.Data["data"])
 		}
 	}
-	_, err := s.to.Logical().WriteWithContext(ctx, s.path+"data/"+s.name, map[string]any{"data": data, "options": map[string]any{"cas": n - 1}})
-	if err == nil {
-		s.countWrite()
+
+	body := map[string]any{"data": data, "options": map[string]any{"cas": n - 1}}
+	if _, err := s.to.Logical().WriteWithContext(ctx, s.path+"data/"+s.name, body); err != nil {
+		return err
 	}
-	return err
+	s.countWrite()
+	return nil
 }
 
 // copyDeletions deletes or destroys versions on the new server, to match the old server.
@@ -289,7 +303,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 // data.
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
-		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {
+		original := asMap(asMap(s.srcData["versions"])[n])
+		if original != nil && isDeleted(asMap(v)) && !isDeleted(original) {
 			return true
 		}
 	}

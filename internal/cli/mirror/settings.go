@@ -108,12 +108,16 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 		return r.reportClusterSettings(ctx)
 	}
 
+	quotaFields := []string{"path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"}
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count"} {
-		if err := r.copyListed(ctx, apiPath, "quotas", "path", "rate", "interval", "block_interval", "role", "inheritable", "max_leases", "group_by", "secondary_rate"); err != nil {
+		if err := r.copyListed(ctx, apiPath, "quotas", quotaFields...); err != nil {
 			return err
 		}
 	}
-	if _, err := r.copyFields(ctx, "sys/quotas/config", "enable_rate_limit_audit_logging", "enable_rate_limit_response_headers", "rate_limit_exempt_paths", "absolute_rate_limit_exempt_paths"); err != nil {
+
+	_, err := r.copyFields(ctx, "sys/quotas/config", "enable_rate_limit_audit_logging", "enable_rate_limit_response_headers",
+		"rate_limit_exempt_paths", "absolute_rate_limit_exempt_paths")
+	if err != nil {
 		return err
 	}
 
@@ -128,7 +132,8 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 		r.remove(ctx, "sys/config/cors")
 	}
 
-	if err := r.reportAll(ctx, "sys/config/ui/headers", "not copied; set custom_response_headers in the listener's configuration"); err != nil {
+	err = r.reportAll(ctx, "sys/config/ui/headers", "not copied; set custom_response_headers in the listener's configuration")
+	if err != nil {
 		return err
 	}
 	return r.copyAuditSettings(ctx)
@@ -160,7 +165,8 @@ func (r clusterCopy) reportSchedules(ctx context.Context) error {
 }
 
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
-	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; set it in the root namespace if you need it"
+	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; " +
+		"set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
 		if err := r.reportAll(ctx, apiPath, reason); err != nil {
 			return err

@@ -8,7 +8,8 @@ import (
 
 // onlyOnTarget is the alert for an object that only the new server has. The text is the same for every object, so that the report
 // can combine these alerts into one line.
-const onlyOnTarget = "exists only on the new server, and may grant access. If this object was deleted on the old server, delete it on the new server too"
+const onlyOnTarget = "exists only on the new server, and may grant access. " +
+	"If this object was deleted on the old server, delete it on the new server too"
 
 // reportTargetOnly raises an alert for each object below prefix that only the new server has. It does nothing unless listedAll, because
 // names may be incomplete. It deletes nothing: after a restart, the mirror cannot distinguish its earlier copies from objects that someone
@@ -18,16 +19,17 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 		return
 	}
 
-	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
+	dstNames, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
 	if err != nil && !isNotConfigured(err) {
-		r.alert(strings.TrimSuffix(prefix, "/"), "the new server may still have objects that were deleted on the old server; check this path yourself. Listing it on the new server failed: "+summarizeError(err))
+		r.alert(strings.TrimSuffix(prefix, "/"), "the new server may still have objects that were deleted on the old server; "+
+			"check this path yourself. Listing it on the new server failed: "+summarizeError(err))
 	}
 
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
 		exists[strings.ToLower(name)] = true
 	}
-	for _, name := range dstData {
+	for _, name := range dstNames {
 		if !exists[strings.ToLower(name)] && !isLoginEntity(ctx, r, prefix+name) {
 			r.alert(prefix+name, onlyOnTarget)
 		}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"math/big"
 	"path"
 	"strconv"
@@ -30,20 +29,27 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 	m.clearState(apiPath)
 
 	if !asBool(data["exportable"]) || !asBool(data["allow_plaintext_backup"]) {
-		m.reportLoss(apiPath, "the key does not allow backups; set exportable=true allow_plaintext_backup=true in the key's config on the old server, or import a snapshot")
+		m.reportLoss(apiPath, "the key does not allow backups; "+
+			"set exportable=true allow_plaintext_backup=true in the key's config on the old server, or import a snapshot")
 		return false, nil
 	}
-	copied := false
-	if err == nil {
-		copied, err = m.restoreKey(ctx, apiPath, data, dstData)
-	}
-	if copied {
-		dstData, err = read(ctx, m.to, apiPath)
-		m.saveState(apiPath, stateOf([]any{data, dstData}))
-	} else if err != nil {
+	if err != nil {
 		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(err))
+		return false, fatalOnly(err)
 	}
-	return copied, fatalOnly(err)
+
+	copied, err := m.restoreKey(ctx, apiPath, data, dstData)
+	if err != nil {
+		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(err))
+		return false, fatalOnly(err)
+	}
+	if !copied {
+		return false, nil
+	}
+
+	dstData, err = read(ctx, m.to, apiPath)
+	m.saveState(apiPath, stateOf([]any{data, dstData}))
+	return true, fatalOnly(err)
 }
 
 // restoreKey restores the old server's backup of a key, unless that would destroy key material. data describes the old server's
@@ -58,12 +64,16 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 	if dstData != nil {
 		var dstBackup map[string]any
 		if asBool(dstData["exportable"]) && asBool(dstData["allow_plaintext_backup"]) {
-			if dstBackup, err = read(ctx, m.to, m.path+"backup/"+name); isFatal(err) {
+			dstBackup, err = read(ctx, m.to, m.path+"backup/"+name)
+			if isFatal(err) {
 				return false, err
 			}
 		}
 		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
-			m.alert(apiPath, "not copied: the new server has a key with this name. Either the two keys differ, or the new server's key could not be backed up for comparison. The new server's key is kept, and might not decrypt the old server's data. Back up the old server's key, and restore it on the new server under another name")
+			m.alert(apiPath, "not copied: the new server has a key with this name. "+
+				"Either the two keys differ, or the new server's key could not be backed up for comparison. "+
+				"The new server's key is kept, and might not decrypt the old server's data. "+
+				"Back up the old server's key, and restore it on the new server under another name")
 			return false, nil
 		}
 
@@ -83,7 +93,8 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 		}
 	}
 
-	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, map[string]any{"backup": backup["backup"], "force": dstData != nil}); err != nil {
+	body := map[string]any{"backup": backup["backup"], "force": dstData != nil}
+	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, body); err != nil {
 		return false, err
 	}
 	m.countWrite()
@@ -93,8 +104,14 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 // extendsBackup reports whether backup contains all key versions of the earlier backup, except old versions that were trimmed.
 func extendsBackup(backup, earlier string) bool {
 	versions, _, err := keyMaterial(backup)
-	earlierVersions, latest, ownErr := keyMaterial(earlier)
-	if _, shared := versions[latest]; err != nil || ownErr != nil || !shared {
+	if err != nil {
+		return false
+	}
+	earlierVersions, latest, err := keyMaterial(earlier)
+	if err != nil {
+		return false
+	}
+	if _, shared := versions[latest]; !shared {
 		return false
 	}
 
@@ -146,7 +163,10 @@ func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int,
 
 	raw, err := base64.StdEncoding.DecodeString(backup)
 	defer clear(raw)
-	if err := errors.Join(err, json.Unmarshal(raw, &in)); err != nil {
+	if err != nil {
+		return nil, 0, err
+	}
+	if err := json.Unmarshal(raw, &in); err != nil {
 		return nil, 0, err
 	}
 
