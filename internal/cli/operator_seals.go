@@ -72,6 +72,7 @@ func requestJSON(ctx context.Context, client *api.Client, method, path string, b
 			return err
 		}
 	}
+
 	//lint:ignore SA1019 the client has no other call that takes any method and returns the raw response
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if resp != nil {
@@ -94,6 +95,7 @@ func (st *clusterSeals) table() string {
 		case n.Sealed:
 			name += " (sealed)"
 		}
+
 		if n.Error != "" {
 			rows = append(rows, row(name, "", "", "", "", "unknown"))
 			notes = append(notes, fmt.Sprintf("%s: %s", n.NodeID, n.Error))
@@ -105,6 +107,7 @@ func (st *clusterSeals) table() string {
 			}
 		}
 	}
+
 	if st.Pending {
 		notes = append(notes, "The configured seals differ from the enrolled ones. To see and approve the change, run: vault operator seals apply")
 	}

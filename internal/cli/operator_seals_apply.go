@@ -64,7 +64,8 @@ In a script, start with -init, check the plan, and pass its nonce with each key:
 			f.BoolVar(&a.start, "init", false, "Start the change of seals and print its plan, without entering a key.")
 			f.BoolVar(&a.status, "status", false, "Print the plan of the pending change of seals, and how many keys have been entered.")
 			f.BoolVar(&a.cancel, "cancel", false, "Cancel the change of seals and discard the keys entered so far.")
-			f.StringVar(&a.nonce, "nonce", "", "Nonce of the plan to approve or cancel. The command fails if the pending plan has a different nonce.")
+			f.StringVar(&a.nonce, "nonce", "",
+				"Nonce of the plan to approve or cancel. The command fails if the pending plan has a different nonce.")
 			return request(a.run).action()
 		},
 	}
@@ -78,6 +79,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 	if len(c.args) > 0 && a.nonce == "" {
 		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. Use -init or -status to print the plan and its nonce. Or leave out KEY, and enter the key at the prompt.")
 	}
+
 	var st sealChange
 	switch {
 	case a.cancel:
@@ -95,6 +97,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 		alsoNeeds(c, sealsApplyPath, "create", "update", "sudo")
 		alsoNeeds(c, sealsUpdatePath, "create", "update", "sudo")
 	}
+
 	if err := requestJSON(ctx, client, http.MethodGet, sealsApplyPath, nil, &st); err != nil {
 		return apiError("Error reading the status of the seal change", err)
 	}
@@ -116,6 +119,7 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 			return st.print(c)
 		}
 	}
+
 	nonce := a.nonce
 	if nonce == "" || nonce == st.Nonce {
 		nonce = st.Nonce
@@ -126,15 +130,18 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 		}
 		st.warn(c)
 	}
+
 	key, err := c.secretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err
 	}
+
 	client.SetMaxRetries(0) // a retry would hide what happened to the last key
 	var result sealChange
 	if err := requestJSON(ctx, client, http.MethodPut, sealsUpdatePath, map[string]string{"key": key, "nonce": nonce}, &result); err != nil {
 		return apiError("Error submitting the key", err)
 	}
+
 	if result.Complete {
 		defer result.warn(c)
 		return c.print(result, result.outcome)
@@ -150,6 +157,7 @@ func (st *sealChange) print(c *call) error {
 	case !st.Started:
 		text = "Nothing to apply: the active node's configuration matches the enrolled seals."
 	}
+
 	err := c.print(st, func() string { return text })
 	if c.isTable() {
 		st.warn(c)
@@ -187,10 +195,12 @@ func (st *sealChange) outcome() string {
 			names, perNode = append(names, s.Name), perNode || s.PerNode
 		}
 	}
+
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes have not yet stored their encrypted copy of the unseal key: "+strings.Join(st.Waiting, ", ")+". A node stores its copy automatically, but the node must be unsealed to do so.\n"+
+		lines = append(lines, "These nodes have not yet stored their encrypted copy of the unseal key: "+strings.Join(st.Waiting, ", ")+
+			". A node stores its copy automatically, but the node must be unsealed to do so.\n"+
 			"Check \"vault operator seals status\" before you restart these nodes.")
 	case perNode:
 		lines = append(lines, "Every node has stored its encrypted copy of the unseal key.")

@@ -34,13 +34,17 @@ shares and password. The command ends with the report and exit code of "operator
 		setup: func(f *flag.FlagSet) action {
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
-			f.BoolVar(&s.platform, "platform-role", false, "Also give the service account vault-config in this namespace full control, to manage the server from Git.")
-			f.BoolVar(&s.apps, "apps-role", false, "In an existing cluster, let each Kubernetes namespace read secret/apps/NAMESPACE/. A new cluster always gets this role.")
+			f.BoolVar(&s.platform, "platform-role", false,
+				"Also give the service account vault-config in this namespace full control, to manage the server from Git.")
+			f.BoolVar(&s.apps, "apps-role", false,
+				"In an existing cluster, let each Kubernetes namespace read secret/apps/NAMESPACE/. A new cluster always gets this role.")
 			f.BoolVar(&s.allowShared, "allow-shared-prefix", false, "Back up to BACKUP_URL even if another cluster does.")
-			f.BoolVar(&s.offsite, "confirm-offsite", false, "Confirm that the bucket is outside the cluster, although its address is private.")
+			f.BoolVar(&s.offsite, "confirm-offsite", false,
+				"Confirm that the bucket is outside the cluster, although its address is private.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
 			f.BoolVar(&s.checkKit, "check-kit", false, "If stdin has a kit, print no other. Exit with 1 if it is outdated.")
 			f.BoolVar(&s.rewriteKit, "rewrite-kit", false, "Print a current kit with the password and shares from stdin, and no report.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if c.options.curl || c.options.policy {
 					return usagef("This command sends many requests, so it does not support -output-curl-string or -output-policy")
@@ -48,6 +52,7 @@ shares and password. The command ends with the report and exit code of "operator
 				if s.checkKit && s.rewriteKit {
 					return usagef("Pass only -check-kit. If the kit is outdated, it prints the command that rewrites it")
 				}
+
 				s.call, s.client = c, client.WithNamespace("")
 				s.client.SetWrappingLookupFunc(func(string, string) string { return "" })
 				return s.run(ctx)
@@ -178,6 +183,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 	if _, err := readKitHeader(s.dir); err != nil {
 		return nil, err
 	}
+
 	printed := ""
 	err = s.await(ctx, "Waiting for the server", func() error {
 		status, err = fetchStatus(ctx, s.client)
@@ -212,8 +218,10 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	if err != nil {
 		return apiError("Error initializing", err)
 	}
+
 	s.kit.Shares, s.kit.Password = keys.RecoveryKeys, rand.Text() // on paper, base64 confuses l with I
 	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
+
 	s.client.SetToken(keys.RootToken)
 	if err := s.await(shielded, "Creating the user admin", func() error { return s.switchToAdmin(shielded) }); err != nil {
 		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again with -apps-role, and then revoke that token", err, keys.RootToken)
@@ -237,11 +245,13 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 	if err := s.ensureAdmin(ctx); err != nil {
 		return err
 	}
+
 	login, err := s.client.Logical().WriteWithContext(ctx, "auth/userpass/login/admin", map[string]any{"password": s.kit.Password})
 	if err != nil {
 		return apiError("Error logging in as admin", err)
 	}
 	s.client.SetToken(login.Auth.ClientToken)
+
 	if err := s.saveKeys(ctx); err != nil {
 		return err
 	}
@@ -264,10 +274,12 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	} else if err != nil {
 		return apiError("Error checking the cluster", err)
 	}
+
 	for _, check := range report.Data.Checks {
 		for _, f := range append(check.Findings, check.Accepted...) {
 			if strings.HasPrefix(f.Code, "seal_") {
-				return answerf("No kit was written, because its key might not unseal a backup. %s\n\n    %s", printable(f.Message), printable(f.Fix))
+				return answerf("No kit was written, because its key might not unseal a backup. %s\n\n    %s",
+					printable(f.Message), printable(f.Fix))
 			}
 		}
 	}
@@ -293,9 +305,11 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 		s.complain(ansiYellow, notice)
 		return s.configure(ctx)
 	}
+
 	if err := s.configure(ctx); err != nil {
 		return err
 	}
+
 	found, err := s.read(ctx, adminUser, nil)
 	switch {
 	case err != nil:

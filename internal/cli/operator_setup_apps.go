@@ -50,7 +50,8 @@ func (s *clusterSetup) configureApps(ctx context.Context) error {
 	}
 
 	if found, err := s.read(ctx, appsRolePath, nil); err == nil && !found {
-		fmt.Fprintln(s.Stderr, "To let each Kubernetes namespace read secret/apps/NAMESPACE/, check what is stored there, and add -apps-role.")
+		fmt.Fprintln(s.Stderr,
+			"To let each Kubernetes namespace read secret/apps/NAMESPACE/, check what is stored there, and add -apps-role.")
 	}
 	return nil
 }
@@ -73,7 +74,9 @@ func (s *clusterSetup) ensureAppsRole(ctx context.Context) error {
 		return err
 	}
 
-	return s.createMissing(ctx, serverObject{appsPolicyPath, map[string]any{"policy": policy}}, serverObject{appsRolePath, appsRoleFields()})
+	return s.createMissing(ctx,
+		serverObject{appsPolicyPath, map[string]any{"policy": policy}},
+		serverObject{appsRolePath, appsRoleFields()})
 }
 
 // checkAppsMounts returns the accessor of auth/kubernetes/, if both mounts have the types that the policy assumes.

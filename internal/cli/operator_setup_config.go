@@ -50,11 +50,15 @@ func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
 // The schedule gets its endpoint and credentials from the servers' environment, and a snapshot tests them.
 func (s *clusterSetup) configure(ctx context.Context) error {
 	fmt.Fprintln(s.Stderr, "Setting up secret/, Kubernetes logins and backups...")
-	objects := append(mountObjects(), serverObject{"auth/kubernetes/config", map[string]any{"kubernetes_host": "https://kubernetes.default.svc"}})
+	objects := append(mountObjects(),
+		serverObject{"auth/kubernetes/config", map[string]any{"kubernetes_host": "https://kubernetes.default.svc"}})
 	if s.platform {
 		objects = append(objects, adminPolicyObject(), serverObject{"auth/kubernetes/role/platform", map[string]any{
-			"bound_service_account_names": "vault-config", "bound_service_account_namespaces": s.env("VAULT_K8S_NAMESPACE"),
-			"audience": "strongroom", "token_policies": adminPolicy, "token_ttl": "1h",
+			"bound_service_account_names":      "vault-config",
+			"bound_service_account_namespaces": s.env("VAULT_K8S_NAMESPACE"),
+			"audience":                         "strongroom",
+			"token_policies":                   adminPolicy,
+			"token_ttl":                        "1h",
 		}})
 	}
 

@@ -90,6 +90,7 @@ func (s *clusterSetup) loadKeys(ctx context.Context) (keys kitKeys, found bool, 
 	if err != nil {
 		return keys, false, usagef("Cannot decrypt the first run's keys in %s. If you have the kit, delete that file and run this command again", path)
 	}
+
 	err = json.Unmarshal(plain, &keys)
 	return keys, err == nil, err
 }

@@ -43,6 +43,7 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 	if kit.header, err = readKitHeader(dir); err != nil {
 		return kit, err
 	}
+
 	kit.secret = map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(dir, "recovery", "[^.]*")) // Kubernetes' own files start with a dot
 	if files == nil {
@@ -54,15 +55,18 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 			return kit, usagef("Error reading the recovery Secret: %w", err)
 		}
 		if !utf8.Valid(value) {
-			return kit, usagef("%s in the recovery Secret cannot be printed, because it is not text. Store a key in hexadecimal", filepath.Base(file))
+			return kit, usagef("%s in the recovery Secret cannot be printed, because it is not text. Store a key in hexadecimal",
+				filepath.Base(file))
 		}
 		kit.secret[filepath.Base(file)] = string(value)
 	}
+
 	for _, name := range []string{"BACKUP_URL", "AWS_ENDPOINT_URL", "AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
 		if kit.secret[name] != getenv(name) {
 			return kit, usagef("The pod's %s differs from the recovery Secret's. Set it only in the Secret, and restart the pods", name)
 		}
 	}
+
 	if kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"]); err != nil {
 		return kit, usagef("BACKUP_URL in the recovery Secret: %w", err)
 	}

@@ -122,7 +122,8 @@ func (s *clusterSetup) compareKit() error {
 func (s *clusterSetup) rewriteAdvice() string {
 	namespace := cmp.Or(s.env("VAULT_K8S_NAMESPACE"), "vault")
 	pod := cmp.Or(s.env("VAULT_K8S_POD_NAME"), "vault-0")
-	return "rewrite it as one kit that keeps its password and key shares. Copy this without the #|:\n\n    " + doctor.RewriteKitCommand(namespace, pod)
+	return "rewrite it as one kit that keeps its password and key shares. Copy this without the #|:\n\n    " +
+		doctor.RewriteKitCommand(namespace, pod)
 }
 
 // printRewrittenKit skips the report, because its exit code decides whether the shell replaces the file.
