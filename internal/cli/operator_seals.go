@@ -78,8 +78,12 @@ func requestJSON(ctx context.Context, client *api.Client, method, path string, b
 	if resp != nil {
 		defer resp.Body.Close()
 	}
-	if err != nil || out == nil {
+	if err != nil {
 		return err
+	}
+
+	if out == nil {
+		return nil
 	}
 	return resp.DecodeJSON(out)
 }
@@ -109,7 +113,8 @@ func (st *clusterSeals) table() string {
 	}
 
 	if st.Pending {
-		notes = append(notes, "The configured seals differ from the enrolled ones. To see and approve the change, run: vault operator seals apply")
+		notes = append(notes, "The configured seals differ from the enrolled ones. "+
+			"To see and approve the change, run: vault operator seals apply")
 	}
 	return strings.Join(append([]string{table(rows)}, notes...), "\n\n")
 }

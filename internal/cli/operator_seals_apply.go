@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -72,12 +71,18 @@ In a script, start with -init, check the plan, and pass its nonce with each key:
 }
 
 func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error {
-	modes := len(slices.DeleteFunc([]bool{a.start, a.status, a.cancel, len(c.args) > 0}, func(set bool) bool { return !set }))
+	modes := 0
+	for _, given := range []bool{a.start, a.status, a.cancel, len(c.args) > 0} {
+		if given {
+			modes++
+		}
+	}
 	if modes > 1 {
 		return usagef("Give only one of -init, -status, -cancel and KEY.")
 	}
 	if len(c.args) > 0 && a.nonce == "" {
-		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. Use -init or -status to print the plan and its nonce. Or leave out KEY, and enter the key at the prompt.")
+		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. " +
+			"Use -init or -status to print the plan and its nonce. Or leave out KEY, and enter the key at the prompt.")
 	}
 
 	var st sealChange
@@ -138,7 +143,8 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 
 	client.SetMaxRetries(0) // a retry would hide what happened to the last key
 	var result sealChange
-	if err := requestJSON(ctx, client, http.MethodPut, sealsUpdatePath, map[string]string{"key": key, "nonce": nonce}, &result); err != nil {
+	body := map[string]string{"key": key, "nonce": nonce}
+	if err := requestJSON(ctx, client, http.MethodPut, sealsUpdatePath, body, &result); err != nil {
 		return apiError("Error submitting the key", err)
 	}
 
@@ -192,7 +198,8 @@ func (st *sealChange) outcome() string {
 	perNode := false
 	for _, s := range st.Plan {
 		if s.Action != "remove" {
-			names, perNode = append(names, s.Name), perNode || s.PerNode
+			names = append(names, s.Name)
+			perNode = perNode || s.PerNode
 		}
 	}
 
@@ -205,5 +212,7 @@ func (st *sealChange) outcome() string {
 	case perNode:
 		lines = append(lines, "Every node has stored its encrypted copy of the unseal key.")
 	}
-	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot on a new cluster, you still need the seals that were enrolled when it was taken."), "\n")
+	lines = append(lines, "Take a new snapshot. "+
+		"To restore an earlier snapshot on a new cluster, you still need the seals that were enrolled when it was taken.")
+	return strings.Join(lines, "\n")
 }

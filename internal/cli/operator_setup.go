@@ -53,7 +53,8 @@ shares and password. The command ends with the report and exit code of "operator
 					return usagef("Pass only -check-kit. If the kit is outdated, it prints the command that rewrites it")
 				}
 
-				s.call, s.client = c, client.WithNamespace("")
+				s.call = c
+				s.client = client.WithNamespace("")
 				s.client.SetWrappingLookupFunc(func(string, string) string { return "" })
 				return s.run(ctx)
 			}).action()
@@ -91,10 +92,12 @@ func (s *clusterSetup) run(ctx context.Context) error {
 		return err
 	}
 	if status.Trial {
-		return answerf("This server is in trial mode, which needs no set-up and has no kit of its own. Run this command on the production cluster")
+		return answerf("This server is in trial mode, which needs no set-up and has no kit of its own. " +
+			"Run this command on the production cluster")
 	}
 
-	if s.kit, err = readKit(s.dir, s.env); err != nil {
+	s.kit, err = readKit(s.dir, s.env)
+	if err != nil {
 		return err
 	}
 
@@ -140,11 +143,17 @@ func (s *clusterSetup) printKit() error {
 // printReport waits for the other servers to join, and for the first rehearsal.
 func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 	replicas, _ := os.ReadFile(filepath.Join(s.dir, "config", "replicas"))
-	few := string(replicas) == "1" || string(replicas) == "2" // the warning about that is permanent
+	fewReplicas := string(replicas) == "1" || string(replicas) == "2"
+
 	var report doctor.Report
 	_ = s.await(ctx, "Checking the cluster", func() error { // the report itself says what is wrong
-		if report, err = fetchReport(ctx, s.client); err != nil || few && report.Status == doctor.Warning {
+		report, err = fetchReport(ctx, s.client)
+		if err != nil {
 			return err
+		}
+
+		if fewReplicas && report.Status == doctor.Warning { // the warning about too few replicas is permanent
+			return nil
 		}
 		if onlyBucketLocationRemains(report) {
 			return nil
@@ -165,7 +174,9 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 // await repeats check until it succeeds or the timeout passes, and returns its last error.
 func (s *clusterSetup) await(ctx context.Context, step string, check func() error) error {
 	fmt.Fprintln(s.Stderr, step+"...")
-	for deadline := time.Now().Add(s.timeout); ; {
+
+	deadline := time.Now().Add(s.timeout)
+	for {
 		err := check()
 		if err == nil || time.Now().After(deadline) {
 			return err
@@ -201,9 +212,11 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 			s.warnings(status.Warnings)
 		}
 		if status.Restore != nil && status.Restore.State == "restored" {
-			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. To recover that cluster, apply its recovery kit. For a new cluster, " + startOver)
+			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. " +
+				"To recover that cluster, apply its recovery kit. For a new cluster, " + startOver)
 		}
-		return errors.New(`it is still sealed, and "vault status" says why. If you correct the Secret, run this command again two minutes later`)
+		return errors.New(`it is still sealed, and "vault status" says why. ` +
+			"If you correct the Secret, run this command again two minutes later")
 	})
 	return status, apiError("The server is not ready", err)
 }
@@ -219,20 +232,22 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 		return apiError("Error initializing", err)
 	}
 
-	s.kit.Shares, s.kit.Password = keys.RecoveryKeys, rand.Text() // on paper, base64 confuses l with I
-	_, lost := fmt.Fprint(s.Stdout, s.kit.render())
+	s.kit.Shares = keys.RecoveryKeys // in hexadecimal: on paper, base64 confuses l with I
+	s.kit.Password = rand.Text()
+	_, printErr := fmt.Fprint(s.Stdout, s.kit.render()) // reported below, after switchToAdmin has saved the keys
 
 	s.client.SetToken(keys.RootToken)
 	if err := s.await(shielded, "Creating the user admin", func() error { return s.switchToAdmin(shielded) }); err != nil {
-		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, run this command again with -apps-role, and then revoke that token", err, keys.RootToken)
+		return fmt.Errorf("%w\n\nKeep the kit. Log in with the root token %s, "+
+			"run this command again with -apps-role, and then revoke that token", err, keys.RootToken)
 	}
 	if err := s.client.Auth().Token().RevokeTreeWithContext(shielded, keys.RootToken); err != nil {
 		return apiError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
 	}
 	release()
 
-	if lost != nil {
-		return apiError("Error writing the kit. Run this command again within an hour", lost)
+	if printErr != nil {
+		return apiError("Error writing the kit. Run this command again within an hour", printErr)
 	}
 	return s.configure(ctx)
 }
@@ -271,7 +286,8 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 			"    vault login -method=userpass username=admin\n\n" +
 			"If the cluster has no such user yet, run vault login with a root token.\n" +
 			"Only if you never got a kit, and the cluster holds no data: " + startOver)
-	} else if err != nil {
+	}
+	if err != nil {
 		return apiError("Error checking the cluster", err)
 	}
 
@@ -310,16 +326,17 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 		return err
 	}
 
-	found, err := s.read(ctx, adminUser, nil)
-	switch {
-	case err != nil:
+	adminExists, err := s.read(ctx, adminUser, nil)
+	if err != nil {
 		return err
-	case found:
-		s.complain(ansiYellow, "The user admin keeps its password and policies. Test its login before you revoke a root token.")
-	default:
-		s.kit.Password = rand.Text()
 	}
-	if err := s.printKit(); err != nil || found {
+	if adminExists {
+		s.complain(ansiYellow, "The user admin keeps its password and policies. Test its login before you revoke a root token.")
+		return s.printKit()
+	}
+
+	s.kit.Password = rand.Text()
+	if err := s.printKit(); err != nil {
 		return err
 	}
 	return s.ensureAdmin(ctx)

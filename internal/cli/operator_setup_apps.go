@@ -91,7 +91,8 @@ func (s *clusterSetup) checkAppsMounts(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if kv.Data.Type != "kv" || kv.Data.Options.Version != "2" {
-		return "", answerf(`The role apps needs KV version 2 at secret/. Omit -apps-role, or upgrade version 1 with "vault kv enable-versioning secret". ` +
+		return "", answerf("The role apps needs KV version 2 at secret/. " +
+			`Omit -apps-role, or upgrade version 1 with "vault kv enable-versioning secret". ` +
 			"That changes the paths in its clients and policies")
 	}
 
@@ -99,7 +100,8 @@ func (s *clusterSetup) checkAppsMounts(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if auth.Data.Type != "kubernetes" {
-		return "", answerf("The role apps needs Kubernetes logins at auth/kubernetes/, which has the type %q. Move that method, or omit -apps-role", auth.Data.Type)
+		return "", answerf("The role apps needs Kubernetes logins at auth/kubernetes/, which has the type %q. "+
+			"Move that method, or omit -apps-role", auth.Data.Type)
 	}
 	return auth.Data.Accessor, nil
 }
@@ -126,7 +128,8 @@ func (s *clusterSetup) checkAppsRole(ctx context.Context) error {
 	}
 
 	if fields := differingRoleFields(stored.Data, appsRoleFields()); len(fields) > 0 {
-		return answerf(`The role apps exists with other values for %s. To keep it, omit -apps-role. To replace it, first run "vault delete %s"`,
+		return answerf("The role apps exists with other values for %s. "+
+			`To keep it, omit -apps-role. To replace it, first run "vault delete %s"`,
 			strings.Join(fields, ", "), appsRolePath)
 	}
 	return nil

@@ -28,9 +28,10 @@ type serverObject struct {
 }
 
 func adminPolicyObject() serverObject {
-	return serverObject{"sys/policies/acl/" + adminPolicy, map[string]any{
-		"policy": `path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo", "subscribe", "recover"]` + "\n  subscribe_event_types = [\"*\"] }\n",
-	}}
+	const rules = `path "*" { capabilities = ` +
+		`["create", "read", "update", "patch", "delete", "list", "scan", "sudo", "subscribe", "recover"]` +
+		"\n  subscribe_event_types = [\"*\"] }\n"
+	return serverObject{"sys/policies/acl/" + adminPolicy, map[string]any{"policy": rules}}
 }
 
 func mountObjects() []serverObject {
@@ -41,9 +42,11 @@ func mountObjects() []serverObject {
 }
 
 func (s *clusterSetup) ensureAdmin(ctx context.Context) error {
-	return s.createMissing(ctx, adminPolicyObject(),
+	user := map[string]any{"password": s.kit.Password, "token_policies": adminPolicy, "token_ttl": "1h", "token_max_ttl": "12h"}
+	return s.createMissing(ctx,
+		adminPolicyObject(),
 		serverObject{"sys/auth/userpass", map[string]any{"type": "userpass"}},
-		serverObject{adminUser, map[string]any{"password": s.kit.Password, "token_policies": adminPolicy, "token_ttl": "1h", "token_max_ttl": "12h"}})
+		serverObject{adminUser, user})
 }
 
 // configure leaves existing settings alone, except that the schedule must write where the kit would restore from.
@@ -62,12 +65,13 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 		}})
 	}
 
-	err := s.createMissing(ctx, objects...)
-	if err == nil {
-		err = s.configureBackups(ctx)
+	const incomplete = "%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. " +
+		"After a change to the Secret, restart the pods first"
+	if err := s.createMissing(ctx, objects...); err != nil {
+		return answerf(incomplete, err)
 	}
-	if err != nil {
-		return answerf("%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. After a change to the Secret, restart the pods first", err)
+	if err := s.configureBackups(ctx); err != nil {
+		return answerf(incomplete, err)
 	}
 	return s.configureApps(ctx)
 }
@@ -108,7 +112,10 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 	}
 
 	kitErr := s.write(ctx, schedulePath, fromKit)
-	if kitErr == nil || !exists || strings.Contains(kitErr.Error(), "allow_shared_prefix") {
+	if kitErr == nil {
+		return nil
+	}
+	if !exists || strings.Contains(kitErr.Error(), "allow_shared_prefix") {
 		return kitErr
 	}
 
@@ -136,10 +143,14 @@ func onlyBucketLocationRemains(report doctor.Report) bool {
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {
 	for _, o := range objects {
 		found, err := s.read(ctx, o.path, nil)
-		if err == nil && !found {
-			err = s.write(ctx, o.path, o.data)
-		}
 		if err != nil {
+			return err
+		}
+		if found {
+			continue
+		}
+
+		if err := s.write(ctx, o.path, o.data); err != nil {
 			return err
 		}
 	}
@@ -149,10 +160,16 @@ func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObjec
 // read decodes the response into out, if path exists. The status of a missing mount is 400.
 func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bool, err error) {
 	err = requestJSON(ctx, s.client, http.MethodGet, path, nil, out)
-	if refused, ok := errors.AsType[*api.ResponseError](err); ok && (refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusBadRequest) {
-		return false, nil
+	if err == nil {
+		return true, nil
 	}
-	return err == nil, apiError("Error reading "+path, err)
+
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
+		if refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusBadRequest {
+			return false, nil
+		}
+	}
+	return false, apiError("Error reading "+path, err)
 }
 
 func (s *clusterSetup) write(ctx context.Context, path string, body any) error {

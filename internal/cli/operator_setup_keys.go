@@ -88,7 +88,8 @@ func (s *clusterSetup) loadKeys(ctx context.Context) (keys kitKeys, found bool, 
 	}
 	plain, err := aead.Open(nil, nil, box, nil)
 	if err != nil {
-		return keys, false, usagef("Cannot decrypt the first run's keys in %s. If you have the kit, delete that file and run this command again", path)
+		return keys, false, usagef("Cannot decrypt the first run's keys in %s. "+
+			"If you have the kit, delete that file and run this command again", path)
 	}
 
 	err = json.Unmarshal(plain, &keys)

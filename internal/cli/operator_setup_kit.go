@@ -40,14 +40,16 @@ func readKitHeader(dir string) (string, error) {
 
 // readKit reads the mounted Secret. The server uses the pod's variables instead, so a kit that differs from them would be untested.
 func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error) {
-	if kit.header, err = readKitHeader(dir); err != nil {
+	kit.header, err = readKitHeader(dir)
+	if err != nil {
 		return kit, err
 	}
 
 	kit.secret = map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(dir, "recovery", "[^.]*")) // Kubernetes' own files start with a dot
 	if files == nil {
-		return kit, usagef("The recovery Secret is missing, and no pod can restart without it. Apply your recovery kit, or wait a minute if you just created the Secret")
+		return kit, usagef("The recovery Secret is missing, and no pod can restart without it. " +
+			"Apply your recovery kit, or wait a minute if you just created the Secret")
 	}
 	for _, file := range files {
 		value, err := os.ReadFile(file)
@@ -67,7 +69,8 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 		}
 	}
 
-	if kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"]); err != nil {
+	kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"])
+	if err != nil {
 		return kit, usagef("BACKUP_URL in the recovery Secret: %w", err)
 	}
 	return kit, kit.addCA(dir)

@@ -22,11 +22,10 @@ func (s *clusterSetup) lock(ctx context.Context) (*os.File, error) {
 		return nil // without support for locks, the server still initializes only once
 	}
 
-	err = tryLock()
-	if err != nil {
-		err = s.await(ctx, "Waiting for an earlier run in this pod", tryLock)
+	if err := tryLock(); err == nil {
+		return dir, nil
 	}
-	if err != nil {
+	if err := s.await(ctx, "Waiting for an earlier run in this pod", tryLock); err != nil {
 		_ = dir.Close()
 		return nil, err
 	}

@@ -48,7 +48,8 @@ func (s *clusterSetup) checkKitFile(initialized bool) error {
 	case s.checkKit && s.inIsDevice && initialized:
 		return usagef("-check-kit found no file on stdin. %s", passKit)
 	case !initialized && !s.file.isBlank():
-		return usagef("Nothing was initialized, because the kit's file is not empty, but this cluster is, and its BACKUP_URL has no backup.\n" +
+		return usagef("Nothing was initialized, because the kit's file is not empty, " +
+			"but this cluster is, and its BACKUP_URL has no backup.\n" +
 			"To recover the kit's cluster, correct and apply the kit. For a new cluster, rename the file, and run this command again")
 	}
 	return nil
@@ -70,7 +71,8 @@ func (s *clusterSetup) resumeWithKit(ctx context.Context) (err error) {
 	}
 
 	// The verdict on the kit follows a failure too, because the pod's copy of the keys expires.
-	code := report(s.IO, s.finishWithoutKit(ctx))
+	finishErr := s.finishWithoutKit(ctx)
+	code := report(s.IO, finishErr)
 	if err := s.compareKit(); err != nil {
 		return err
 	}
@@ -90,8 +92,11 @@ func (s *clusterSetup) finishWithoutKit(ctx context.Context) error {
 // recreateAdmin appends a new password if the user is missing. The kit's may have leaked, or be a note such as "in the safe".
 func (s *clusterSetup) recreateAdmin(ctx context.Context) error {
 	found, err := s.read(ctx, adminUser, nil)
-	if err != nil || found {
+	if err != nil {
 		return err
+	}
+	if found {
+		return nil
 	}
 
 	s.kit.Password = rand.Text()
@@ -142,10 +147,12 @@ func (s *clusterSetup) printRewrittenKit(ctx context.Context) error {
 
 	s.warnOfMissingKeys(s.kit.kitKeys)
 	if _, conflict := parseKitKeys(string(s.file)); conflict {
-		s.complain(ansiYellow, "WARNING! The old file has several different passwords or lists of shares. The new kit has only the last, so test them.")
+		s.complain(ansiYellow, "WARNING! The old file has several different passwords or lists of shares. "+
+			"The new kit has only the last, so test them.")
 	}
 	if s.file.hasOtherUnsealKey(s.kit) {
-		s.complain(ansiYellow, "WARNING! The old kit has another UNSEAL_KEY. Keep it for its backups. It may be another cluster's, so test the new kit's password and shares.")
+		s.complain(ansiYellow, "WARNING! The old kit has another UNSEAL_KEY. Keep it for its backups. "+
+			"It may be another cluster's, so test the new kit's password and shares.")
 	}
 
 	fmt.Fprintln(s.Stderr, "Copy anything else that you added to the old kit. Then print the new kit, or put it in a password manager.")
