@@ -35,6 +35,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	client.SetClientTimeout(0)                                           // the server's max_request_duration applies
 	client.ClearNamespace()                                              // the schedules are in the root namespace
+
 	names := c.args
 	if len(names) == 0 {
 		alsoNeeds(c, snapshotAutoPath+"run/*", "update", "sudo")
@@ -48,6 +49,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	case cleanPath(names[0]) == "":
 		return usagef("NAME is empty: name a schedule, or leave the argument out")
 	}
+
 	results := make([]backupResult, len(names))
 	var failures []error
 	for i, name := range names {
@@ -56,6 +58,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 		if c.options.curl || c.options.policy {
 			return err
 		}
+
 		if err == nil && secret != nil {
 			results[i].URL, _ = secret.Data["url"].(string)
 		}
@@ -67,9 +70,11 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 			failures = append(failures, apiError("Error backing up with the schedule "+name, err))
 			continue
 		}
+
 		c.success("The schedule %s stored a snapshot: %s", name, printable(results[i].URL))
 		c.warnings(secret.Warnings)
 	}
+
 	if !c.isTable() {
 		failures = append(failures, c.print(results, nil))
 	}

@@ -31,6 +31,7 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 		query, err := selection.query(c, time.Now())
 		return &snapshotBucket{Catalog: offsite.OpenDirectory(dir), query: query}, err
 	}
+
 	config, err := bucket.ParseURL(c.args[0])
 	if err != nil {
 		return nil, usagef("Invalid bucket URL: %w", err)
@@ -40,10 +41,12 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 			return nil, err
 		}
 	}
+
 	b := &snapshotBucket{}
 	if b.query, err = selection.query(c, time.Now()); err != nil {
 		return nil, err
 	}
+
 	config.Getenv = c.env
 	if config, err = bucket.FromEnv(config); err == nil {
 		b.assumesAmazon = config.Endpoint == ""
@@ -64,6 +67,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	if !c.given("at") {
 		return q, nil
 	}
+
 	at, assumed, err := parseAt(s.at, now)
 	if err != nil {
 		return q, usagef("Invalid -at %q: %w", s.at, err)
@@ -72,6 +76,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	if assumed {
 		understood += fmt.Sprintf(" (%s, assuming this machine's time zone)", at.Format("2006-01-02 15:04:05 MST"))
 	}
+
 	// A wrong time zone would otherwise select the newest snapshot, which has the damage that the user wants to undo.
 	if at.After(now.Add(time.Minute)) {
 		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
@@ -79,6 +84,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	if at.Unix() <= 0 { // the zero time would mean no limit
 		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
 	}
+
 	fmt.Fprintf(c.Stderr, "Looking for the newest snapshot taken at or before %s.\n", understood)
 	q.At = at
 	return q, nil
@@ -89,6 +95,7 @@ func (b *snapshotBucket) describeError(attempt string, err error) error {
 	text := printable(err.Error())
 	pathErr, local := errors.AsType[*fs.PathError](err)
 	is := func(target error) bool { return errors.Is(err, target) }
+
 	switch {
 	case is(context.Canceled):
 		return usagef("%s: interrupted. Nothing was changed", attempt)
@@ -123,13 +130,16 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 		return nil, err
 	}
 	defer b.Close()
+
 	chosen, err := b.Select(ctx, b.query)
 	if err != nil {
 		return nil, b.describeError("Error choosing a snapshot", err)
 	}
+
 	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
 	if !chosen.Created.IsZero() {
-		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
+		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n",
+			chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
 	}
 	if chosen.Deleted() {
 		fmt.Fprintln(c.Stderr, "This snapshot was deleted, but the bucket still has it behind a delete marker.")
@@ -138,6 +148,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	if chosen.Receipt == nil {
 		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")
 	}
+
 	file, err := unnamedTempFile()
 	if err != nil {
 		return nil, err
@@ -147,12 +158,14 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 			file.Close()
 		}
 	}()
+
 	progress := newProgress(c.IO, "Downloading", max(0, chosen.Size), false)
 	if err := b.Download(ctx, chosen, io.MultiWriter(file, progress), nil); err != nil {
 		progress.stop()
 		return nil, b.describeError("Error downloading the snapshot", err)
 	}
 	progress.finish("")
+
 	size, err := file.Seek(0, io.SeekCurrent)
 	if err == nil && chosen.Receipt == nil { // with a receipt, Download has compared the SHA-256
 		if _, err = snapshot.Check(io.NewSectionReader(file, 0, size), nil); err != nil && ofAnother(file) {

@@ -34,15 +34,18 @@ func snapshotListCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
+
 			return func(ctx context.Context, c *call) error {
 				if err := useFormat(c); err != nil {
 					return err
 				}
+
 				b, err := openBucket(c, selection)
 				if err != nil {
 					return err
 				}
 				defer b.Close()
+
 				list, err := b.list(ctx)
 				if err != nil {
 					return b.describeError("Error listing the snapshots", err)
@@ -86,6 +89,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	default:
 		return nil, err
 	}
+
 	found, err := b.ListWithDeleted(ctx)
 	if err != nil {
 		return nil, err
@@ -118,12 +122,14 @@ func printSnapshots(c *call, list *snapshotList) error {
 	if !c.isTable() {
 		return nil
 	}
+
 	if n := len(list.Expired); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s behind delete markers. -at selects among them too, and -format=json lists them.", countOf(n, "older snapshot")))
 	}
 	if n := len(list.Unverified); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. The verification failed or is still in progress.\n"+
-			"To restore an unverified upload, pass its full URL. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
+			"To restore an unverified upload, pass its full URL. The newest is %s",
+			countOf(n, "upload"), printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
@@ -149,6 +155,7 @@ func (l *snapshotList) table() string {
 		}
 		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), printable(s.ClusterID), name))
 	}
+
 	if len(rows) > 1 {
 		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marker column has no heading to underline
 	}

@@ -33,9 +33,11 @@ func snapshotLoadCommand() *command {
 		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {
-			schedule := f.String("auto-snapshot-config", "", "`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
+			schedule := f.String("auto-snapshot-config", "",
+				"`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
 			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. To list the URLs, read sys/storage/raft/snapshot-auto/snapshots/NAME.")
 			selection := declareSelection(f)
+
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				var status *api.Secret
 				switch {
@@ -68,16 +70,19 @@ func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *s
 			return nil, fmt.Errorf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %v" first`, ids[0])
 		}
 	}
+
 	source, err := openSnapshot(ctx, c, selection)
 	if err != nil {
 		return nil, err
 	}
 	defer source.Close()
+
 	resp, _, err := postSnapshot(ctx, c, client, snapshotLoadPath, source)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the server responded with %s. Use the address of the active node", resp.Status)
 	}
@@ -99,6 +104,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check the schedule's name, or select a snapshot with -url", schedule)
 		}
 	}
+
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -130,7 +136,8 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 // unloadSnapshot cleans up a snapshot that this command loaded, even after an interrupt.
 func unloadSnapshot(ctx context.Context, c *call, client *api.Client, id string) {
 	if _, err := client.Sys().RaftUnloadSnapshotWithContext(context.WithoutCancel(ctx), id); err != nil {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %v", id, err))
+		c.complain(ansiYellow,
+			fmt.Sprintf("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %v", id, err))
 	}
 }
 
@@ -147,6 +154,7 @@ Removes a loaded snapshot from the server. The command succeeds even if that sna
 				if cleanPath(c.args[0]) == "" {
 					return usagef("The ID is empty: \"vault list %s\" prints the ID of the loaded snapshot", snapshotLoadPath)
 				}
+
 				if _, err := client.Sys().RaftUnloadSnapshotWithContext(ctx, c.args[0]); err != nil {
 					return apiError("Error unloading the snapshot", err)
 				}

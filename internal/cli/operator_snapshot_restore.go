@@ -33,12 +33,14 @@ snapshot of another cluster. Every node is then sealed, and needs the keys or th
 
 func snapshotRestoreCommand() *command {
 	return &command{
-		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot", activity: "Restoring the snapshot", status: statusAlways,
+		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot",
+		activity: "Restoring the snapshot", status: statusAlways,
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: formatted,
 		help: snapshotRestoreHelp,
 		setup: func(f *flag.FlagSet) action {
 			force := f.Bool("force", false, "Restore the snapshot even if it was not created with this cluster's keys.")
 			selection := declareSelection(f)
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := snapshotPath
 				if *force {
@@ -62,6 +64,7 @@ func describeRestore(ctx context.Context, c *call, client *api.Client, path stri
 	} else if c.options.curl {
 		return usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. Download the snapshot first")
 	}
+
 	c.upload = c.args[0]
 	_, err := client.Logical().WriteWithContext(ctx, path, nil)
 	return err
@@ -73,11 +76,13 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 			return apiError("Error reaching the server, so nothing was restored", err)
 		}
 	}
+
 	source, err := openSnapshot(ctx, c, selection)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
+
 	warnings, err := uploadSnapshot(ctx, c, client, path, source)
 	if err != nil {
 		return err
@@ -85,6 +90,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	if source.downloaded { // a restore from a file prints nothing on stdout, as in Vault
 		c.success("Restored %s\n", printable(source.name))
 	}
+
 	status, err := fetchStatus(ctx, client) // the restore has succeeded, even if this fails
 	for _, warning := range warnings {
 		fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
@@ -106,6 +112,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	if status.Restore != nil {
 		where = "this node, and then any others,"
 	}
+
 	switch {
 	case status.Migration:
 		return sealed + " The snapshot has another seal than this server.\n" +
@@ -119,6 +126,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	case status.RecoverySeal:
 		kind, where = "recovery", "this node"
 	}
+
 	keys := fmt.Sprintf("%d of the %d %s keys", status.T, status.N, kind)
 	if status.N == 1 {
 		keys = "the " + kind + " key"
@@ -127,15 +135,19 @@ func stepsAfterRestore(status *sealStatus) string {
 }
 
 // postSnapshot streams the snapshot to the server, without a timeout or retries. complete reports whether all of it was sent.
-func postSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) (resp *api.Response, complete bool, err error) {
+func postSnapshot(
+	ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource,
+) (resp *api.Response, complete bool, err error) {
 	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
 	if !source.seekable {
 		body.from = &oneShotReader{source: source.file}
 	}
+
 	defer client.SetClientTimeout(client.ClientTimeout())
 	defer client.SetMaxRetries(client.MaxRetries())
 	client.SetClientTimeout(0)
 	client.SetMaxRetries(0)
+
 	req := client.NewRequest(http.MethodPost, "/v1/"+path)
 	req.Body = body
 	//lint:ignore SA1019 the client's own restore drops the warnings, and cannot follow a redirect
@@ -151,9 +163,11 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 		return nil, uploadError(err, complete)
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. Run the command again with that address", resp.Header.Get("Location"))
 	}
+
 	var response struct{ Warnings []string }
 	_ = resp.DecodeJSON(&response) // a 204 has no body
 	return response.Warnings, nil
@@ -165,6 +179,7 @@ func uploadError(err error, complete bool) error {
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
+
 	var advice string
 	switch {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:

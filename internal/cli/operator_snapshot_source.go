@@ -61,6 +61,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	if err := selection.rejectFlags(c); err != nil {
 		return nil, err
 	}
+
 	file, err := os.Open(strings.TrimPrefix(name, offsite.FileScheme))
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
 		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. The address of the S3 provider belongs in AWS_ENDPOINT_URL")
@@ -68,6 +69,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	if err != nil {
 		return nil, usagef("Error opening the snapshot: %w", err)
 	}
+
 	source := &snapshotSource{name: name, file: file}
 	if info, err := file.Stat(); err == nil && info.IsDir() {
 		file.Close()
@@ -83,10 +85,12 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 	if s.seekable {
 		return nil
 	}
+
 	spool, err := unnamedTempFile()
 	if err != nil {
 		return err
 	}
+
 	from := s.file
 	defer from.Close()
 	defer context.AfterFunc(ctx, func() { from.Close() })()

@@ -21,6 +21,7 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 		return at, false, errors.New(`write a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30 +01:00", "yesterday 14:30" or "2h ago"`)
 	}
 	day, clock, utc, offset := parts[1], parts[2], parts[3], parts[4]
+
 	zone := now.Location()
 	if utc != "" {
 		zone = time.UTC
@@ -32,6 +33,7 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 		_, seconds := parsed.Zone()
 		zone = time.FixedZone("", seconds)
 	}
+
 	switch day {
 	case "", "TODAY":
 		day = now.In(zone).Format(time.DateOnly)
@@ -39,6 +41,7 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 		day = now.In(zone).AddDate(0, 0, -1).Format(time.DateOnly)
 	}
 	clock += []string{"00:00:00", ":00", ""}[strings.Count(clock, ":")]
+
 	if at, err = time.ParseInLocation(time.DateTime, day+" "+clock, zone); err != nil {
 		return at, false, errors.New("the date or time is out of range")
 	}
@@ -48,16 +51,21 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 // parseAgo parses ages such as "2H", "-1H30M" and "90 MINUTES AGO".
 func parseAgo(text string) (age time.Duration, ok bool) {
 	units := map[string]time.Duration{
-		"S": time.Second, "SEC": time.Second, "SECOND": time.Second, "M": time.Minute, "MIN": time.Minute, "MINUTE": time.Minute,
-		"H": time.Hour, "HR": time.Hour, "HOUR": time.Hour, "D": 24 * time.Hour, "DAY": 24 * time.Hour, "W": 7 * 24 * time.Hour, "WEEK": 7 * 24 * time.Hour,
+		"S": time.Second, "SEC": time.Second, "SECOND": time.Second,
+		"M": time.Minute, "MIN": time.Minute, "MINUTE": time.Minute,
+		"H": time.Hour, "HR": time.Hour, "HOUR": time.Hour,
+		"D": 24 * time.Hour, "DAY": 24 * time.Hour,
+		"W": 7 * 24 * time.Hour, "WEEK": 7 * 24 * time.Hour,
 	}
 	const longest = 100 * 365 * 24 * time.Hour
 	term := regexp.MustCompile(`^(\d+(?:\.\d+)?) ?([A-Z]+) ?`)
+
 	for rest := strings.TrimSuffix(strings.TrimPrefix(text, "-"), " AGO"); rest != ""; ok = true {
 		match := term.FindStringSubmatch(rest)
 		if match == nil {
 			return 0, false
 		}
+
 		name := match[2]
 		if len(name) > 2 { // "MS" is not minutes
 			name = strings.TrimSuffix(name, "S")
@@ -67,6 +75,7 @@ func parseAgo(text string) (age time.Duration, ok bool) {
 		if units[name] == 0 || length > float64(longest-age) {
 			return 0, false
 		}
+
 		age, rest = age+time.Duration(length), rest[len(match[0]):]
 	}
 	return age, ok

@@ -44,15 +44,19 @@ type snapshotKeys struct {
 
 func snapshotVerifyCommand() *command {
 	return &command{
-		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot", activity: "Verifying the snapshot", status: statusEarly,
+		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot",
+		activity: "Verifying the snapshot", status: statusEarly,
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: snapshotVerifyHelp,
 		setup: func(f *flag.FlagSet) action {
 			var keys snapshotKeys
-			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, a recovery kit, or the output of 'operator init'.")
-			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
+			f.StringVar(&keys.file, "key-file", "",
+				"`File` with the unseal keys: one per line, a recovery kit, or the output of 'operator init'.")
+			f.StringVar(&keys.config, "config", "",
+				"The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
+
 			return func(ctx context.Context, c *call) error {
 				if err := useFormat(c); err != nil {
 					return err
@@ -60,6 +64,7 @@ func snapshotVerifyCommand() *command {
 				if err := keys.readFile(c); err != nil {
 					return err
 				}
+
 				source, err := openSnapshot(ctx, c, selection)
 				if err != nil {
 					return err
@@ -76,6 +81,7 @@ func (k *snapshotKeys) readFile(c *call) error {
 	if !c.given("key-file") {
 		return nil
 	}
+
 	from := c.Stdin
 	if k.file != "-" {
 		file, err := os.Open(k.file)
@@ -85,11 +91,13 @@ func (k *snapshotKeys) readFile(c *call) error {
 		defer file.Close()
 		from = file
 	}
+
 	content, err := io.ReadAll(io.LimitReader(from, maxTyped))
 	if err != nil {
 		return usagef("Error reading the keys: %w", err)
 	}
 	defer clear(content)
+
 	text, err := usertext.Decode(content)
 	if err != nil {
 		return usagef("Error reading the keys in %s: %w", k.file, err)
@@ -115,6 +123,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 	if err != nil {
 		return verifyError(err)
 	}
+
 	unseal := unsealWithShares
 	if snap.Seal.Auto() && (keys.config != "" || !snap.Seal.SharesUnseal()) {
 		unseal = unsealWithConfig
@@ -123,6 +132,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 	if err != nil {
 		return err
 	}
+
 	report, err := snap.Verify(ctx)
 	if err != nil {
 		return verifyError(err)
@@ -131,12 +141,14 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 	if err := c.print(result, result.table); err != nil {
 		return err
 	}
+
 	if len(rejected) > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The remaining keys were enough to decrypt it.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
 		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. Those records were already damaged in the cluster that took the snapshot.\n"+
-			"They would still be damaged after a restore. Verify an older snapshot, which may contain intact copies.", report.DamagedRecords, report.Records)
+			"They would still be damaged after a restore. Verify an older snapshot, which may contain intact copies.",
+			report.DamagedRecords, report.Records)
 	}
 	if c.isTable() {
 		c.printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
@@ -160,6 +172,7 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	if keys.config != "" {
 		return nil, usagef("This snapshot has no auto seal: leave out -config, and give %s", keysNeeded(snap, "unseal"))
 	}
+
 	shares := keys.fromFile
 	switch {
 	case shares != nil:
@@ -172,13 +185,15 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 			return nil, err
 		}
 	case c.options.nonInteractive:
-		return nil, usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file", keysNeeded(snap, "unseal"))
+		return nil, usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file",
+			keysNeeded(snap, "unseal"))
 	default:
 		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
 		if shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold); err != nil {
 			return nil, err
 		}
 	}
+
 	rejected, err = snap.UnsealWithShares(ctx, shares)
 	return rejected, keysError(snap, "unseal", err)
 }
@@ -192,6 +207,7 @@ func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot decrypt the snapshot: only the seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
 	}
+
 	if err := unsealWithAnySeal(ctx, c, snap, keys.config); err != nil {
 		return nil, err
 	}
@@ -209,6 +225,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 		if p.Type == shamirSeal || p.PerNode {
 			continue
 		}
+
 		key, err := c.UnwrapUnsealKey(ctx, config, p.Type, p.Sealed)
 		if err == nil {
 			err = snap.Unseal(ctx, key)
@@ -216,10 +233,12 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 		clear(key)
 		if err == nil {
 			for _, failure := range failures {
-				c.complain(ansiYellow, fmt.Sprintf("WARNING! Could not use %s\nThe snapshot was decrypted with seal %q instead.\n", failure, p.Name))
+				c.complain(ansiYellow,
+					fmt.Sprintf("WARNING! Could not use %s\nThe snapshot was decrypted with seal %q instead.\n", failure, p.Name))
 			}
 			return nil
 		}
+
 		name := printable(p.Type) + " seal"
 		if p.Name != "" {
 			name = fmt.Sprintf("seal %q", p.Name)
@@ -227,11 +246,14 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 		// Do not wrap err: the hints about VAULT_ADDR do not apply to a transit server.
 		failures = append(failures, fmt.Sprintf("the snapshot's %s: %v", name, err))
 	}
+
 	shares := "leave out -config, and give " + keysNeeded(snap, "unseal")
 	if len(failures) == 0 {
-		return usagef("This snapshot's seals are %s. This command cannot use a TPM seal, which works only on its own node: %s", snap.Seal.Describe(), shares)
+		return usagef("This snapshot's seals are %s. This command cannot use a TPM seal, which works only on its own node: %s",
+			snap.Seal.Describe(), shares)
 	}
-	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that the cluster %s was using at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that the cluster %s was using at %s.",
+		strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
 	if snap.Seal.SharesUnseal() {
 		text += "\nOr " + shares + "."
 	}
@@ -259,12 +281,14 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	case !tooFew:
 		return answerf("Error verifying the snapshot: %w", err)
 	}
+
 	text := fmt.Sprintf("Too few keys: got %d, and the snapshot needs %s.", few.Usable, keysNeeded(snap, kind))
 	switch {
 	case few.Encrypted:
 		text += "\nSome of the given keys are PGP-encrypted. Decrypt each one first: base64 -d | gpg -d"
 	case len(few.Malformed) > 0:
-		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A complete key is 44 characters long in base64.", keyPositions(few.Malformed))
+		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A complete key is 44 characters long in base64.",
+			keyPositions(few.Malformed))
 	case few.Repeated:
 		text += "\nA key that is given twice is counted only once."
 	}
@@ -299,6 +323,7 @@ func (v verification) table() string {
 			sealing += " (" + printable(s.Type) + ")"
 		}
 	}
+
 	namespaces := []string{row("Namespace", "Policies", "Entities", "Tokens", "Leases")}
 	engines := []string{row("Secrets Engine", "Type", "Contents")}
 	methods := []string{row("Auth Method", "Type", "Contents")}
@@ -307,6 +332,7 @@ func (v verification) table() string {
 		engines = append(engines, snapshotMountRows(n.Path, n.SecretsEngines)...)
 		methods = append(methods, snapshotMountRows(n.Path, n.AuthMethods)...)
 	}
+
 	damaged := []string{row("Damaged Record", "Mount")}
 	for _, d := range v.Damaged {
 		damaged = append(damaged, row(printable(d.Key), d.Mount))
@@ -314,10 +340,16 @@ func (v verification) table() string {
 	if more := v.DamagedRecords - len(v.Damaged); more > 0 {
 		damaged = append(damaged, row(fmt.Sprintf("and %d more", more), ""))
 	}
+
 	parts := []string{keyValue(
-		row("Snapshot", printable(v.Snapshot)), row("Created", formatTime(v.Created)+" ("+formatAge(time.Since(v.Created))+" ago)"),
-		row("Cluster Name", v.ClusterName), row("Cluster ID", v.ClusterID), row("Server Version", v.ServerVersion),
-		row("Seal", sealing), row("Key Term", v.KeyTerm), row("Records", v.Records),
+		row("Snapshot", printable(v.Snapshot)),
+		row("Created", formatTime(v.Created)+" ("+formatAge(time.Since(v.Created))+" ago)"),
+		row("Cluster Name", v.ClusterName),
+		row("Cluster ID", v.ClusterID),
+		row("Server Version", v.ServerVersion),
+		row("Seal", sealing),
+		row("Key Term", v.KeyTerm),
+		row("Records", v.Records),
 	)}
 	for _, rows := range [][]string{namespaces, engines, methods, damaged} {
 		if len(rows) > 1 {

@@ -25,7 +25,10 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	if method.SelfEnrollmentEnabled {
 		step = "self-enroll"
 	}
-	challenge, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{"mfa_request_id": requestID, "mfa_method_id": method.ID})
+	challenge, err := client.Logical().WriteWithContext(ctx, "identity/mfa/method/webauthn/"+step, map[string]any{
+		"mfa_request_id": requestID,
+		"mfa_method_id":  method.ID,
+	})
 	if err != nil {
 		return "", apiError("Error requesting a passkey challenge", err)
 	}
@@ -36,6 +39,7 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	if err != nil {
 		return "", err
 	}
+
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // the port of -method=oidc, which the user may have forwarded
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -44,6 +48,7 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 		return "", usagef("cannot listen for the browser's response: %w", err)
 	}
 	defer listener.Close()
+
 	_, port, err := net.SplitHostPort(listener.Addr().String())
 	if err != nil {
 		return "", err
@@ -78,10 +83,12 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 			}
 			return
 		}
+
 		w.WriteHeader(http.StatusBadRequest)
 		io.WriteString(w, "This response does not belong to the login in progress.\n")
 	})}
 	go server.Serve(listener) // returns on Shutdown or Close
+
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
 	defer cancel()
 	select {

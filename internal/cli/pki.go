@@ -33,6 +33,7 @@ func issuerPath(path string) string {
 	if at < 0 {
 		return ""
 	}
+
 	ref, form, _ := strings.Cut(path[at+len("/issuer/"):], "/")
 	if form != "" && form != "json" && form != "pem" && form != "der" {
 		return ""
@@ -46,6 +47,7 @@ func readPKICertificate(ctx context.Context, client *api.Client, path string) (*
 	if issuer := issuerPath(path); issuer != "" {
 		from = issuer + "/json"
 	}
+
 	secret, err := client.Logical().ReadWithContext(ctx, from)
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", path, err)
@@ -53,6 +55,7 @@ func readPKICertificate(ctx context.Context, client *api.Client, path string) (*
 	if secret == nil || secret.Data["certificate"] == nil {
 		return nil, usagef("There is no certificate at %s: pass the path of an issuer, such as pki/issuer/default", path)
 	}
+
 	certs, err := usertext.Certificates(strings.Join(pemChain(secret), "\n"), usertext.AnyPurpose)
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", path, err)
@@ -80,6 +83,7 @@ func listIssuers(ctx context.Context, client *api.Client, mount string) (ids []s
 	if secret == nil {
 		return nil, nil, nil
 	}
+
 	all, _ := secret.Data["key_info"].(map[string]any)
 	names = map[string]string{}
 	for id, info := range all {

@@ -30,7 +30,8 @@ The exit code reflects the worst finding: 0 for no finding, 2 for informational,
 The exit code is 5 if the server is too old for a check, 6 if the token lacks a permission, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
 			var o healthOptions
-			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
+			f.StringVar(&o.file, "health-config", "",
+				"JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
 			f.BoolVar(&o.list, "list", false, "Print the checks and their default settings without running them.")
 			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that the -health-config file enables.")
 			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission. With \"permission\", only checks that could not run affect the exit code.")
@@ -53,6 +54,7 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 	case len(c.args) == 0:
 		return usagef("Name the mount to check, such as pki")
 	}
+
 	config, err := o.config(c)
 	if err != nil {
 		return usagef("Error reading %s: %w", o.file, err)
@@ -65,6 +67,7 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return usagef("Error checking the mount: %w", err)
 	}
+
 	byCheck, worst := map[string][]pkihealth.Finding{}, pkihealth.OK
 	for _, r := range results {
 		byCheck[r.Check] = r.Findings
@@ -72,6 +75,7 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 			worst = max(worst, f.Code)
 		}
 	}
+
 	if err := c.print(byCheck, func() string { return healthTables(results) }); err != nil || worst < lowest {
 		return err
 	}
@@ -86,6 +90,7 @@ func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
 	if o.file == "" {
 		return config, nil
 	}
+
 	content, err := os.ReadFile(o.file)
 	if err != nil {
 		return nil, err
@@ -98,9 +103,11 @@ func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	unknown, err := config.Merge(file)
 	for _, name := range unknown {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! %s: there is no check %q. Run with -list to see the names of all checks.", o.file, name))
+		c.complain(ansiYellow,
+			fmt.Sprintf("WARNING! %s: there is no check %q. Run with -list to see the names of all checks.", o.file, name))
 	}
 	return config, err
 }
