@@ -39,13 +39,15 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	names := c.args
 	if len(names) == 0 {
 		alsoNeeds(c, snapshotAutoPath+"run/*", "update", "sudo")
-		if names, err = listSchedules(ctx, client); err != nil {
+		names, err = listSchedules(ctx, client)
+		if err != nil {
 			return err
 		}
 	}
 	switch {
 	case len(names) == 0:
-		return answerf("This cluster has no snapshot schedule, so nothing was backed up. To create one, see \"vault path-help %sconfig/NAME\"", snapshotAutoPath)
+		return answerf("This cluster has no snapshot schedule, so nothing was backed up. "+
+			"To create one, see \"vault path-help %sconfig/NAME\"", snapshotAutoPath)
 	case cleanPath(names[0]) == "":
 		return usagef("NAME is empty: name a schedule, or leave the argument out")
 	}
@@ -59,11 +61,8 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 			return err
 		}
 
-		if err == nil && secret != nil {
-			results[i].URL, _ = secret.Data["url"].(string)
-		}
-		if err == nil && results[i].URL == "" {
-			err = errors.New("the server's response has no snapshot URL")
+		if err == nil {
+			results[i].URL, err = backupURL(secret)
 		}
 		if err != nil {
 			results[i].Error = err.Error()
@@ -84,10 +83,22 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	return nil
 }
 
+func backupURL(secret *api.Secret) (string, error) {
+	if secret != nil {
+		if url, _ := secret.Data["url"].(string); url != "" {
+			return url, nil
+		}
+	}
+	return "", errors.New("the server's response has no snapshot URL")
+}
+
 func listSchedules(ctx context.Context, client *api.Client) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, snapshotAutoPath+"config")
-	if err != nil || secret == nil {
+	if err != nil {
 		return nil, apiError("Error listing the snapshot schedules", err)
+	}
+	if secret == nil {
+		return nil, nil
 	}
 	return texts(secret.Data["keys"]), nil
 }

@@ -43,15 +43,19 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 	}
 
 	b := &snapshotBucket{}
-	if b.query, err = selection.query(c, time.Now()); err != nil {
+	b.query, err = selection.query(c, time.Now())
+	if err != nil {
 		return nil, err
 	}
 
 	config.Getenv = c.env
-	if config, err = bucket.FromEnv(config); err == nil {
-		b.assumesAmazon = config.Endpoint == ""
-		b.Catalog, err = offsite.Open(config)
+	config, err = bucket.FromEnv(config)
+	if err != nil {
+		return nil, usagef("Error in the AWS_* variables: %w", err)
 	}
+	b.assumesAmazon = config.Endpoint == ""
+
+	b.Catalog, err = offsite.Open(config)
 	if err != nil {
 		return nil, usagef("Error in the AWS_* variables: %w", err)
 	}
@@ -79,7 +83,8 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 
 	// A wrong time zone would otherwise select the newest snapshot, which has the damage that the user wants to undo.
 	if at.After(now.Add(time.Minute)) {
-		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
+		return q, usagef("-at is in the future: %s. It is %s now. "+
+			"Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
 	}
 	if at.Unix() <= 0 { // the zero time would mean no limit
 		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
@@ -94,24 +99,30 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 func (b *snapshotBucket) describeError(attempt string, err error) error {
 	text := printable(err.Error())
 	pathErr, local := errors.AsType[*fs.PathError](err)
-	is := func(target error) bool { return errors.Is(err, target) }
 
 	switch {
-	case is(context.Canceled):
+	case errors.Is(err, context.Canceled):
 		return usagef("%s: interrupted. Nothing was changed", attempt)
 	case local && pathErr.Op == "write":
 		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
-	case is(offsite.ErrEmpty), is(offsite.ErrNoMatch), is(offsite.ErrAmbiguous), is(offsite.ErrDamaged):
-	case b.assumesAmazon:
-		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. Set this variable if you use Cloudflare R2 or another provider."
+	case b.assumesAmazon && !isSelectionError(err):
+		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. " +
+			"Set this variable if you use Cloudflare R2 or another provider."
 	}
 	return answerf("%s: %s", attempt, text)
+}
+
+// isSelectionError reports whether the bucket is readable, but has no single, intact snapshot that matches the query.
+func isSelectionError(err error) bool {
+	return errors.Is(err, offsite.ErrEmpty) || errors.Is(err, offsite.ErrNoMatch) ||
+		errors.Is(err, offsite.ErrAmbiguous) || errors.Is(err, offsite.ErrDamaged)
 }
 
 // warnSkipped names the snapshots that the selection ignored, but that the user may want instead.
 func warnSkipped(c *call, chosen offsite.Snapshot) {
 	if url := chosen.Ignored; url != "" {
-		c.complain(ansiYellow, "WARNING! A restore ignores a later snapshot from another copy of the cluster. To use it, pass its URL: "+printable(url))
+		c.complain(ansiYellow, "WARNING! A restore ignores a later snapshot from another copy of the cluster. "+
+			"To use it, pass its URL: "+printable(url))
 	}
 	if url := chosen.Newer; url != "" {
 		c.complain(ansiYellow, "WARNING! A restore ignores a snapshot that may be newer, because it has no upload receipt. "+
@@ -146,7 +157,8 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	}
 	warnSkipped(c, chosen)
 	if chosen.Receipt == nil {
-		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")
+		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. "+
+			"The snapshot is therefore checked only against the checksums that it contains.")
 	}
 
 	file, err := unnamedTempFile()
@@ -166,17 +178,27 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	}
 	progress.finish("")
 
-	size, err := file.Seek(0, io.SeekCurrent)
-	if err == nil && chosen.Receipt == nil { // with a receipt, Download has compared the SHA-256
-		if _, err = snapshot.Check(io.NewSectionReader(file, 0, size), nil); err != nil && ofAnother(file) {
-			err = nil
-		}
-	}
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
+	size, err := checkDownload(file, chosen)
 	if err != nil {
 		return nil, answerf("Error checking the download: %w", err)
 	}
 	return &snapshotSource{name: chosen.URL, file: file, size: size, seekable: true, downloaded: true}, nil
+}
+
+// checkDownload verifies and rewinds a file that was just written, and returns its size.
+func checkDownload(file *os.File, chosen offsite.Snapshot) (int64, error) {
+	size, err := file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return 0, err
+	}
+
+	if chosen.Receipt == nil { // with a receipt, Download has compared the SHA-256
+		_, err := snapshot.Check(io.NewSectionReader(file, 0, size), nil)
+		if err != nil && !ofAnother(file) { // Vault's snapshots have another format
+			return 0, err
+		}
+	}
+
+	_, err = file.Seek(0, io.SeekStart)
+	return size, err
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"path"
@@ -81,10 +80,10 @@ type listedSnapshot struct {
 func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	list := &snapshotList{}
 	chosen, err := b.Select(ctx, b.query)
-	switch refusals := []error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged}; {
+	switch {
 	case err == nil:
 		list.Selected, list.chosen = chosen.URL, chosen
-	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
+	case isSelectionError(err):
 		list.Problem = err.Error()
 	default:
 		return nil, err
@@ -97,7 +96,11 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	current, expired := found.SplitExpired()
 	current = append(current, found.Legacy(ctx, b.Catalog)...)
 	unverified := slices.DeleteFunc(found.Unverified, offsite.Snapshot.Deleted) // failed uploads, which the server removed
-	list.Snapshots, list.Expired, list.Unverified, list.Missing = b.describe(current), b.describe(expired), b.describe(unverified), b.describe(found.Lost)
+
+	list.Snapshots = b.describe(current)
+	list.Expired = b.describe(expired)
+	list.Unverified = b.describe(unverified)
+	list.Missing = b.describe(found.Lost)
 	return list, nil
 }
 
@@ -106,7 +109,15 @@ func (b *snapshotBucket) describe(snapshots []offsite.Snapshot) []listedSnapshot
 	listed := []listedSnapshot{}
 	for _, s := range snapshots {
 		if b.query.ClusterID == "" || strings.EqualFold(s.ClusterID, b.query.ClusterID) {
-			listed = append(listed, listedSnapshot{s.URL, path.Base(s.Key), s.Created, int64(time.Since(s.Created).Seconds()), s.Size, s.ClusterID, s.Deleted()})
+			listed = append(listed, listedSnapshot{
+				URL:        s.URL,
+				Name:       path.Base(s.Key),
+				Created:    s.Created,
+				AgeSeconds: int64(time.Since(s.Created).Seconds()),
+				Size:       s.Size,
+				ClusterID:  s.ClusterID,
+				Deleted:    s.Deleted(),
+			})
 		}
 	}
 	return listed
@@ -124,15 +135,18 @@ func printSnapshots(c *call, list *snapshotList) error {
 	}
 
 	if n := len(list.Expired); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s behind delete markers. -at selects among them too, and -format=json lists them.", countOf(n, "older snapshot")))
+		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s behind delete markers. "+
+			"-at selects among them too, and -format=json lists them.", countOf(n, "older snapshot")))
 	}
 	if n := len(list.Unverified); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. The verification failed or is still in progress.\n"+
+		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. "+
+			"The verification failed or is still in progress.\n"+
 			"To restore an unverified upload, pass its full URL. The newest is %s",
 			countOf(n, "upload"), printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. "+
+			"The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
 	}
 	warnSkipped(c, list.chosen)
 	if list.Problem != "" {
@@ -153,7 +167,8 @@ func (l *snapshotList) table() string {
 		if s.Deleted {
 			name += " (behind a delete marker)"
 		}
-		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), printable(s.ClusterID), name))
+		age := formatAge(time.Since(s.Created))
+		rows = append(rows, row(mark, formatTime(s.Created), age, byteSize(s.Size), printable(s.ClusterID), name))
 	}
 
 	if len(rows) > 1 {

@@ -35,19 +35,27 @@ func snapshotLoadCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			schedule := f.String("auto-snapshot-config", "",
 				"`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
-			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. To list the URLs, read sys/storage/raft/snapshot-auto/snapshots/NAME.")
+			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. "+
+				"To list the URLs, read sys/storage/raft/snapshot-auto/snapshots/NAME.")
 			selection := declareSelection(f)
 
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+				fromSchedule := *schedule != ""
+				fromArgument := len(c.args) > 0
+				switch {
+				case fromSchedule == fromArgument:
+					return usagef("Pass either a snapshot as the argument or -auto-snapshot-config, but not both")
+				case fromArgument && c.given("url"):
+					return usagef("-url needs -auto-snapshot-config. " +
+						"To load a snapshot without a snapshot schedule, pass its URL as the command's argument")
+				case fromSchedule && c.given("at", "cluster-id"):
+					return usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. " +
+						"With -auto-snapshot-config, select the snapshot with -url")
+				}
+
 				var status *api.Secret
 				switch {
-				case (*schedule == "") == (len(c.args) == 0):
-					return usagef("Pass either a snapshot as the argument or -auto-snapshot-config, but not both")
-				case *schedule == "" && c.given("url"):
-					return usagef("-url needs -auto-snapshot-config. To load a snapshot without a snapshot schedule, pass its URL as the command's argument")
-				case *schedule != "" && c.given("at", "cluster-id"):
-					return usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. With -auto-snapshot-config, select the snapshot with -url")
-				case *schedule != "":
+				case fromSchedule:
 					status, err = loadScheduled(ctx, c, client, *schedule, *url)
 				case c.options.curl || c.options.policy:
 					return describeRestore(ctx, c, client, snapshotLoadPath, selection)
@@ -94,14 +102,16 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 	alsoNeeds(c, snapshotLoadPath+"/*", "read")
 	if url == "" {
 		alsoNeeds(c, snapshotAutoPath+"snapshot-load/"+schedule, "update")
-		if status, err = client.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+schedule); err != nil {
+		status, err = client.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+schedule)
+		if err != nil {
 			return nil, err
 		}
 		if status != nil {
 			url, _ = status.Data["last_snapshot_url"].(string)
 		}
 		if url == "" {
-			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check the schedule's name, or select a snapshot with -url", schedule)
+			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. "+
+				"Check the schedule's name, or select a snapshot with -url", schedule)
 		}
 	}
 
@@ -109,8 +119,12 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 		return nil, err
 	}
 	// Ignore an interrupt during this request: its response has the ID that is needed to unload the snapshot.
-	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), snapshotAutoPath+"snapshot-load/"+schedule, map[string]any{"url": url})
-	if err == nil && status != nil {
+	body := map[string]any{"url": url}
+	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), snapshotAutoPath+"snapshot-load/"+schedule, body)
+	if err != nil {
+		return nil, err
+	}
+	if status != nil {
 		id := fmt.Sprint(status.Data["snapshot_id"])
 		defer func() {
 			if err != nil {
@@ -118,13 +132,16 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 			}
 		}()
 	}
-	for err == nil && status != nil && status.Data["status"] == "loading" {
+
+	for status != nil && status.Data["status"] == "loading" {
 		time.Sleep(time.Second)
 		status, err = client.Logical().ReadWithContext(ctx, fmt.Sprint(snapshotLoadPath, "/", status.Data["snapshot_id"]))
+		if err != nil {
+			return nil, err
+		}
 	}
+
 	switch {
-	case err != nil:
-		return nil, err
 	case status == nil:
 		return nil, fmt.Errorf("the snapshot was unloaded, or the active node changed: load the snapshot again")
 	case status.Data["status"] == "error":

@@ -62,7 +62,8 @@ func describeRestore(ctx context.Context, c *call, client *api.Client, path stri
 			return err
 		}
 	} else if c.options.curl {
-		return usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. Download the snapshot first")
+		return usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. " +
+			"Download the snapshot first")
 	}
 
 	c.upload = c.args[0]
@@ -91,16 +92,20 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 		c.success("Restored %s\n", printable(source.name))
 	}
 
-	status, err := fetchStatus(ctx, client) // the restore has succeeded, even if this fails
+	status, err := fetchStatus(ctx, client)
 	for _, warning := range warnings {
 		fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
 	}
+	if err != nil {
+		return nil // the restore has succeeded anyway
+	}
+
 	switch {
-	case err != nil:
 	case status.Sealed:
 		c.complain(ansiYellow, stepsAfterRestore(status))
 	case source.downloaded || len(warnings) > 0:
-		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Tokens were restored from the snapshot too: log in again if your token is newer than the snapshot.")
+		fmt.Fprintln(c.Stderr, "The cluster is unsealed. "+
+			"Tokens were restored from the snapshot too: log in again if your token is newer than the snapshot.")
 	}
 	return nil
 }
@@ -119,7 +124,8 @@ func stepsAfterRestore(status *sealStatus) string {
 			"Unseal every node with \"vault operator unseal -migrate\", and the keys of the cluster that took the snapshot."
 	case status.Type == multiSeal && status.Restore == nil:
 		return sealed + " It unseals itself if it can use one of the seals of the\n" +
-			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, you can also unseal the server with that cluster's key shares. Check with \"vault status\"."
+			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, " +
+			"you can also unseal the server with that cluster's key shares. Check with \"vault status\"."
 	case status.RecoverySeal && status.Restore == nil:
 		return fmt.Sprintf("%s It unseals itself if it can use the %s seal of the\n"+
 			"cluster that took the snapshot. Check with \"vault status\". If the server stays sealed, check its log.", sealed, status.Type)
@@ -131,7 +137,8 @@ func stepsAfterRestore(status *sealStatus) string {
 	if status.N == 1 {
 		keys = "the " + kind + " key"
 	}
-	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then log in with a token from that cluster.\n\n    vault operator unseal", sealed, where, keys)
+	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. "+
+		"Then log in with a token from that cluster.\n\n    vault operator unseal", sealed, where, keys)
 }
 
 // postSnapshot streams the snapshot to the server, without a timeout or retries. complete reports whether all of it was sent.
@@ -165,7 +172,8 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 	defer resp.Body.Close()
 
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. Run the command again with that address", resp.Header.Get("Location"))
+		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. "+
+			"Run the command again with that address", resp.Header.Get("Location"))
 	}
 
 	var response struct{ Warnings []string }
@@ -183,13 +191,18 @@ func uploadError(err error, complete bool) error {
 	var advice string
 	switch {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
-		advice = "\n\nA proxy in front of the server limits the size of requests. Connect to the server directly, for example with kubectl port-forward."
+		advice = "\n\nA proxy in front of the server limits the size of requests. " +
+			"Connect to the server directly, for example with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
-		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal the server first and restore with a token.\n" +
-			"Or restore on a server with an empty data directory. An empty server does not need to be unsealed first, and the restore needs no token."
+		advice = "\n\nThis server already has data: see \"vault status\". " +
+			"To replace that data, unseal the server first and restore with a token.\n" +
+			"Or restore on a server with an empty data directory. " +
+			"An empty server does not need to be unsealed first, and the restore needs no token."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
+		// The response is the server's own, and explains itself.
 	case complete:
-		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."
+		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. " +
+			"Check \"vault status\" and the server's log before you try again."
 	default:
 		advice = "\n\nThe server did not get the whole snapshot, so nothing was changed."
 	}

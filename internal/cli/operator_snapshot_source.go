@@ -30,7 +30,8 @@ type snapshotSelection struct{ at, clusterID string }
 
 func declareSelection(f *flag.FlagSet) *snapshotSelection {
 	s := &snapshotSelection{}
-	f.StringVar(&s.at, "at", "", "In a bucket, choose the newest snapshot taken at or before this `time`: RFC 3339, \"2026-03-01 14:30\", \"yesterday 14:30\" or \"2h ago\". The default time zone is the local one.")
+	f.StringVar(&s.at, "at", "", "In a bucket, choose the newest snapshot taken at or before this `time`: "+
+		"RFC 3339, \"2026-03-01 14:30\", \"yesterday 14:30\" or \"2h ago\". The default time zone is the local one.")
 	f.StringVar(&s.clusterID, "cluster-id", "", "In a bucket, consider only the snapshots of the cluster with this `ID`.")
 	return s
 }
@@ -39,7 +40,8 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 func (*snapshotSelection) rejectFlags(c *call) error {
 	for _, name := range []string{"at", "cluster-id"} {
 		if c.given(name) {
-			return usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
+			return usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. "+
+				"Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
 		}
 	}
 	return nil
@@ -50,7 +52,8 @@ func isBucketURL(name string) bool { return strings.HasPrefix(strings.ToLower(na
 
 // isCatalogURL reports whether name is a bucket's URL, or the file:// URL of a directory.
 func isCatalogURL(name string) bool {
-	return isBucketURL(name) || strings.HasPrefix(name, offsite.FileScheme+"/") && !strings.HasSuffix(name, ".snap")
+	isDirectory := strings.HasPrefix(name, offsite.FileScheme+"/") && !strings.HasSuffix(name, ".snap")
+	return isBucketURL(name) || isDirectory
 }
 
 func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*snapshotSource, error) {
@@ -64,18 +67,26 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 
 	file, err := os.Open(strings.TrimPrefix(name, offsite.FileScheme))
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
-		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. The address of the S3 provider belongs in AWS_ENDPOINT_URL")
+		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. " +
+			"The address of the S3 provider belongs in AWS_ENDPOINT_URL")
 	}
 	if err != nil {
 		return nil, usagef("Error opening the snapshot: %w", err)
 	}
 
 	source := &snapshotSource{name: name, file: file}
-	if info, err := file.Stat(); err == nil && info.IsDir() {
+	info, err := file.Stat()
+	if err != nil {
+		return source, nil // read it as a pipe
+	}
+	if info.IsDir() {
 		file.Close()
-		return nil, usagef("Error opening the snapshot: %s is a directory. Pass the path of a snapshot file, or file:///DIRECTORY for the newest snapshot of a schedule", name)
-	} else if err == nil && info.Mode().IsRegular() {
-		source.size, source.seekable = info.Size(), true
+		return nil, usagef("Error opening the snapshot: %s is a directory. "+
+			"Pass the path of a snapshot file, or file:///DIRECTORY for the newest snapshot of a schedule", name)
+	}
+	if info.Mode().IsRegular() {
+		source.size = info.Size()
+		source.seekable = true
 	}
 	return source, nil
 }
@@ -93,9 +104,13 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 
 	from := s.file
 	defer from.Close()
-	defer context.AfterFunc(ctx, func() { from.Close() })()
-	s.file, s.seekable = spool, true
-	if s.size, err = io.Copy(spool, from); err != nil {
+	stop := context.AfterFunc(ctx, func() { from.Close() }) // interrupts the copy
+	defer stop()
+
+	s.file = spool
+	s.seekable = true
+	s.size, err = io.Copy(spool, from)
+	if err != nil {
 		return usagef("Error copying the snapshot to a temporary file: %w", err)
 	}
 	return nil

@@ -15,18 +15,26 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 	if age, ok := parseAgo(text); ok {
 		return now.Add(-age), false, nil
 	}
-	// The groups are the day, the time of day and the zone. Go prints a zone's name after its offset.
-	parts := regexp.MustCompile(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?[T ]?(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?)? ?(?:(Z|UTC|GMT)|([+-]\d\d(?::?\d\d)?)(?: [A-Z]+)?)?$`).FindStringSubmatch(text)
-	if parts == nil || parts[2] == "" && (parts[1] == "" || parts[4] != "") {
+
+	pattern := regexp.MustCompile(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?[T ]?` + // the day
+		`(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?)? ?` + // the time of day
+		`(?:(Z|UTC|GMT)|([+-]\d\d(?::?\d\d)?)(?: [A-Z]+)?)?$`) // UTC, or an offset, after which Go prints the zone's name
+	var day, clock, utc, offset string
+	if parts := pattern.FindStringSubmatch(text); parts != nil {
+		day, clock = parts[1], parts[2]
+		utc, offset = parts[3], parts[4]
+	}
+	validWithoutClock := day != "" && offset == ""
+	if clock == "" && !validWithoutClock {
 		return at, false, errors.New(`write a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30 +01:00", "yesterday 14:30" or "2h ago"`)
 	}
-	day, clock, utc, offset := parts[1], parts[2], parts[3], parts[4]
 
 	zone := now.Location()
 	if utc != "" {
 		zone = time.UTC
 	} else if offset != "" {
-		parsed, err := time.Parse("-0700", (strings.ReplaceAll(offset, ":", "") + "00")[:5])
+		padded := strings.ReplaceAll(offset, ":", "") + "00" // the minutes are optional
+		parsed, err := time.Parse("-0700", padded[:5])
 		if err != nil {
 			return at, false, fmt.Errorf("%s is not a time zone offset", offset)
 		}
@@ -40,9 +48,15 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 	case "YESTERDAY":
 		day = now.In(zone).AddDate(0, 0, -1).Format(time.DateOnly)
 	}
-	clock += []string{"00:00:00", ":00", ""}[strings.Count(clock, ":")]
+	switch strings.Count(clock, ":") {
+	case 0:
+		clock = "00:00:00"
+	case 1:
+		clock += ":00"
+	}
 
-	if at, err = time.ParseInLocation(time.DateTime, day+" "+clock, zone); err != nil {
+	at, err = time.ParseInLocation(time.DateTime, day+" "+clock, zone)
+	if err != nil {
 		return at, false, errors.New("the date or time is out of range")
 	}
 	return at, utc == "" && offset == "", nil
@@ -60,7 +74,12 @@ func parseAgo(text string) (age time.Duration, ok bool) {
 	const longest = 100 * 365 * 24 * time.Hour
 	term := regexp.MustCompile(`^(\d+(?:\.\d+)?) ?([A-Z]+) ?`)
 
-	for rest := strings.TrimSuffix(strings.TrimPrefix(text, "-"), " AGO"); rest != ""; ok = true {
+	rest := strings.TrimSuffix(strings.TrimPrefix(text, "-"), " AGO")
+	if rest == "" {
+		return 0, false
+	}
+
+	for rest != "" {
 		match := term.FindStringSubmatch(rest)
 		if match == nil {
 			return 0, false
@@ -76,9 +95,10 @@ func parseAgo(text string) (age time.Duration, ok bool) {
 			return 0, false
 		}
 
-		age, rest = age+time.Duration(length), rest[len(match[0]):]
+		age += time.Duration(length)
+		rest = rest[len(match[0]):]
 	}
-	return age, ok
+	return age, true
 }
 
 // formatTime includes milliseconds, as object names do, so that passing a printed time to -at selects the same snapshot.

@@ -102,10 +102,14 @@ func (k *snapshotKeys) readFile(c *call) error {
 	if err != nil {
 		return usagef("Error reading the keys in %s: %w", k.file, err)
 	}
-	if k.fromFile, err = parseKeys(text, "in "+k.file); err == nil && len(k.fromFile) == 0 {
+	k.fromFile, err = parseKeys(text, "in "+k.file)
+	if err != nil {
+		return err
+	}
+	if len(k.fromFile) == 0 {
 		return usagef("Error reading the keys: %s is empty", k.file)
 	}
-	return err
+	return nil
 }
 
 // verification is the JSON output of `operator raft snapshot verify`.
@@ -124,8 +128,9 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		return verifyError(err)
 	}
 
+	useShares := keys.config == "" && snap.Seal.SharesUnseal()
 	unseal := unsealWithShares
-	if snap.Seal.Auto() && (keys.config != "" || !snap.Seal.SharesUnseal()) {
+	if snap.Seal.Auto() && !useShares {
 		unseal = unsealWithConfig
 	}
 	rejected, err := unseal(ctx, c, snap, keys)
@@ -143,10 +148,12 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 	}
 
 	if len(rejected) > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The remaining keys were enough to decrypt it.", keyPositions(rejected)))
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. "+
+			"The remaining keys were enough to decrypt it.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
-		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. Those records were already damaged in the cluster that took the snapshot.\n"+
+		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. "+
+			"Those records were already damaged in the cluster that took the snapshot.\n"+
 			"They would still be damaged after a restore. Verify an older snapshot, which may contain intact copies.",
 			report.DamagedRecords, report.Records)
 	}
@@ -179,9 +186,11 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	case c.ReadPassword == nil:
 		text, err := c.pipedSecret(ctx, "Unseal Key")
 		if err != nil {
-			return nil, usagef("No keys on stdin. The snapshot needs %s. Pipe the keys in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
+			return nil, usagef("No keys on stdin. The snapshot needs %s. "+
+				"Pipe the keys in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
-		if shares, err = parsePipedKeys(text); err != nil {
+		shares, err = parsePipedKeys(text)
+		if err != nil {
 			return nil, err
 		}
 	case c.options.nonInteractive:
@@ -189,7 +198,8 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 			keysNeeded(snap, "unseal"))
 	default:
 		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
-		if shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold); err != nil {
+		shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -226,11 +236,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 			continue
 		}
 
-		key, err := c.UnwrapUnsealKey(ctx, config, p.Type, p.Sealed)
-		if err == nil {
-			err = snap.Unseal(ctx, key)
-		}
-		clear(key)
+		err := unsealWithCopy(ctx, c, snap, config, p.Type, p.Sealed)
 		if err == nil {
 			for _, failure := range failures {
 				c.complain(ansiYellow,
@@ -260,6 +266,16 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 	return answerf("%s", text)
 }
 
+// unsealWithCopy decrypts one copy of the unseal key with a configured seal, and unseals the snapshot with it.
+func unsealWithCopy(ctx context.Context, c *call, snap *verify.Snapshot, config, sealType string, sealed []byte) error {
+	key, err := c.UnwrapUnsealKey(ctx, config, sealType, sealed)
+	defer clear(key)
+	if err != nil {
+		return err
+	}
+	return snap.Unseal(ctx, key)
+}
+
 // keysNeeded returns a phrase such as "3 of the 5 unseal keys that vault-cluster-1 had at TIME".
 func keysNeeded(snap *verify.Snapshot, kind string) string {
 	keys := fmt.Sprintf("%d of the %d %s keys", snap.Seal.Threshold, snap.Seal.Shares, kind)
@@ -271,14 +287,16 @@ func keysNeeded(snap *verify.Snapshot, kind string) string {
 
 // keysError explains why the shares did not match. kind is "unseal" or "recovery".
 func keysError(snap *verify.Snapshot, kind string, err error) error {
-	few, tooFew := errors.AsType[*verify.TooFewKeysError](err)
-	switch {
-	case err == nil:
+	if err == nil {
 		return nil
-	case errors.Is(err, verify.ErrWrongKeys):
+	}
+	if errors.Is(err, verify.ErrWrongKeys) {
 		return answerf("These %s keys do not match the snapshot. The snapshot needs %s.\n"+
 			"Check for a mistyped key. A snapshot from before a rekey needs the keys from before that rekey.", kind, keysNeeded(snap, kind))
-	case !tooFew:
+	}
+
+	few, ok := errors.AsType[*verify.TooFewKeysError](err)
+	if !ok {
 		return answerf("Error verifying the snapshot: %w", err)
 	}
 
@@ -300,7 +318,12 @@ func keyPositions(positions []int) string {
 	if len(positions) == 1 {
 		return fmt.Sprintf("key %d", positions[0])
 	}
-	text := "keys " + strings.ReplaceAll(strings.Trim(fmt.Sprint(positions[:min(10, len(positions))]), "[]"), " ", ", ")
+
+	var listed []string
+	for _, position := range positions[:min(10, len(positions))] {
+		listed = append(listed, fmt.Sprint(position))
+	}
+	text := "keys " + strings.Join(listed, ", ")
 	if len(positions) > 10 {
 		text += " and more"
 	}
@@ -317,7 +340,8 @@ func (v verification) table() string {
 		if i == 0 {
 			separator = ": "
 		}
-		if sealing += separator + printable(s.Name); s.Type == shamirSeal {
+		sealing += separator + printable(s.Name)
+		if s.Type == shamirSeal {
 			sealing += fmt.Sprintf(" (%d of %d key shares)", v.Seal.Threshold, v.Seal.Shares)
 		} else if s.Type != s.Name {
 			sealing += " (" + printable(s.Type) + ")"
@@ -383,7 +407,8 @@ func countOf(n int, noun string) string {
 func declareLocalFormat(f *flag.FlagSet) func(*call) error {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
 	return func(c *call) error {
-		if c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table"); !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
+		c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table")
+		if !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
 			return usagef("Invalid output format: %s (valid: table, json, yaml)", c.options.format)
 		}
 		return nil

@@ -40,7 +40,8 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 		return "", err
 	}
 
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250") // the port of -method=oidc, which the user may have forwarded
+	// Prefer the port of -method=oidc, which the user may have forwarded.
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:8250")
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
@@ -54,7 +55,9 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 		return "", err
 	}
 	state := rand.Text()
-	page := passkeyOrigin(client.Address(), challenge.Data["origins"]) + "/ui/passkey#" + url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}.Encode()
+	fragment := url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}
+	page := passkeyOrigin(client.Address(), challenge.Data["origins"]) + "/ui/passkey#" + fragment.Encode()
+
 	openBrowser(ctx, c, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }

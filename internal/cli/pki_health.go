@@ -34,15 +34,23 @@ The exit code is 5 if the server is too old for a check, 6 if the token lacks a 
 				"JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
 			f.BoolVar(&o.list, "list", false, "Print the checks and their default settings without running them.")
 			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that the -health-config file enables.")
-			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission. With \"permission\", only checks that could not run affect the exit code.")
+			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: "+
+				"informational (the default), warning, critical or permission. "+
+				"With \"permission\", only checks that could not run affect the exit code.")
 			return o.run
 		},
 	}
 }
 
 func (o *healthOptions) run(ctx context.Context, c *call) error {
-	lowest, known := map[string]pkihealth.Status{"default": pkihealth.Informational, "informational": pkihealth.Informational,
-		"warning": pkihealth.Warning, "critical": pkihealth.Critical, "permission": pkihealth.InvalidVersion}[o.indicator]
+	severities := map[string]pkihealth.Status{
+		"default":       pkihealth.Informational,
+		"informational": pkihealth.Informational,
+		"warning":       pkihealth.Warning,
+		"critical":      pkihealth.Critical,
+		"permission":    pkihealth.InvalidVersion,
+	}
+	lowest, known := severities[o.indicator]
 	switch {
 	case !known:
 		return usagef("-return-indicator must be default, informational, warning, critical or permission")
@@ -68,7 +76,8 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 		return usagef("Error checking the mount: %w", err)
 	}
 
-	byCheck, worst := map[string][]pkihealth.Finding{}, pkihealth.OK
+	byCheck := map[string][]pkihealth.Finding{}
+	worst := pkihealth.OK
 	for _, r := range results {
 		byCheck[r.Check] = r.Findings
 		for _, f := range r.Findings {
@@ -76,8 +85,11 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 		}
 	}
 
-	if err := c.print(byCheck, func() string { return healthTables(results) }); err != nil || worst < lowest {
+	if err := c.print(byCheck, func() string { return healthTables(results) }); err != nil {
 		return err
+	}
+	if worst < lowest {
+		return nil
 	}
 	return silent(int(worst))
 }
