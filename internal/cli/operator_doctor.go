@@ -75,6 +75,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		o.Err = errors.New("this node or the active node has no sys/doctor, so upgrade both")
 		return
 	}
+
 	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
 	o.NoLeader, o.AuditFails = strings.Contains(text, "active cluster node not found"), strings.Contains(text, "no audit device could record")
 	o.Sealed = strings.Contains(text, "Vault is sealed") // behind a load balancer, the status may come from another node
@@ -84,6 +85,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	if err != nil {
 		return
 	}
+
 	o.FullDisk = cmp.Or(findFullDisk(status.Warnings), o.FullDisk)
 	warnings := strings.Join(status.Warnings, " ")
 	o.Damaged = strings.Contains(warnings, "a data file is damaged")
@@ -145,7 +147,8 @@ func formatReport(r doctor.Report) string {
 	}
 
 	if r.Status == doctor.Warning {
-		lines = append(lines, "", "To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
+		lines = append(lines, "",
+			"To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
 	}
 
 	for i, line := range lines {

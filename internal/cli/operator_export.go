@@ -29,7 +29,9 @@ sudo on sys/storage/export.`,
 			var recipients, keyFiles list
 			f.Var(&recipients, "age", "Encrypt the export with this age public `key` (age1…). May be repeated.")
 			f.Var(&keyFiles, "pgp-key", "Encrypt the export with the PGP public key in this `file`. May be repeated.")
-			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the export. Anyone who can read the file can then read every secret.")
+			unencrypted := f.Bool("unencrypted", false,
+				"Do not encrypt the export. Anyone who can read the file can then read every secret.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
 					return usagef("The file would contain every secret in plain text: encrypt it with -age or -pgp-key, or confirm with -unencrypted")
@@ -38,6 +40,7 @@ sudo on sys/storage/export.`,
 				if err != nil {
 					return err
 				}
+
 				return saveFile(c.args[0], "export", func(file *os.File) error {
 					w := io.MultiWriter(file, c.statusLine.counter("Exporting", 0))
 					return apiError("Error exporting", receiveExport(ctx, client, w, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
@@ -55,6 +58,7 @@ func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body ma
 	}
 	client.SetClientTimeout(0) // the duration depends on the amount of data
 	client.SetMaxRetries(0)
+
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
 	if err := req.SetJSONBody(body); err != nil {
 		return err
@@ -65,6 +69,7 @@ func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body ma
 		return err
 	}
 	defer resp.Body.Close()
+
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		return errors.Join(errors.New("the export was interrupted, and no file was saved: see the server's log"), err)
 	}

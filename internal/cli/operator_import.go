@@ -79,6 +79,7 @@ func importCommand() *command {
 			old.registerFlags(f)
 			var inPlace inPlaceOptions
 			inPlace.registerFlags(f)
+
 			send := request(func(ctx context.Context, c *call, client *api.Client) error {
 				switch {
 				case inPlace.isSet():
@@ -96,9 +97,15 @@ func importCommand() *command {
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
-				options := url.Values{"dry_run": {strconv.FormatBool(*dryRun)}, "fail_on_loss": {strconv.FormatBool(*failOnLoss)}, "namespace": {client.Namespace()}}
+
+				options := url.Values{
+					"dry_run":      {strconv.FormatBool(*dryRun)},
+					"fail_on_loss": {strconv.FormatBool(*failOnLoss)},
+					"namespace":    {client.Namespace()},
+				}
 				return c.importFile(ctx, client, *identity, *sealConfig, options)
 			}).action()
+
 			return func(ctx context.Context, c *call) error {
 				if len(inPlace.configs) > 0 {
 					return dryRunTakeover(ctx, c, &inPlace, *dryRun, *failOnLoss)
@@ -121,11 +128,13 @@ func cancelOnHangup(ctx context.Context) (_ context.Context, stop func()) {
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
 	ctx, stop := cancelOnHangup(ctx)
 	defer stop()
+
 	file, err := c.openImport(c.args[0], identity)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	if !file.isExport() {
 		keys, err := c.collectKeyFields(ctx, file, sealConfig)
 		if err != nil {
@@ -133,6 +142,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 		}
 		maps.Copy(fields, keys)
 	}
+
 	report, err := sendImport(ctx, client, &uploadBody{from: file, progress: c.statusLine.counter("Uploading", 0)}, fields)
 	if err != nil {
 		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
@@ -157,6 +167,7 @@ func importError(err error, howToCheck string) error {
 	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a 502 or 504 comes from a proxy, so the server's own response is lost
 		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
+
 	if outcomeUnknown || errors.Is(err, context.Canceled) {
 		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
 	}
@@ -176,6 +187,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	defer clear(head.Bytes())
+
 	client.SetCloneToken(true) // without this, the cloned client gets only VAULT_TOKEN, not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
@@ -184,15 +196,19 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	client.ClearNamespace()    // send the request to the root namespace; a form field names the target namespace
 	client.SetClientTimeout(0) // a large import can take any amount of time
 	client.SetMaxRetries(0)
+
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())
-	req.Body = &formBody{parts: []io.ReadSeeker{bytes.NewReader(head.Bytes()), file, strings.NewReader("\r\n--" + form.Boundary() + "--\r\n")}}
+	req.Body = &formBody{
+		parts: []io.ReadSeeker{bytes.NewReader(head.Bytes()), file, strings.NewReader("\r\n--" + form.Boundary() + "--\r\n")},
+	}
 	//lint:ignore SA1019 the client has no other method that can send a form
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	var imported struct{ Data *takeover.Report }
 	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
 		return nil, fmt.Errorf("cannot decode the server's response (run 'vault secrets list' to check what was imported): %w", err)

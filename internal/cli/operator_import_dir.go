@@ -19,16 +19,19 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", name, err)
 	}
+
 	if dir.TakenOver {
 		dir.Close()
 		return nil, usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. To copy the current data, "+
 			"use 'vault operator raft snapshot save' and 'vault operator raft snapshot restore'. To import Vault's files anyway, pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
 	}
+
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
 		dir.Close()
 		return nil, usagef("Error reading %s: %w", name, err)
 	}
+
 	for _, warning := range dirWarnings(dir.Info) {
 		fmt.Fprintln(c.Stderr, "Warning: "+warning)
 	}
@@ -43,11 +46,13 @@ func readDataDir(name string) (*vaultstorage.Dir, error) {
 	case err != nil || !stat.Mode().IsRegular():
 		return nil, nil
 	}
+
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
+
 	head := make([]byte, 20)
 	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file too short to fill the buffer cannot be a database
 	switch {
@@ -65,7 +70,8 @@ const boltMagic = "\xed\xda\x0c\xed"
 // dirWarnings returns warnings if the data directory may lack some of the cluster's committed writes.
 func dirWarnings(info vaultstorage.Info) (warnings []string) {
 	if info.Kind == vaultstorage.Raft && !info.HasLog {
-		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
+		warnings = append(warnings,
+			"raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
 		warnings = append(warnings, fmt.Sprintf("This directory belongs to one of %d nodes, and its data ends at Raft term %d, index %d. Another node may have later writes: "+
@@ -94,6 +100,7 @@ func (d *dirSnapshot) Seek(int64, int) (int64, error) {
 		}
 		d.stream.Close()
 	}
+
 	stream, err := d.dir.Stream()
 	if err == nil {
 		d.stream, d.started = stream, false

@@ -69,14 +69,17 @@ func (f *importFile) setUpDecryption(identity string) error {
 	case identity == "":
 		return usagef("The file is encrypted with age: pass the private key with -identity=FILE")
 	}
+
 	identityFile, err := os.Open(identity)
 	if err != nil {
 		return usagef("Error opening the private key: %w", err)
 	}
 	defer identityFile.Close()
+
 	if f.identities, err = age.ParseIdentities(identityFile); err != nil {
 		return usagef("Error reading the private key: %s does not contain an age key", identity)
 	}
+
 	f.ReadSeeker = &ageReader{source: f.ReadSeeker, identities: f.identities, armored: armored}
 	_, err = f.Seek(0, io.SeekStart)
 	return err
@@ -141,6 +144,7 @@ func (d *ageReader) Seek(int64, int) (int64, error) {
 	if _, err := d.source.Seek(0, io.SeekStart); err != nil {
 		return 0, err
 	}
+
 	var ciphertext io.Reader = d.source
 	if d.armored {
 		ciphertext = armor.NewReader(ciphertext)
@@ -152,6 +156,7 @@ func (d *ageReader) Seek(int64, int) (int64, error) {
 		}
 		return 0, usagef("Error decrypting the file: %w", err)
 	}
+
 	d.plaintext, d.started = plaintext, false
 	return 0, nil
 }

@@ -39,6 +39,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 		}
 	}
 	trust.Reconnect(config)
+
 	from, err := api.NewClient(config)
 	if err != nil {
 		return nil, usagef("Error in the address of the old server: %w", err)
@@ -47,6 +48,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	if o.namespace != "" {
 		from.SetNamespace(strings.Trim(o.namespace, "/"))
 	}
+
 	token := c.env("VAULT_FROM_TOKEN")
 	if token == "" {
 		if token, err = c.secretInput(ctx, "Token of the old server"); err != nil {
@@ -55,6 +57,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	}
 	c.authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
+
 	interval := o.interval.Duration
 	if interval == 0 {
 		interval = time.Minute
@@ -64,6 +67,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	} else {
 		fmt.Fprintln(c.Stderr, "Copying the old server's data, then syncing later changes. To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
 	}
+
 	status, err := fetchStatus(ctx, from.WithNamespace("")) // after an error, assume Vault, which keeps more versions of a secret
 	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, FromStrongroom: err == nil && status.Strongroom != "",
 		Progress: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)

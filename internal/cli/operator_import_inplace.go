@@ -37,6 +37,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	case c.options.curl || c.options.policy:
 		return usagef("-in-place does not support -output-curl-string or -output-policy")
 	}
+
 	status, err := fetchStatus(ctx, client)
 	switch {
 	case err != nil:
@@ -44,6 +45,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	case status.Strongroom == "":
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
+
 	var keys []string
 	// Skip the prompt if the server reports no Vault data or no key threshold. The server will then reject the import and explain why.
 	if status.VaultData != "" && status.T > 0 {
@@ -51,7 +53,13 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 			return err
 		}
 	}
-	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
+
+	report, err := sendInPlace(ctx, client, map[string]any{
+		"keys":         keys,
+		"lost_nodes":   []string(o.lostNodes),
+		"dry_run":      dryRun,
+		"fail_on_loss": failOnLoss,
+	})
 	if err != nil {
 		return importError(err, "Once the server is running, check 'vault status'. If the status still reports Vault's data, run this command again. If the status no longer reports that data, the import is done: unseal the node if it is sealed.")
 	}
@@ -63,13 +71,16 @@ func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, fai
 	if !o.enabled || !dryRun || len(c.args) == 0 || c.args[0] == "-" || c.given("from", "identity", "seal-config", "lost-node", "namespace", "ns") {
 		return usagef("-config needs -in-place, -dry-run and the PATH of a snapshot or data directory. Leave out -from, -identity, -seal-config, -lost-node and -namespace")
 	}
+
 	ctx, stop := cancelOnHangup(ctx)
 	defer stop()
+
 	file, err := c.openImport(c.args[0], "")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	report, err := c.DryRunTakeover(ctx, o.configs, file, c.Stderr, func(recovery bool, threshold int) ([]string, error) {
 		return c.readVaultKeys(ctx, recovery, threshold)
 	})
@@ -90,6 +101,7 @@ func (c *call) readVaultKeys(ctx context.Context, recovery bool, threshold int) 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {
 	client.SetClientTimeout(0) // a large import can take any amount of time
 	client.SetMaxRetries(0)
+
 	req := client.NewRequest("POST", "/v1/sys/storage/import-in-place")
 	if err := req.SetJSONBody(body); err != nil {
 		return nil, err
@@ -100,6 +112,7 @@ func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	var imported struct{ Data *takeover.Report }
 	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
 		return nil, errors.New("the server's response is incomplete: 'vault status' shows whether the data was imported")
@@ -111,6 +124,7 @@ func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
 	if report.DryRun {
 		return ""
 	}
+
 	text := "\n\nSuccess! This node is unsealed and active. Vault's files are unchanged."
 	switch {
 	case status.StorageType != "raft":

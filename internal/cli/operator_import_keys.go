@@ -19,17 +19,21 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 	if file.closer == nil {
 		return nil, usagef("The data on stdin is not an export. To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}
+
 	sealing, err := file.readSealing()
 	if err != nil {
 		return nil, usagef("Error reading the snapshot: %w", err)
 	}
+
 	if sealing.Shamir() {
 		if sealConfig != "" {
-			return nil, usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys", sealing.Threshold)
+			return nil, usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys",
+				sealing.Threshold)
 		}
 		keys, err := c.readShares(ctx, "Unseal Key", sealing.Threshold)
 		return url.Values{"key": keys}, err
 	}
+
 	key, err := c.unwrapOldSealKey(ctx, sealConfig, sealing.Root)
 	if err != nil {
 		return nil, err
@@ -44,6 +48,7 @@ func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root vau
 	if sealConfig == "" {
 		return c.readUnwrappedKey(ctx, root)
 	}
+
 	key, err := c.UnwrapOldSeal(ctx, sealConfig, root)
 	switch {
 	case err == errors.ErrUnsupported:
@@ -100,6 +105,7 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
+
 	if keys := findShares(text); len(keys) > 0 {
 		return keys, nil
 	}
@@ -125,6 +131,7 @@ func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedVa
 	if root.SealType == "static" {
 		return nil, usagef("%s", help)
 	}
+
 	interactive := c.ReadPassword != nil && !c.options.nonInteractive
 	if interactive {
 		fmt.Fprintf(c.Stderr, "%s\n\n", help)
@@ -136,11 +143,13 @@ func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedVa
 		}
 		return nil, usagef("%s", help)
 	}
+
 	key := decodeAnyBase64(text)
 	if root.Accepts(key) {
 		return key, nil
 	}
 	clear(key)
+
 	const wrongKey = "That is not the unwrapped key for this data. Recovery keys and unseal keys cannot decrypt data that an auto seal protects."
 	if interactive {
 		return nil, usagef("%s", wrongKey)

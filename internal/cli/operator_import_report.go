@@ -20,11 +20,13 @@ func describeImport(r *takeover.Report) string {
 	if len(dangerous) > 0 {
 		parts = append(parts, "Read this first. These losses affect security:\n"+takeover.FormatLossList(dangerous, len(dangerous), 0))
 	}
+
 	rows := []string{row("Path", "Type", "Records")}
 	for _, m := range r.Mounts {
 		rows = append(rows, row(m.Path, m.Type, m.Records))
 	}
 	parts = append(parts, table(rows))
+
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {
 		counts = append(counts, fmt.Sprintf("%s: %d", cmp.Or(countLabels[name], name), r.Counts[name]))
@@ -32,12 +34,14 @@ func describeImport(r *takeover.Report) string {
 	if len(counts) > 0 {
 		parts = append(parts, strings.Join(counts, "\n"))
 	}
+
 	switch ordinary := r.Lost[len(dangerous):]; {
 	case r.Complete():
 		parts = append(parts, "Nothing is lost.")
 	case len(ordinary)+r.More > 0:
 		parts = append(parts, "Lost:\n"+takeover.FormatLossList(ordinary, len(ordinary), r.More))
 	}
+
 	if len(r.Notes) > 0 {
 		notes := make([]takeover.Loss, len(r.Notes))
 		for i, n := range r.Notes {
@@ -45,6 +49,7 @@ func describeImport(r *takeover.Report) string {
 		}
 		parts = append(parts, "Notes and next steps:\n"+takeover.FormatLossList(notes, len(notes), 0))
 	}
+
 	if len(dangerous) > 0 {
 		parts = append(parts, fmt.Sprintf("Losses that affect security: %d. They are at the top of this report.", len(dangerous)))
 	}

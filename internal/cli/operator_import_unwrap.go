@@ -25,6 +25,7 @@ func unwrapHelp(root vaultstorage.WrappedValue) string {
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
 		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. The result decrypts all of the old data: treat it like the unseal keys."
 	)
+
 	command, placeholders := kmsCommand(root)
 	switch {
 	case root.SealType == "static":
@@ -40,6 +41,7 @@ func unwrapHelp(root vaultstorage.WrappedValue) string {
 	default:
 		intro += withConfig + "\nOr unwrap the key yourself, using credentials that have access to the seal's KMS key"
 	}
+
 	if placeholders != "" {
 		intro += ". Replace " + placeholders + " with the values from the seal stanza"
 	}
@@ -51,6 +53,7 @@ func unwrapHelp(root vaultstorage.WrappedValue) string {
 func kmsCommand(root vaultstorage.WrappedValue) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "
+
 	switch root.SealType {
 	case "awskms":
 		command = decode + "aws kms decrypt --ciphertext-blob fileb:///dev/stdin --query Plaintext --output text"
