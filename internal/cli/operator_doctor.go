@@ -27,10 +27,14 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			client.SetMaxRetries(0) // an outage is a result
 			report, err := fetchReport(ctx, client.WithNamespace(""))
-			if err == nil {
-				err = c.print(report, func() string { return formatReport(report) })
+			if err != nil {
+				return err
 			}
-			return cmp.Or(err, reportExit(report))
+
+			if err := c.print(report, func() string { return formatReport(report) }); err != nil {
+				return err
+			}
+			return reportExit(report)
 		}),
 	}
 }
@@ -52,13 +56,18 @@ func reportExit(report doctor.Report) error {
 func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
 	var resp struct{ Data doctor.Report }
 	err := requestJSON(ctx, client, http.MethodGet, "sys/doctor", nil, &resp)
-	switch {
-	case isInterceptedRequest(err), err == nil && resp.Data.Status != "":
+	if isInterceptedRequest(err) {
 		return resp.Data, err
-	case err == nil:
+	}
+	if err == nil {
+		if resp.Data.Status != "" {
+			return resp.Data, nil
+		}
 		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")
 	}
-	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + strings.Replace(hint(err), "\n\n", ". ", 1))}
+
+	advice := strings.Replace(hint(err), "\n\n", ". ", 1)
+	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + advice)}
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
 		describeRefusal(ctx, client, refused, &o)
 	}
@@ -77,7 +86,8 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	}
 
 	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
-	o.NoLeader, o.AuditFails = strings.Contains(text, "active cluster node not found"), strings.Contains(text, "no audit device could record")
+	o.NoLeader = strings.Contains(text, "active cluster node not found")
+	o.AuditFails = strings.Contains(text, "no audit device could record")
 	o.Sealed = strings.Contains(text, "Vault is sealed") // behind a load balancer, the status may come from another node
 	o.FullDisk = findFullDisk(strings.Split(text, ". "))
 
@@ -91,8 +101,15 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	o.Damaged = strings.Contains(warnings, "a data file is damaged")
 	o.RefusesLeader = strings.Contains(warnings, "the leader's data was refused")
 
-	o.Uninitialized, o.Removed = !status.Initialized, status.RemovedFromCluster != nil && *status.RemovedFromCluster
-	o.Sealed, o.Keys = o.Sealed || status.Sealed, doctor.Keys{Shares: status.N, Threshold: status.T, Auto: status.RecoverySeal, SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal}
+	o.Uninitialized = !status.Initialized
+	o.Removed = status.RemovedFromCluster != nil && *status.RemovedFromCluster
+	o.Sealed = o.Sealed || status.Sealed
+	o.Keys = doctor.Keys{
+		Shares:       status.N,
+		Threshold:    status.T,
+		Auto:         status.RecoverySeal,
+		SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal,
+	}
 	for _, s := range status.Seals {
 		if s.UnhealthySince != "" {
 			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})

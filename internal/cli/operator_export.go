@@ -34,7 +34,8 @@ sudo on sys/storage/export.`,
 
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
-					return usagef("The file would contain every secret in plain text: encrypt it with -age or -pgp-key, or confirm with -unencrypted")
+					return usagef("The file would contain every secret in plain text: " +
+						"encrypt it with -age or -pgp-key, or confirm with -unencrypted")
 				}
 				keys, err := pgpKeys(keyFiles)
 				if err != nil {
@@ -43,7 +44,8 @@ sudo on sys/storage/export.`,
 
 				return saveFile(c.args[0], "export", func(file *os.File) error {
 					w := io.MultiWriter(file, c.statusLine.counter("Exporting", 0))
-					return apiError("Error exporting", receiveExport(ctx, client, w, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
+					body := map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}
+					return apiError("Error exporting", receiveExport(ctx, client, w, body))
 				})
 			}).action()
 		},

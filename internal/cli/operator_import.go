@@ -81,16 +81,26 @@ func importCommand() *command {
 			inPlace.registerFlags(f)
 
 			send := request(func(ctx context.Context, c *call, client *api.Client) error {
-				switch {
-				case inPlace.isSet():
+				if inPlace.isSet() {
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
-				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. -from takes the address of a running server")
-				case old.address != "" && (*dryRun || *failOnLoss):
-					return usagef("-dry-run and -fail-on-loss do not work with -from: to test the import, use a throwaway server as the target")
-				case old.address != "" && *sealConfig != "":
-					return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
-				case old.address != "":
+				}
+
+				fromPath := len(c.args) > 0
+				fromServer := old.address != ""
+				if fromPath == fromServer {
+					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. " +
+						"-from takes the address of a running server")
+				}
+
+				if fromServer {
+					if *dryRun || *failOnLoss {
+						return usagef("-dry-run and -fail-on-loss do not work with -from: " +
+							"to test the import, use a throwaway server as the target")
+					}
+					if *sealConfig != "" {
+						return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
+					}
+
 					report, err := c.copyFrom(ctx, client, &old)
 					if err != nil {
 						return apiError("Error copying from the old server (run the same command again to resume)", err)
@@ -145,18 +155,22 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 
 	report, err := sendImport(ctx, client, &uploadBody{from: file, progress: c.statusLine.counter("Uploading", 0)}, fields)
 	if err != nil {
-		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
+		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. "+
+			"If they are missing, run this command again.")
 	}
 	return printImport(c, report, "", fields.Get("fail_on_loss") == "true")
 }
 
 // printImport prints a report. With -fail-on-loss, a dry run that found losses then fails with the exit code of a real run.
 func printImport(c *call, report *takeover.Report, nextSteps string, failOnLoss bool) error {
-	err := c.print(report, func() string { return describeImport(report) + nextSteps })
-	if err == nil && failOnLoss && report.DryRun && !report.Complete() {
+	if err := c.print(report, func() string { return describeImport(report) + nextSteps }); err != nil {
+		return err
+	}
+
+	if failOnLoss && report.DryRun && !report.Complete() {
 		return answerf("The import would fail, because -fail-on-loss is set and the report lists losses")
 	}
-	return err
+	return nil
 }
 
 // importError describes a failed import. If the response was lost, it appends howToCheck, which explains how to find out the outcome.
@@ -164,7 +178,8 @@ func importError(err error, howToCheck string) error {
 	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		outcomeUnknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a 502 or 504 comes from a proxy, so the server's own response is lost
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok {
+		// A 502 or 504 comes from a proxy, so the server's own response is lost.
 		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
 

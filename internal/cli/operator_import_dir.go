@@ -13,17 +13,19 @@ import (
 // openDataDir opens Vault's data directory, a tar archive of it, or a vault.db file. It returns nil for anything else.
 func (c *call) openDataDir(name string) (*importFile, error) {
 	dir, err := readDataDir(name)
-	if dir == nil && err == nil {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", name, err)
+	}
+	if dir == nil {
+		return nil, nil
 	}
 
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. To copy the current data, "+
-			"use 'vault operator raft snapshot save' and 'vault operator raft snapshot restore'. To import Vault's files anyway, pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. "+
+			"To copy the current data, use 'vault operator raft snapshot save' and 'vault operator raft snapshot restore'. "+
+			"To import Vault's files anyway, "+
+			"pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
 	}
 
 	records := &dirSnapshot{dir: dir}
@@ -40,10 +42,13 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 
 func readDataDir(name string) (*vaultstorage.Dir, error) {
 	stat, err := os.Stat(name)
-	switch {
-	case err == nil && stat.IsDir():
+	if err != nil {
+		return nil, nil // openImport reports the error when it opens name as a file
+	}
+	if stat.IsDir() {
 		return vaultstorage.ReadDir(name)
-	case err != nil || !stat.Mode().IsRegular():
+	}
+	if !stat.Mode().IsRegular() {
 		return nil, nil
 	}
 
@@ -74,8 +79,10 @@ func dirWarnings(info vaultstorage.Info) (warnings []string) {
 			"raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
-		warnings = append(warnings, fmt.Sprintf("This directory belongs to one of %d nodes, and its data ends at Raft term %d, index %d. Another node may have later writes: "+
-			"run this command with -dry-run on each node's directory, and import the directory that has the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
+		warnings = append(warnings, fmt.Sprintf("This directory belongs to one of %d nodes, and its data ends at Raft term %d, index %d. "+
+			"Another node may have later writes: run this command with -dry-run on each node's directory, "+
+			"and import the directory that has the highest term. If the terms are equal, choose the highest index.",
+			len(info.Servers), info.Last.Term, info.Last.Index))
 	}
 	return warnings
 }
@@ -102,10 +109,12 @@ func (d *dirSnapshot) Seek(int64, int) (int64, error) {
 	}
 
 	stream, err := d.dir.Stream()
-	if err == nil {
-		d.stream, d.started = stream, false
+	if err != nil {
+		return 0, err
 	}
-	return 0, err
+	d.stream = stream
+	d.started = false
+	return 0, nil
 }
 
 func (d *dirSnapshot) Close() error {

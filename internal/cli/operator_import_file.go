@@ -38,22 +38,33 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 		buffered := bufio.NewReader(c.Stdin)
 		f.head, _ = buffered.Peek(64)
 		f.ReadSeeker = &oneShotReader{source: buffered}
-	} else if dir, err := c.openDataDir(name); dir != nil || err != nil {
-		return dir, err
-	} else {
-		file, err := os.Open(name)
-		if err != nil {
-			return nil, usagef("Error opening the file: %w", err)
-		}
-		f.closer, f.ReadSeeker, f.head = file, file, make([]byte, 64)
-		n, err := io.ReadFull(file, f.head)
-		f.head = f.head[:n]
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, usagef("Error reading the file: %w", err)
-		}
-		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return nil, usagef("Error reading the file: %w", err)
-		}
+		return f, f.setUpDecryption(identity)
+	}
+
+	dir, err := c.openDataDir(name)
+	if err != nil {
+		return nil, err
+	}
+	if dir != nil {
+		return dir, nil
+	}
+
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, usagef("Error opening the file: %w", err)
+	}
+	f.ReadSeeker = file
+	f.closer = file
+
+	f.head = make([]byte, 64)
+	n, err := io.ReadFull(file, f.head)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, usagef("Error reading the file: %w", err)
+	}
+	f.head = f.head[:n]
+
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return nil, usagef("Error reading the file: %w", err)
 	}
 	return f, f.setUpDecryption(identity)
 }
@@ -61,8 +72,9 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 // setUpDecryption makes f return plaintext if the input is encrypted with age. It rejects input that is encrypted with PGP.
 func (f *importFile) setUpDecryption(identity string) error {
 	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
+	isPGPPacket := len(f.head) > 0 && f.head[0]&0x80 != 0 // the high bit is set in the first byte of every OpenPGP packet
 	switch {
-	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // the high bit is set in the first byte of every OpenPGP packet
+	case isPGPPacket || bytes.HasPrefix(f.head, []byte(pgpArmorHeader)):
 		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
 	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
 		return nil
@@ -76,7 +88,8 @@ func (f *importFile) setUpDecryption(identity string) error {
 	}
 	defer identityFile.Close()
 
-	if f.identities, err = age.ParseIdentities(identityFile); err != nil {
+	f.identities, err = age.ParseIdentities(identityFile)
+	if err != nil {
 		return usagef("Error reading the private key: %s does not contain an age key", identity)
 	}
 
@@ -157,6 +170,7 @@ func (d *ageReader) Seek(int64, int) (int64, error) {
 		return 0, usagef("Error decrypting the file: %w", err)
 	}
 
-	d.plaintext, d.started = plaintext, false
+	d.plaintext = plaintext
+	d.started = false
 	return 0, nil
 }

@@ -22,7 +22,8 @@ type oldServer struct {
 }
 
 func (o *oldServer) registerFlags(f *flag.FlagSet) {
-	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. The command copies that server's data through the API instead of reading a file.")
+	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. "+
+		"The command copies that server's data through the API instead of reading a file.")
 	f.StringVar(&o.namespace, "from-namespace", "", "With -from: copy only this namespace of the old server, and the namespaces below it.")
 	f.StringVar(&o.caFile, "from-ca-cert", "", "With -from: `file` with the CA certificate of the old server.")
 	f.BoolVar(&o.once, "once", false, "With -from: copy once and exit, without syncing later changes.")
@@ -51,7 +52,8 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 
 	token := c.env("VAULT_FROM_TOKEN")
 	if token == "" {
-		if token, err = c.secretInput(ctx, "Token of the old server"); err != nil {
+		token, err = c.secretInput(ctx, "Token of the old server")
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -65,10 +67,17 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	if o.once {
 		interval = 0
 	} else {
-		fmt.Fprintln(c.Stderr, "Copying the old server's data, then syncing later changes. To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
+		fmt.Fprintln(c.Stderr, "Copying the old server's data, then syncing later changes. "+
+			"To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
 	}
 
 	status, err := fetchStatus(ctx, from.WithNamespace("")) // after an error, assume Vault, which keeps more versions of a secret
-	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, FromStrongroom: err == nil && status.Strongroom != "",
-		Progress: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)
+	m := mirror.New(mirror.Config{
+		From:           from,
+		To:             to,
+		Interval:       interval,
+		FromStrongroom: err == nil && status.Strongroom != "",
+		Progress:       func(text string) { fmt.Fprintln(c.Stderr, text) },
+	})
+	return m.Run(ctx)
 }

@@ -31,7 +31,8 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	case !o.enabled:
 		return usagef("-lost-node needs -in-place")
 	case len(c.args) > 0 || c.given("from", "identity", "seal-config"):
-		return usagef("-in-place reads the server's own storage directory: leave out PATH, -from, -identity and -seal-config. To test a snapshot, pass -dry-run and -config")
+		return usagef("-in-place reads the server's own storage directory: leave out PATH, -from, -identity and -seal-config. " +
+			"To test a snapshot, pass -dry-run and -config")
 	case client.Namespace() != "":
 		return usagef("-in-place imports a whole cluster: leave -namespace and VAULT_NAMESPACE empty")
 	case c.options.curl || c.options.policy:
@@ -39,17 +40,18 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	}
 
 	status, err := fetchStatus(ctx, client)
-	switch {
-	case err != nil:
+	if err != nil {
 		return apiError("Error checking seal status", err)
-	case status.Strongroom == "":
+	}
+	if status.Strongroom == "" {
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 
 	var keys []string
 	// Skip the prompt if the server reports no Vault data or no key threshold. The server will then reject the import and explain why.
 	if status.VaultData != "" && status.T > 0 {
-		if keys, err = c.readVaultKeys(ctx, status.RecoverySeal, status.T); err != nil {
+		keys, err = c.readVaultKeys(ctx, status.RecoverySeal, status.T)
+		if err != nil {
 			return err
 		}
 	}
@@ -61,15 +63,20 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		"fail_on_loss": failOnLoss,
 	})
 	if err != nil {
-		return importError(err, "Once the server is running, check 'vault status'. If the status still reports Vault's data, run this command again. If the status no longer reports that data, the import is done: unseal the node if it is sealed.")
+		return importError(err, "Once the server is running, check 'vault status'. "+
+			"If the status still reports Vault's data, run this command again. "+
+			"If the status no longer reports that data, the import is done: unseal the node if it is sealed.")
 	}
 	return printImport(c, report, inPlaceNextSteps(report, status), failOnLoss)
 }
 
 // dryRunTakeover tests an in-place import in this process, with the data at the argument's path.
 func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, failOnLoss bool) error {
-	if !o.enabled || !dryRun || len(c.args) == 0 || c.args[0] == "-" || c.given("from", "identity", "seal-config", "lost-node", "namespace", "ns") {
-		return usagef("-config needs -in-place, -dry-run and the PATH of a snapshot or data directory. Leave out -from, -identity, -seal-config, -lost-node and -namespace")
+	hasPath := len(c.args) > 0 && c.args[0] != "-"
+	hasOtherFlags := c.given("from", "identity", "seal-config", "lost-node", "namespace", "ns")
+	if !o.enabled || !dryRun || !hasPath || hasOtherFlags {
+		return usagef("-config needs -in-place, -dry-run and the PATH of a snapshot or data directory. " +
+			"Leave out -from, -identity, -seal-config, -lost-node and -namespace")
 	}
 
 	ctx, stop := cancelOnHangup(ctx)

@@ -17,7 +17,8 @@ import (
 // that the auto seal protects.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
-		return nil, usagef("The data on stdin is not an export. To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
+		return nil, usagef("The data on stdin is not an export. " +
+			"To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}
 
 	sealing, err := file.readSealing()
@@ -65,8 +66,10 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 		text, err := c.pipedSecret(ctx, label)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
-		} else if err != nil {
-			return nil, usagef("Cannot read the old cluster's keys from stdin. Pipe them in, one per line, or run the command in a terminal")
+		}
+		if err != nil {
+			return nil, usagef("Cannot read the old cluster's keys from stdin. " +
+				"Pipe them in, one per line, or run the command in a terminal")
 		}
 		return parsePipedKeys(text)
 	}
@@ -88,19 +91,19 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
-// parseKeys extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of "operator init" or "operator rekey"
-// in any format. Error messages use location to say where the text came from. Recovery keys are accepted too, because a migration
-// away from an auto seal turns them into unseal keys.
+// parseKeys extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of
+// "operator init" or "operator rekey" in any format. Error messages use location to say where the text came from.
+// Recovery keys are accepted too, because a migration away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
 	if isKit(text) {
 		return kitShares(text, location)
 	}
 
 	var response map[string]json.RawMessage
-	if json.Unmarshal([]byte(text), &response) == nil {
+	if err := json.Unmarshal([]byte(text), &response); err == nil {
 		for _, name := range []string{"unseal_keys_b64", "keys_base64", "recovery_keys_b64", "recovery_keys_base64"} {
 			var keys []string
-			if json.Unmarshal(response[name], &keys) == nil && len(keys) > 0 {
+			if err := json.Unmarshal(response[name], &keys); err == nil && len(keys) > 0 {
 				return keys, nil
 			}
 		}
@@ -110,7 +113,8 @@ func parseKeys(text, location string) ([]string, error) {
 		return keys, nil
 	}
 	if strings.Contains(text, "{") {
-		return nil, usagef("The JSON %s is malformed or has no keys. Give the unchanged output of 'operator init', or one key per line", location)
+		return nil, usagef("The JSON %s is malformed or has no keys. "+
+			"Give the unchanged output of 'operator init', or one key per line", location)
 	}
 	return strings.Fields(text), nil
 }
@@ -150,7 +154,8 @@ func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedVa
 	}
 	clear(key)
 
-	const wrongKey = "That is not the unwrapped key for this data. Recovery keys and unseal keys cannot decrypt data that an auto seal protects."
+	const wrongKey = "That is not the unwrapped key for this data. " +
+		"Recovery keys and unseal keys cannot decrypt data that an auto seal protects."
 	if interactive {
 		return nil, usagef("%s", wrongKey)
 	}
@@ -159,7 +164,9 @@ func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedVa
 
 // decodeAnyBase64 decodes standard or URL-safe base64, with or without padding and line breaks. It returns nil for invalid input.
 func decodeAnyBase64(text string) []byte {
-	text = strings.NewReplacer("-", "+", "_", "/", "=", "", `"`, "").Replace(strings.Join(strings.Fields(text), ""))
+	text = strings.Join(strings.Fields(text), "")
+	text = strings.NewReplacer("-", "+", "_", "/", "=", "", `"`, "").Replace(text)
+
 	decoded, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil {
 		return nil

@@ -23,7 +23,8 @@ func unwrapHelp(root vaultstorage.WrappedValue) string {
 	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
-		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. The result decrypts all of the old data: treat it like the unseal keys."
+		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. " +
+			"The result decrypts all of the old data: treat it like the unseal keys."
 	)
 
 	command, placeholders := kmsCommand(root)
@@ -34,7 +35,8 @@ func unwrapHelp(root vaultstorage.WrappedValue) string {
 		if root.SealType == "pkcs11" {
 			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sIn the seal's KMS or HSM, use the key %q to decrypt this value (shown in base64):\n\n    %s\n\nThen encode the result in base64.%s",
+		return fmt.Sprintf("%sIn the seal's KMS or HSM, use the key %q to decrypt this value (shown in base64):\n\n    %s\n\n"+
+			"Then encode the result in base64.%s",
 			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
 		intro += withConfig + "\nOr unwrap the key on the transit server"
@@ -63,12 +65,15 @@ func kmsCommand(root vaultstorage.WrappedValue) (command, placeholders string) {
 	case "gcpckms":
 		m := gcpKeyName.FindStringSubmatch(root.KeyID)
 		if m == nil {
-			m, placeholders = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}, "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
+			m = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}
+			placeholders = "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
 		}
-		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s --ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
+		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s "+
+			"--ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
 	case "azurekeyvault": // use unwrapKey, which Vault's Azure identity is allowed to call; the az CLI offers it only through "az rest"
 		if azureVersion.MatchString(root.KeyID) && azureValue.Match(sealed) {
-			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net --url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
+			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net `+
+				`--url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
 				`--body '{"alg":"RSA-OAEP-256","value":"%s"}' --query value --output tsv`, root.KeyID, sealed)
 			placeholders = "VAULT_NAME and KEY_NAME"
 		}
