@@ -41,6 +41,7 @@ and sign-intermediate.
 		setup: func(f *flag.FlagSet) action {
 			var i intermediate
 			i.registerFlags(f)
+
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[1])
 				if i.data, err = c.data(2); err != nil {
@@ -60,10 +61,12 @@ func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCerti
 	if issuerPath(i.parent) == "" {
 		return nil, usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
 	}
+
 	i.parent = issuerPath(i.parent)
 	if name, ok := i.data["issuer_name"].(string); ok {
 		i.name = cmp.Or(i.name, name)
 	}
+
 	_, names, err := listIssuers(ctx, client, i.mount)
 	if err != nil {
 		return nil, err
@@ -71,6 +74,7 @@ func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCerti
 	if i.name != "" && slices.Contains(slices.Collect(maps.Values(names)), i.name) {
 		return nil, usagef("%s already has an issuer named %s: choose another -issuer_name", i.mount, i.name)
 	}
+
 	return readPKICertificate(ctx, client, i.parent)
 }
 
@@ -79,6 +83,7 @@ func (i *intermediate) splitParams() (generate, sign map[string]any) {
 	keyOnly := strings.Fields("key_type key_bits key_name key_ref managed_key_name managed_key_id add_basic_constraints")
 	both := strings.Fields(`common_name alt_names ip_sans uri_sans other_sans exclude_cn_from_sans serial_number key_usage
 		ou organization country locality province street_address postal_code`)
+
 	generate, sign = map[string]any{}, map[string]any{}
 	for name, value := range i.data {
 		if slices.Contains(keyOnly, name) || slices.Contains(both, name) {
@@ -96,11 +101,13 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	if err != nil {
 		return err
 	}
+
 	generate, sign := i.splitParams()
 	csr, err := writeForData(ctx, client, i.mount+"/intermediate/generate/"+i.keySource, generate)
 	if err != nil {
 		return usagef("Error generating a CSR in %s: %w", i.mount, err)
 	}
+
 	sign["csr"] = csr.Data["csr"]
 	signed, err := writeForData(ctx, client, i.parent+"/sign-intermediate", sign)
 	if err != nil && i.keySource == "existing" {
@@ -109,16 +116,19 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. Delete it, or try again with -type=existing and key_ref=<key ID> to reuse it.", i.parent, err, i.mount, csr.Data["key_id"])
 	}
 	c.warnings(signed.Warnings)
+
 	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])
 	if err != nil {
 		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
 	}
+
 	if err := i.rename(ctx, client, id, i.name); err != nil {
 		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
 		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
 	}
+
 	issuer, err := client.Logical().ReadWithContext(ctx, i.mount+"/issuer/"+id)
 	if err != nil || issuer == nil {
 		return usagef("Created %s/issuer/%s, but cannot read it: %w", i.mount, id, cmp.Or(err, errNoData))

@@ -30,11 +30,13 @@ TEMPLATE's key.
 		setup: func(f *flag.FlagSet) action {
 			var i intermediate
 			i.registerFlags(f)
+
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[2])
 				if i.data, err = c.data(3); err != nil {
 					return err
 				}
+
 				if err := i.copyTemplate(ctx, c, client, cleanPath(c.args[1])); err != nil {
 					return err
 				}
@@ -54,10 +56,12 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 		c.complain(ansiYellow, "WARNING! sign-intermediate has no parameters for these parts of "+path+", so the new issuer lacks them: "+
 			strings.Join(lost, ", ")+". Check the new issuer before you use it.")
 	}
+
 	data := certificateParameters(template.Certificate)
 	if i.data["not_after"] != nil {
 		delete(data, "ttl")
 	}
+
 	switch {
 	case i.keySource == "internal" && i.data["key_type"] == nil:
 		data["key_type"], data["key_bits"] = keyParameters(template.PublicKey)
@@ -71,6 +75,7 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 		}
 		data["key_ref"] = issuer.Data["key_id"]
 	}
+
 	maps.Copy(data, i.data)
 	i.data = data
 	return nil
@@ -87,6 +92,7 @@ func notCopied(cert *x509.Certificate) (lost []string) {
 	if slices.ContainsFunc(cert.Extensions, hasOtherConstraints) {
 		lost = append(lost, "name constraints of types other than DNS, IP, email and URI")
 	}
+
 	copied := strings.Fields("2.5.4.3 2.5.4.5 2.5.4.6 2.5.4.7 2.5.4.8 2.5.4.9 2.5.4.10 2.5.4.11 2.5.4.17") // the fields of pkix.Name
 	for _, attribute := range cert.Subject.Names {
 		if !slices.Contains(copied, attribute.Type.String()) {
@@ -101,6 +107,7 @@ func hasOtherConstraints(e pkix.Extension) bool {
 	if !e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 30}) {
 		return false
 	}
+
 	type subtree struct{ Base asn1.RawValue }
 	var constraints struct {
 		Permitted []subtree `asn1:"optional,tag:0"`
@@ -117,28 +124,44 @@ func hasOtherConstraints(e pkix.Extension) bool {
 func certificateParameters(cert *x509.Certificate) map[string]any {
 	subject, names := cert.Subject, slices.Concat(cert.DNSNames, cert.EmailAddresses)
 	data := map[string]any{
-		"common_name": subject.CommonName, "serial_number": subject.SerialNumber, "exclude_cn_from_sans": !slices.Contains(names, subject.CommonName),
-		"alt_names": strings.Join(names, ","), "ttl": cert.NotAfter.Sub(cert.NotBefore).String(),
+		"common_name":          subject.CommonName,
+		"serial_number":        subject.SerialNumber,
+		"exclude_cn_from_sans": !slices.Contains(names, subject.CommonName),
+		"alt_names":            strings.Join(names, ","),
+		"ttl":                  cert.NotAfter.Sub(cert.NotBefore).String(),
 	}
+
 	for name, values := range map[string][]string{
-		"ou": subject.OrganizationalUnit, "organization": subject.Organization, "country": subject.Country, "locality": subject.Locality,
-		"province": subject.Province, "street_address": subject.StreetAddress, "postal_code": subject.PostalCode,
-		"ip_sans": asStrings(cert.IPAddresses), "uri_sans": asStrings(cert.URIs),
-		"permitted_dns_domains": cert.PermittedDNSDomains, "excluded_dns_domains": cert.ExcludedDNSDomains,
-		"permitted_ip_ranges": asStrings(cert.PermittedIPRanges), "excluded_ip_ranges": asStrings(cert.ExcludedIPRanges),
-		"permitted_email_addresses": cert.PermittedEmailAddresses, "excluded_email_addresses": cert.ExcludedEmailAddresses,
-		"permitted_uri_domains": cert.PermittedURIDomains, "excluded_uri_domains": cert.ExcludedURIDomains,
+		"ou":                        subject.OrganizationalUnit,
+		"organization":              subject.Organization,
+		"country":                   subject.Country,
+		"locality":                  subject.Locality,
+		"province":                  subject.Province,
+		"street_address":            subject.StreetAddress,
+		"postal_code":               subject.PostalCode,
+		"ip_sans":                   asStrings(cert.IPAddresses),
+		"uri_sans":                  asStrings(cert.URIs),
+		"permitted_dns_domains":     cert.PermittedDNSDomains,
+		"excluded_dns_domains":      cert.ExcludedDNSDomains,
+		"permitted_ip_ranges":       asStrings(cert.PermittedIPRanges),
+		"excluded_ip_ranges":        asStrings(cert.ExcludedIPRanges),
+		"permitted_email_addresses": cert.PermittedEmailAddresses,
+		"excluded_email_addresses":  cert.ExcludedEmailAddresses,
+		"permitted_uri_domains":     cert.PermittedURIDomains,
+		"excluded_uri_domains":      cert.ExcludedURIDomains,
 	} {
 		if len(values) > 0 {
 			data[name] = values
 		}
 	}
+
 	if cert.MaxPathLen > 0 || cert.MaxPathLenZero {
 		data["max_path_length"] = cert.MaxPathLen
 	}
 	if cert.KeyUsage&x509.KeyUsageDigitalSignature != 0 {
 		data["key_usage"] = []string{"DigitalSignature"}
 	}
+
 	var bits int
 	if _, err := fmt.Sscanf(cert.SignatureAlgorithm.String(), "SHA%d-RSA", &bits); err == nil && bits >= 256 {
 		data["signature_bits"], data["use_pss"] = bits, strings.HasSuffix(cert.SignatureAlgorithm.String(), "PSS")

@@ -36,9 +36,11 @@ fails.
 			if err != nil {
 				return err
 			}
+
 			matches := compareIssuer(parent, child)
 			return c.print(matches, func() string {
-				return "issuer:" + cleanPath(c.args[0]) + "\nissued:" + cleanPath(c.args[1]) + "\n\n" + matchTable("field", "value", matches)
+				return "issuer:" + cleanPath(c.args[0]) + "\nissued:" + cleanPath(c.args[1]) + "\n\n" +
+					matchTable("field", "value", matches)
 			})
 		}),
 	}
@@ -46,11 +48,16 @@ fails.
 
 // compareIssuer runs each check of whether parent issued child.
 func compareIssuer(parent, child *pkiCertificate) map[string]bool {
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	options := x509.VerifyOptions{
+		Roots:         x509.NewCertPool(),
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	}
 	options.Roots.AddCert(parent.Certificate)
 	for _, cert := range child.chain {
 		options.Intermediates.AddCert(cert)
 	}
+
 	_, untrusted := child.Verify(options)
 	return map[string]bool{
 		"signature_match": child.CheckSignatureFrom(parent.Certificate) == nil,
@@ -80,13 +87,17 @@ pass no CHILD, the command searches all PKI mounts, and the token must be able t
     $ {cmd} -use_names pki/issuer/root`,
 		setup: func(f *flag.FlagSet) action {
 			required := map[string]*bool{
-				"subject_match":   f.Bool("subject_match", true, "Require that the child's issuer name is PARENT's subject. On by default."),
-				"key_id_match":    f.Bool("key_id_match", true, "Require that the child's authority key ID is PARENT's subject key ID. On by default."),
+				"subject_match": f.Bool("subject_match", true,
+					"Require that the child's issuer name is PARENT's subject. On by default."),
+				"key_id_match": f.Bool("key_id_match", true,
+					"Require that the child's authority key ID is PARENT's subject key ID. On by default."),
 				"signature_match": f.Bool("direct_sign", true, "Require that PARENT's key signed the child. On by default."),
-				"trust_match":     f.Bool("indirect_sign", true, "Require that the child's certificate is valid for a client that trusts PARENT. On by default."),
-				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
+				"trust_match": f.Bool("indirect_sign", true,
+					"Require that the child's certificate is valid for a client that trusts PARENT. On by default."),
+				"path_match": f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
 			}
 			useNames := f.Bool("use_names", false, "Show each issuer by its name, if it has one, instead of by its ID.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				return listIntermediates(ctx, c, client, required, *useNames)
 			}).action()
@@ -103,12 +114,14 @@ func listIntermediates(ctx context.Context, c *call, client *api.Client, require
 	if err != nil {
 		return err
 	}
+
 	signed := map[string]bool{}
 	for _, path := range paths {
 		child, err := readPKICertificate(ctx, client, path)
 		if err != nil {
 			return err
 		}
+
 		signed[path] = true
 		for name, matches := range compareIssuer(parent, child) {
 			signed[path] = signed[path] && (matches || !*required[name])
@@ -125,11 +138,13 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 			return nil, err
 		}
 	}
+
 	for _, child := range children {
 		if child = cleanPath(child); issuerPath(child) != "" {
 			paths = append(paths, child)
 			continue
 		}
+
 		ids, names, err := listIssuers(ctx, client, child)
 		if err != nil {
 			return nil, err
@@ -137,6 +152,7 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 		if len(ids) == 0 && len(c.args) > 1 {
 			c.complain(ansiYellow, "WARNING! "+child+" is not a PKI mount with issuers.")
 		}
+
 		for _, ref := range ids {
 			if useNames {
 				ref = cmp.Or(names[ref], ref)
@@ -152,6 +168,7 @@ func pkiMounts(ctx context.Context, client *api.Client) (paths []string, err err
 	if err != nil {
 		return nil, usagef("Error listing the mounts (you can pass the mounts as CHILD arguments instead): %w", err)
 	}
+
 	for _, path := range sortedKeys(mounts) {
 		if mounts[path].Type == "pki" {
 			paths = append(paths, strings.TrimSuffix(path, "/"))

@@ -29,11 +29,14 @@ that is already running uses the new registration after "{program} plugin reload
 			f.Var((*values)(&in.Env), "env", "Environment variable for the plugin, as `key=value`. May be given more than once.")
 			refuseString(f, "oci_image", noContainerPlugins)
 			refuseString(f, "runtime", noContainerPlugins)
-			refuseBool(f, "download", "the server does not download plugins. Put the binary into plugin_directory, and register it with -sha256")
+			refuseBool(f, "download",
+				"the server does not download plugins. Put the binary into plugin_directory, and register it with -sha256")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				if in.SHA256 == "" {
 					return usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
 				}
+
 				if in.Name = c.args[len(c.args)-1]; len(c.args) == 2 { // as in Vault, the type is optional
 					if in.Type, err = pluginTypeArgument(c.args[0]); err != nil {
 						return err
@@ -42,6 +45,7 @@ that is already running uses the new registration after "{program} plugin reload
 				if in.Command == "" {
 					in.Command = in.Name
 				}
+
 				resp, err := client.Sys().RegisterPluginWithContextDetailed(ctx, &in)
 				if err != nil {
 					return apiError("Error registering plugin "+in.Name, err)
@@ -73,13 +77,16 @@ Removes one version of a plugin from the catalog. The command succeeds even if t
     $ {cmd} -version=v1.0.0 secret my-plugin`,
 		setup: func(f *flag.FlagSet) action {
 			var version string
-			f.StringVar(&version, "version", "", "Version of the plugin to remove. By default, the command removes the catalog entry that has no version.")
+			f.StringVar(&version, "version", "",
+				"Version of the plugin to remove. By default, the command removes the catalog entry that has no version.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := pluginTypeArgument(c.args[0])
 				if err != nil {
 					return err
 				}
 				name := c.args[1]
+
 				// The read only improves the message, so continue if the token may only delete.
 				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
 				if resp, ok := errors.AsType[*api.ResponseError](err); ok && resp.StatusCode == http.StatusNotFound {
@@ -89,6 +96,7 @@ Removes one version of a plugin from the catalog. The command succeeds even if t
 				if found != nil && found.Builtin {
 					return answerf("Cannot deregister %s plugin %q: it is built into the server", kind, name)
 				}
+
 				if err := client.Sys().DeregisterPluginWithContext(ctx, &api.DeregisterPluginInput{Name: name, Type: kind, Version: version}); err != nil {
 					return apiError("Error deregistering plugin "+name, err)
 				}

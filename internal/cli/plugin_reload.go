@@ -25,12 +25,15 @@ affects only that namespace.
 			f.StringVar(&in.Plugin, "plugin", "", "Name of the plugin in the catalog.")
 			f.Var((*list)(&in.Mounts), "mounts", "`Paths` of the mounts to reload, separated by commas. May be given more than once.")
 			f.StringVar(&typeName, "type", "", "With -plugin, the plugin's type: auth, secret or database. The default is all three types.")
-			f.StringVar(&in.Scope, "scope", "", "Scope of the reload. With \"global\", the command also prints an ID that you can pass to \"plugin reload-status\".")
+			f.StringVar(&in.Scope, "scope", "",
+				"Scope of the reload. With \"global\", the command also prints an ID that you can pass to \"plugin reload-status\".")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := checkReloadFlags(&in, typeName)
 				if err != nil {
 					return err
 				}
+
 				what, id := "plugin: "+in.Plugin, ""
 				if in.Plugin == "" {
 					what = fmt.Sprint("mounts: ", in.Mounts)
@@ -68,6 +71,7 @@ func checkReloadFlags(in *api.ReloadPluginInput, typeName string) (kind api.Plug
 	case in.Plugin == "":
 		return kind, usagef("-type applies only to -plugin: omit -type when you use -mounts")
 	}
+
 	if kind, err = api.ParsePluginType(typeName); err != nil {
 		return kind, usagef("Error parsing type %q: it must be auth, secret or database", typeName)
 	}
@@ -87,6 +91,7 @@ func pluginReloadStatusCommand() *command {
 			if status == nil {
 				return answerf("No status found for reload %s", c.args[0])
 			}
+
 			rows := []string{row("Time", "Participant", "Success", "Message")}
 			for _, node := range sortedKeys(status.Results) {
 				if r := status.Results[node]; r != nil {

@@ -25,7 +25,8 @@ type accessQuery struct {
 
 func (q *accessQuery) registerFlags(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
-	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+". The report always accounts for sudo and deny. "+
+	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+
+		". The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
@@ -50,11 +51,14 @@ func (q *accessQuery) parameters(arg string) map[string]string {
 func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, help) }
 
 // printAccessReport requests a report below sys/access/ and prints it. It returns nil if the response is wrapped.
-func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string, text func(T) string) (*T, error) {
+func printAccessReport[T any](
+	ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string, text func(T) string,
+) (*T, error) {
 	path, query, body := "sys/access/"+route, map[string][]string{}, map[string]any{}
 	for name, value := range params {
 		query[name], body[name] = []string{value}, value
 	}
+
 	var secret *api.Secret
 	var err error
 	if method == http.MethodGet {
@@ -75,11 +79,13 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	case secret.WrapInfo != nil:
 		return nil, c.printSecret(secret)
 	}
+
 	var report T
 	raw, _ := json.Marshal(secret.Data) // cannot fail: it was decoded from JSON
 	if err := json.Unmarshal(raw, &report); err != nil {
 		return nil, answerf("Error decoding the response of %s: %w", path, err)
 	}
+
 	err = c.print(secret, func() string { return text(report) })
 	c.warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err
@@ -99,6 +105,7 @@ rule that grants the access. PATH is an API path, or the path of a secret as you
 			var q accessQuery
 			q.registerFlags(f)
 			limit := limitFlag(f, "Maximum number of results.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				params := q.parameters(c.args[0])
 				if c.given("limit") {
@@ -128,8 +135,10 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 			subjects := map[string]*string{
 				"role":     f.String("role", "", "Role or user to check. Pass its `name`, or a path such as auth/kubernetes/role/app."),
 				"accessor": f.String("accessor", "", "Check the token that has this `accessor`."),
-				"token":    f.String("token", "", "Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
+				"token": f.String("token", "",
+					"Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
 			}
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				method, route, params := http.MethodGet, "explain-self", q.parameters(c.args[0])
 				for name, value := range subjects {
@@ -137,6 +146,7 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 						method, route, params[name] = http.MethodPost, "explain", *value
 					}
 				}
+
 				report, err := printAccessReport(ctx, c, client, method, route, params, explanationText)
 				if err == nil && report != nil && !report.Allowed {
 					return silent(exitDenied)
@@ -169,6 +179,7 @@ func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules
 	if name != cleanPath(name) { // the client would resolve ".." and reach another route
 		return usagef("Invalid policy name %q: remove any path segment that is empty, \".\" or \"..\"", name)
 	}
+
 	params := map[string]string{"policy": rules}
 	if c.given("limit") {
 		params["limit"], params["secrets"] = strconv.Itoa(limit), strconv.Itoa(limit)

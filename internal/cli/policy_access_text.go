@@ -45,6 +45,7 @@ func (l *reportLines) addHolder(h accessreport.Holder) {
 	if h.Namespace != "" {
 		title += " in namespace " + h.Namespace
 	}
+
 	l.add("")
 	l.add("%s", title)
 	l.addField("for", strings.Join(h.Subjects, ", "))
@@ -93,6 +94,7 @@ func whoText(report accessreport.Who) string {
 	default:
 		l.add("Who can %s %s:", report.Capability, report.Path)
 	}
+
 	for _, g := range report.Grants {
 		l.addHolder(g.Holder)
 		l.addRules(g.Rules)
@@ -109,6 +111,7 @@ func explanationText(report accessreport.Explanation) string {
 		l.add("%s", h.Message)
 		l.addRules(h.Rules)
 	}
+
 	if report.Suggestion != "" {
 		l = append(l, "", "This rule would allow the request:", "", report.Suggestion)
 	}
@@ -131,6 +134,7 @@ func dryRunText(report accessreport.DryRun) string {
 	var l reportLines
 	l.add("Dry run: the policy %s would be %s. Nothing was written.", report.Policy, map[bool]string{true: "replaced", false: "created"}[report.Exists])
 	l.add("")
+
 	for _, r := range report.Rules {
 		switch before, after := strings.Join(r.Before, ", "), strings.Join(r.After, ", "); {
 		case before == "":
@@ -148,6 +152,7 @@ func dryRunText(report accessreport.DryRun) string {
 	} else if report.Total == 0 && !report.Incomplete {
 		l = append(l, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
 	}
+
 	for _, effect := range report.Effects {
 		l.addHolder(effect.Holder)
 		l.addField("only", strings.Join(accessreport.Conditions{If: effect.If}.Phrases(), " and "))

@@ -49,6 +49,7 @@ func (c Config) Merge(file map[string]any) (unknown []string, err error) {
 		case !isObject:
 			return nil, fmt.Errorf(`%s must be an object, such as {"enabled": false}`, name)
 		}
+
 		for _, key := range slices.Sorted(maps.Keys(given)) {
 			if err := c[name].set(key, given[key]); err != nil {
 				return nil, fmt.Errorf("%s.%s: %w", name, key, err)
@@ -66,6 +67,7 @@ func (s settings) set(key string, value any) (err error) {
 		}
 		return nil
 	}
+
 	switch s[key].(type) {
 	case duration:
 		if d, err := parseutil.ParseDurationSecond(text); err != nil || d < 0 {

@@ -21,7 +21,8 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 		case status == OK:
 			r.report(OK, i.path, "The %s %s is valid until %s.", kind, i.name, day)
 		default:
-			r.report(status, i.path, "The %s %s expires on %s, in %d days. Create a replacement and distribute it to clients.", kind, i.name, day, left/(24*time.Hour))
+			r.report(status, i.path, "The %s %s expires on %s, in %d days. Create a replacement and distribute it to clients.",
+				kind, i.name, day, left/(24*time.Hour))
 		}
 	}
 }
@@ -43,11 +44,13 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	if data.text("crl") == "" { // not every issuer signs CRLs
 		return
 	}
+
 	lists, err := usertext.CRLs(data.text("crl"))
 	if err != nil {
 		r.report(Critical, path, "Clients cannot read this CRL: %v.", err)
 		return
 	}
+
 	from, until := lists[0].ThisUpdate, lists[0].NextUpdate
 	limit, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has validated it
 	switch expiry := until.Format(time.RFC3339); {
@@ -80,6 +83,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 	if !ok {
 		return
 	}
+
 	sample := serials[:min(len(serials), r.settings["certs_to_fetch"].(int))]
 	reported := map[string]bool{}
 	for _, serial := range sample {
@@ -91,6 +95,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		if err != nil || certs[0].IsCA { // tidy may have removed it since the list request
 			continue
 		}
+
 		for _, i := range r.issuers {
 			if i.root && !reported[i.path] && i.signed(certs[0]) {
 				reported[i.path] = true
@@ -98,6 +103,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 			}
 		}
 	}
+
 	if len(reported) == 0 {
 		r.report(OK, r.apiPath("certs"), "No root CA signed a leaf certificate. Checked %d of %d certificates.", len(sample), len(serials))
 	}

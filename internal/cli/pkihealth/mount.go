@@ -63,11 +63,13 @@ func (m *mount) fetch(ctx context.Context, path string, list bool) (object, erro
 	if r, ok := m.responses[path]; ok {
 		return r.data, r.err
 	}
+
 	send := m.client.Logical().ReadWithContext
 	if list {
 		send = m.client.Logical().ListWithContext
 	}
 	secret, err := send(ctx, path)
+
 	r := response{err: err}
 	if secret != nil {
 		r.data = secret.Data
@@ -82,10 +84,12 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	all, _ := listed["key_info"].(map[string]any)
 	for _, id := range listed.list("keys") {
 		info, _ := all[id].(map[string]any)
 		i := issuer{path: m.apiPath("issuer/" + id), name: object(info).text("issuer_name"), keyID: object(info).text("key_id")}
+
 		data, err := m.fetch(ctx, i.path+"/json", false)
 		if err != nil {
 			return err
@@ -94,12 +98,14 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", i.path, err)
 		}
+
 		if i.cert = certs[0]; i.name == "" {
 			i.name = i.cert.Subject.String()
 		}
 		i.root = i.signed(i.cert)
 		m.issuers = append(m.issuers, i)
 	}
+
 	if len(m.issuers) == 0 {
 		return m.whyNoIssuers(ctx)
 	}

@@ -49,11 +49,13 @@ func (c Config) Run(ctx context.Context, client *api.Client, path string) ([]Res
 	if err := m.loadIssuers(ctx); err != nil {
 		return nil, err
 	}
+
 	var results []Result
 	for _, check := range checks() {
 		if c[check.name]["enabled"] == false {
 			continue
 		}
+
 		r := &run{mount: m, settings: c[check.name], findings: []Finding{}}
 		if check.run(ctx, r); r.err != nil {
 			return nil, fmt.Errorf("%s: %w", check.name, r.err)
@@ -72,9 +74,15 @@ type check struct {
 func checks() []check {
 	return []check{
 		{"ca_validity_period", checkIssuerExpiry, settings{
-			"root_expiry_critical": duration("180d"), "root_expiry_warning": duration("365d"), "root_expiry_informational": duration("730d"),
-			"intermediate_expiry_critical": duration("30d"), "intermediate_expiry_warning": duration("60d"), "intermediate_expiry_informational": duration("180d")}},
-		{"crl_validity_period", checkCRLExpiry, settings{"crl_expiry_pct_critical": percent("95"), "delta_crl_expiry_pct_critical": percent("95")}},
+			"root_expiry_critical":              duration("180d"),
+			"root_expiry_warning":               duration("365d"),
+			"root_expiry_informational":         duration("730d"),
+			"intermediate_expiry_critical":      duration("30d"),
+			"intermediate_expiry_warning":       duration("60d"),
+			"intermediate_expiry_informational": duration("180d")}},
+		{"crl_validity_period", checkCRLExpiry, settings{
+			"crl_expiry_pct_critical":       percent("95"),
+			"delta_crl_expiry_pct_critical": percent("95")}},
 		{"hardware_backed_root", checkRootKeys, settings{"enabled": false}},
 		{"root_issued_leaves", checkRootLeaves, settings{"certs_to_fetch": 100}},
 		{"role_allows_localhost", checkLocalhost, settings{}},
@@ -82,8 +90,11 @@ func checks() []check {
 		{"role_no_store_false", checkNoStore, settings{"allowed_roles": []string{}}},
 		{"audit_visibility", checkAuditKeys, settings{"ignored_parameters": []string{}}},
 		{"allow_if_modified_since", checkCacheHeaders, settings{}},
-		{"enable_auto_tidy", checkAutoTidy, settings{"interval_duration_critical": duration("7d"), "interval_duration_warning": duration("2d"),
-			"pause_duration_critical": duration("1s"), "pause_duration_warning": duration("200ms")}},
+		{"enable_auto_tidy", checkAutoTidy, settings{
+			"interval_duration_critical": duration("7d"),
+			"interval_duration_warning":  duration("2d"),
+			"pause_duration_critical":    duration("1s"),
+			"pause_duration_warning":     duration("200ms")}},
 		{"tidy_last_run", checkLastTidy, settings{"last_run_critical": duration("7d"), "last_run_warning": duration("2d")}},
 		{"too_many_certs", checkCertCount, settings{"count_critical": 250000, "count_warning": 50000}},
 		{"enable_acme_issuance", checkACME, settings{}},

@@ -15,6 +15,7 @@ func (r *run) eachRole(ctx context.Context, allFine string, check func(name, pat
 			check(name, path, role)
 		}
 	}
+
 	if len(names) > 0 && len(r.findings) == 0 {
 		r.report(OK, r.apiPath("roles"), "%s", allFine)
 	}
@@ -45,12 +46,15 @@ func checkNoStore(ctx context.Context, r *run) {
 		if role["no_store"] == true || slices.Contains(r.settings["allowed_roles"].([]string), name) {
 			return
 		}
+
 		if !asked {
 			crl, _ = r.read(ctx, r.apiPath("config/crl"))
 			asked = true
 		}
+
 		if crl["auto_rebuild"] == true {
-			r.report(Informational, path, "The role stores its certificates. If the role issues many short-lived certificates, set no_store=true.")
+			r.report(Informational, path,
+				"The role stores its certificates. If the role issues many short-lived certificates, set no_store=true.")
 		} else {
 			r.report(Warning, path, "The role stores its certificates, and each revocation rebuilds the CRL. Set no_store=true on the role, or auto_rebuild=true at config/crl.")
 		}

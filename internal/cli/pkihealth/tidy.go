@@ -14,9 +14,11 @@ func checkAutoTidy(ctx context.Context, r *run) {
 		return
 	}
 	if config["enabled"] != true {
-		r.report(Informational, path, "Auto-tidy is off, so expired certificates pile up. Set enabled=true, tidy_cert_store=true and tidy_revoked_certs=true.")
+		r.report(Informational, path,
+			"Auto-tidy is off, so expired certificates pile up. Set enabled=true, tidy_cert_store=true and tidy_revoked_certs=true.")
 		return
 	}
+
 	for _, name := range []string{"interval_duration", "pause_duration"} {
 		value := duration(fmt.Sprint(config[name])).value()
 		if status := grade(r.settings, name, func(d duration) bool { return value >= d.value() }); status != OK {
@@ -34,18 +36,21 @@ func checkLastTidy(ctx context.Context, r *run) {
 	if !ok {
 		return
 	}
+
 	last, err := time.Parse(time.RFC3339, cmp.Or(status.text("time_finished"), status.text("time_started")))
 	if err != nil {
 		r.report(Critical, path, "No tidy run has been recorded. Start one by writing to %s, or turn on auto-tidy.", r.apiPath("tidy"))
 		return
 	}
+
 	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {
 	case status.text("state") == "Error":
 		r.report(max(severity, Warning), path, "The last tidy failed: %s.", status.text("error"))
 	case severity == OK:
 		r.report(OK, path, "The last tidy ran on %s.", last.Format(time.DateOnly))
 	default:
-		r.report(severity, path, "No tidy has run since %s. Start one by writing to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.apiPath("tidy"))
+		r.report(severity, path, "No tidy has run since %s. Start one by writing to %s, or check config/auto-tidy.",
+			last.Format(time.DateOnly), r.apiPath("tidy"))
 	}
 }
 

@@ -11,27 +11,34 @@ func checkAuditKeys(ctx context.Context, r *run) {
 	if !ok {
 		return
 	}
+
 	ignored := r.settings["ignored_parameters"].([]string)
 	lists := []struct{ name, public string }{
-		{"audit_non_hmac_request_keys", `csr certificate issuer_ref common_name alt_names other_sans ip_sans uri_sans ttl not_after serial_number key_type
+		{"audit_non_hmac_request_keys",
+			`csr certificate issuer_ref common_name alt_names other_sans ip_sans uri_sans ttl not_after serial_number key_type
 			private_key_format managed_key_name managed_key_id ou organization country locality province street_address postal_code
 			permitted_dns_domains policy_identifiers ext_key_usage_oids`},
 		{"audit_non_hmac_response_keys", "certificate issuing_ca serial_number error ca_chain"},
 	}
+
 	for _, list := range lists {
 		for _, key := range strings.Fields(list.public) {
 			if !slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
-				r.report(Informational, r.tunePath(), "Audit logs hide the field %s, which is not secret. To see its value, add the field to %s.", key, list.name)
+				r.report(Informational, r.tunePath(),
+					"Audit logs hide the field %s, which is not secret. To see its value, add the field to %s.", key, list.name)
 			}
 		}
 	}
+
 	for _, list := range lists {
 		for _, key := range []string{"private_key", "pem_bundle"} {
 			if slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
-				r.report(Warning, r.tunePath(), "Audit logs show the field %s, which contains private keys. Remove the field from %s.", key, list.name)
+				r.report(Warning, r.tunePath(),
+					"Audit logs show the field %s, which contains private keys. Remove the field from %s.", key, list.name)
 			}
 		}
 	}
+
 	if len(r.findings) == 0 {
 		r.report(OK, r.tunePath(), "Audit logs show the public parameters and hide private keys.")
 	}
@@ -57,6 +64,7 @@ func checkACMEHeaders(ctx context.Context, r *run) {
 		r.report(NotApplicable, r.apiPath("config/acme"), "ACME is off.")
 		return
 	}
+
 	tune, ok := r.read(ctx, r.tunePath())
 	missing := slices.DeleteFunc([]string{"Replay-Nonce", "Link", "Location"}, func(h string) bool { return tune.hasHeader("allowed_response_headers", h) })
 	switch {
