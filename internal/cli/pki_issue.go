@@ -24,7 +24,8 @@ type intermediate struct {
 }
 
 func (i *intermediate) registerFlags(f *flag.FlagSet) {
-	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, \"existing\" uses the key that key_ref names, and \"kms\" uses a Vault managed key.")
+	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, "+
+		"\"existing\" uses the key that key_ref names, and \"kms\" uses a Vault managed key.")
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
 
@@ -44,7 +45,8 @@ and sign-intermediate.
 
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[1])
-				if i.data, err = c.data(2); err != nil {
+				i.data, err = c.data(2)
+				if err != nil {
 					return err
 				}
 				return i.create(ctx, c, client)
@@ -56,7 +58,8 @@ and sign-intermediate.
 // check catches errors that would leave a half-created CA. It returns the parent's certificate.
 func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCertificate, error) {
 	if !slices.Contains([]string{"internal", "existing", "kms"}, i.keySource) {
-		return nil, usagef("-type must be internal, existing or kms. This command cannot export the private key; for that, write to %s/intermediate/generate/exported", i.mount)
+		return nil, usagef("-type must be internal, existing or kms. This command cannot export the private key; "+
+			"for that, write to %s/intermediate/generate/exported", i.mount)
 	}
 	if issuerPath(i.parent) == "" {
 		return nil, usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
@@ -110,23 +113,28 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 
 	sign["csr"] = csr.Data["csr"]
 	signed, err := writeForData(ctx, client, i.parent+"/sign-intermediate", sign)
-	if err != nil && i.keySource == "existing" {
-		return usagef("Error signing with %s: %w", i.parent, err)
-	} else if err != nil {
-		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. Delete it, or try again with -type=existing and key_ref=<key ID> to reuse it.", i.parent, err, i.mount, csr.Data["key_id"])
+	if err != nil {
+		if i.keySource == "existing" {
+			return usagef("Error signing with %s: %w", i.parent, err)
+		}
+		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. "+
+			"Delete it, or try again with -type=existing and key_ref=<key ID> to reuse it.", i.parent, err, i.mount, csr.Data["key_id"])
 	}
 	c.warnings(signed.Warnings)
 
 	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])
 	if err != nil {
-		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
+		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. "+
+			"Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
 	}
 
 	if err := i.rename(ctx, client, id, i.name); err != nil {
-		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
+		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. "+
+			"To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
-		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
+		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. "+
+			"Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
 	}
 
 	issuer, err := client.Logical().ReadWithContext(ctx, i.mount+"/issuer/"+id)
@@ -140,10 +148,13 @@ var errNoData = errors.New("the response has no data")
 
 func writeForData(ctx context.Context, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
 	secret, err := client.Logical().WriteWithContext(ctx, path, data)
-	if err == nil && (secret == nil || secret.Data == nil) {
-		err = errNoData
+	if err != nil {
+		return secret, err
 	}
-	return secret, err
+	if secret == nil || secret.Data == nil {
+		return secret, errNoData
+	}
+	return secret, nil
 }
 
 // importIssuer imports one certificate, and returns the issuer's ID, or "" if the issuer already existed.

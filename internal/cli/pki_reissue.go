@@ -33,7 +33,8 @@ TEMPLATE's key.
 
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[2])
-				if i.data, err = c.data(3); err != nil {
+				i.data, err = c.data(3)
+				if err != nil {
 					return err
 				}
 
@@ -113,16 +114,20 @@ func hasOtherConstraints(e pkix.Extension) bool {
 		Permitted []subtree `asn1:"optional,tag:0"`
 		Excluded  []subtree `asn1:"optional,tag:1"`
 	}
+	if _, err := asn1.Unmarshal(e.Value, &constraints); err != nil {
+		return true
+	}
+
 	const email, dns, uri, ip = 1, 2, 6, 7
-	_, err := asn1.Unmarshal(e.Value, &constraints)
-	return err != nil || slices.ContainsFunc(slices.Concat(constraints.Permitted, constraints.Excluded), func(s subtree) bool {
+	return slices.ContainsFunc(slices.Concat(constraints.Permitted, constraints.Excluded), func(s subtree) bool {
 		return !slices.Contains([]int{email, dns, uri, ip}, s.Base.Tag)
 	})
 }
 
 // certificateParameters returns the sign-intermediate parameters that reproduce cert.
 func certificateParameters(cert *x509.Certificate) map[string]any {
-	subject, names := cert.Subject, slices.Concat(cert.DNSNames, cert.EmailAddresses)
+	subject := cert.Subject
+	names := slices.Concat(cert.DNSNames, cert.EmailAddresses)
 	data := map[string]any{
 		"common_name":          subject.CommonName,
 		"serial_number":        subject.SerialNumber,
@@ -164,7 +169,8 @@ func certificateParameters(cert *x509.Certificate) map[string]any {
 
 	var bits int
 	if _, err := fmt.Sscanf(cert.SignatureAlgorithm.String(), "SHA%d-RSA", &bits); err == nil && bits >= 256 {
-		data["signature_bits"], data["use_pss"] = bits, strings.HasSuffix(cert.SignatureAlgorithm.String(), "PSS")
+		data["signature_bits"] = bits
+		data["use_pss"] = strings.HasSuffix(cert.SignatureAlgorithm.String(), "PSS")
 	}
 	return data
 }

@@ -124,7 +124,9 @@ func listIntermediates(ctx context.Context, c *call, client *api.Client, require
 
 		signed[path] = true
 		for name, matches := range compareIssuer(parent, child) {
-			signed[path] = signed[path] && (matches || !*required[name])
+			if *required[name] && !matches {
+				signed[path] = false
+			}
 		}
 	}
 	return c.print(signed, func() string { return matchTable("intermediate", "match?", signed) })
@@ -134,13 +136,15 @@ func listIntermediates(ctx context.Context, c *call, client *api.Client, require
 func childIssuers(ctx context.Context, c *call, client *api.Client, useNames bool) (paths []string, err error) {
 	children := c.args[1:]
 	if len(children) == 0 {
-		if children, err = pkiMounts(ctx, client); err != nil {
+		children, err = pkiMounts(ctx, client)
+		if err != nil {
 			return nil, err
 		}
 	}
 
 	for _, child := range children {
-		if child = cleanPath(child); issuerPath(child) != "" {
+		child = cleanPath(child)
+		if issuerPath(child) != "" {
 			paths = append(paths, child)
 			continue
 		}

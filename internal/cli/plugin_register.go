@@ -37,8 +37,10 @@ that is already running uses the new registration after "{program} plugin reload
 					return usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
 				}
 
-				if in.Name = c.args[len(c.args)-1]; len(c.args) == 2 { // as in Vault, the type is optional
-					if in.Type, err = pluginTypeArgument(c.args[0]); err != nil {
+				in.Name = c.args[len(c.args)-1]
+				if len(c.args) == 2 { // as in Vault, the type is optional
+					in.Type, err = pluginTypeArgument(c.args[0])
+					if err != nil {
 						return err
 					}
 				}
@@ -97,7 +99,8 @@ Removes one version of a plugin from the catalog. The command succeeds even if t
 					return answerf("Cannot deregister %s plugin %q: it is built into the server", kind, name)
 				}
 
-				if err := client.Sys().DeregisterPluginWithContext(ctx, &api.DeregisterPluginInput{Name: name, Type: kind, Version: version}); err != nil {
+				in := &api.DeregisterPluginInput{Name: name, Type: kind, Version: version}
+				if err := client.Sys().DeregisterPluginWithContext(ctx, in); err != nil {
 					return apiError("Error deregistering plugin "+name, err)
 				}
 				c.printf("Success! Deregistered %s plugin: %s", kind, name)

@@ -34,23 +34,25 @@ affects only that namespace.
 					return err
 				}
 
-				what, id := "plugin: "+in.Plugin, ""
+				what := "plugin: " + in.Plugin
 				if in.Plugin == "" {
 					what = fmt.Sprint("mounts: ", in.Mounts)
 				}
 
 				client = printingWarnings(c, client)
+				var id string
 				if in.Plugin != "" && client.Namespace() == "" {
 					id, err = client.Sys().RootReloadPlugin(ctx, &api.RootReloadPluginInput{Plugin: in.Plugin, Type: kind, Scope: in.Scope})
 				} else {
 					id, err = client.Sys().ReloadPluginWithContext(ctx, &in)
 				}
-				switch {
-				case err != nil:
+				if err != nil {
 					return apiError("Error reloading "+what, err)
-				case id != "":
+				}
+
+				if id != "" {
 					c.printf("Success! Reloading %s, reload_id: %s", what, id)
-				default:
+				} else {
 					c.printf("Success! Reloaded %s", what)
 				}
 				return nil
@@ -61,18 +63,21 @@ affects only that namespace.
 
 // checkReloadFlags validates the flags, and returns the plugin type.
 func checkReloadFlags(in *api.ReloadPluginInput, typeName string) (kind api.PluginType, err error) {
+	byPlugin := in.Plugin != ""
+	byMounts := len(in.Mounts) > 0
 	switch {
-	case (in.Plugin == "") == (len(in.Mounts) == 0):
+	case byPlugin == byMounts:
 		return kind, usagef("Pass either -plugin or -mounts")
 	case in.Scope != "" && in.Scope != "global":
 		return kind, usagef("Invalid -scope %q: use \"global\", or omit the flag", in.Scope)
 	case typeName == "":
 		return api.PluginTypeUnknown, nil
-	case in.Plugin == "":
+	case byMounts:
 		return kind, usagef("-type applies only to -plugin: omit -type when you use -mounts")
 	}
 
-	if kind, err = api.ParsePluginType(typeName); err != nil {
+	kind, err = api.ParsePluginType(typeName)
+	if err != nil {
 		return kind, usagef("Error parsing type %q: it must be auth, secret or database", typeName)
 	}
 	return kind, nil

@@ -54,9 +54,12 @@ func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, 
 func printAccessReport[T any](
 	ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string, text func(T) string,
 ) (*T, error) {
-	path, query, body := "sys/access/"+route, map[string][]string{}, map[string]any{}
+	path := "sys/access/" + route
+	query := map[string][]string{}
+	body := map[string]any{}
 	for name, value := range params {
-		query[name], body[name] = []string{value}, value
+		query[name] = []string{value}
+		body[name] = value
 	}
 
 	var secret *api.Secret
@@ -66,17 +69,22 @@ func printAccessReport[T any](
 	} else {
 		secret, err = client.Logical().WriteWithContext(ctx, path, body)
 	}
+
+	isEmpty := err == nil && secret == nil // the client library reports most 404s this way
 	switch {
-	case isStatus(err, http.StatusNotFound) || err == nil && secret == nil:
-		return nil, answerf("The server has no endpoint %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
+	case isEmpty || isStatus(err, http.StatusNotFound):
+		return nil, answerf("The server has no endpoint %s. Check the namespace. "+
+			"Vault and earlier releases of Strongroom do not have this report", path)
 	case isStatus(err, http.StatusForbidden) && route == "explain-self":
-		return nil, apiError(`The server either rejected your token or does not support this report. Check your token with "vault token lookup", and check the -namespace flag`, err)
+		return nil, apiError("The server either rejected your token or does not support this report. "+
+			`Check your token with "vault token lookup", and check the -namespace flag`, err)
 	case isStatus(err, http.StatusForbidden):
 		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
 		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
 	case err != nil:
 		return nil, apiError("Error requesting "+path, err)
-	case secret.WrapInfo != nil:
+	}
+	if secret.WrapInfo != nil {
 		return nil, c.printSecret(secret)
 	}
 
@@ -140,18 +148,23 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 			}
 
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				method, route, params := http.MethodGet, "explain-self", q.parameters(c.args[0])
+				params := q.parameters(c.args[0])
+				method, route := http.MethodGet, "explain-self"
 				for name, value := range subjects {
 					if c.given(name) {
-						method, route, params[name] = http.MethodPost, "explain", *value
+						method, route = http.MethodPost, "explain"
+						params[name] = *value
 					}
 				}
 
 				report, err := printAccessReport(ctx, c, client, method, route, params, explanationText)
-				if err == nil && report != nil && !report.Allowed {
+				if err != nil {
+					return err
+				}
+				if report != nil && !report.Allowed {
 					return silent(exitDenied)
 				}
-				return err
+				return nil
 			}).action()
 		},
 	}
@@ -167,7 +180,8 @@ unused policies. The command changes nothing.`,
 		setup: func(f *flag.FlagSet) action {
 			limit := limitFlag(f, "Maximum number of findings of each type.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				_, err := printAccessReport(ctx, c, client, http.MethodGet, "review", map[string]string{"limit": strconv.Itoa(*limit)}, reviewText)
+				params := map[string]string{"limit": strconv.Itoa(*limit)}
+				_, err := printAccessReport(ctx, c, client, http.MethodGet, "review", params, reviewText)
 				return err
 			}).action()
 		},
@@ -182,7 +196,8 @@ func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules
 
 	params := map[string]string{"policy": rules}
 	if c.given("limit") {
-		params["limit"], params["secrets"] = strconv.Itoa(limit), strconv.Itoa(limit)
+		params["limit"] = strconv.Itoa(limit)
+		params["secrets"] = strconv.Itoa(limit)
 	}
 	_, err := printAccessReport(ctx, c, client, http.MethodPost, "dry-run/"+name, params, dryRunText)
 	return err

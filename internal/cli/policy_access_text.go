@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -104,9 +103,15 @@ func whoText(report accessreport.Who) string {
 }
 
 func explanationText(report accessreport.Explanation) string {
+	verdict := "Denied"
+	if report.Allowed {
+		verdict = "Allowed"
+	}
 	var l reportLines
-	l.add("%s: %s %s", map[bool]string{true: "Allowed", false: "Denied"}[report.Allowed], report.Capability, report.Path)
-	for _, h := range append([]accessreport.Hint{{Message: report.Summary, Rules: report.Rules}}, report.Hints...) {
+	l.add("%s: %s %s", verdict, report.Capability, report.Path)
+
+	summary := accessreport.Hint{Message: report.Summary, Rules: report.Rules}
+	for _, h := range append([]accessreport.Hint{summary}, report.Hints...) {
 		l.add("")
 		l.add("%s", h.Message)
 		l.addRules(h.Rules)
@@ -131,8 +136,12 @@ func reviewText(report accessreport.Review) string {
 }
 
 func dryRunText(report accessreport.DryRun) string {
+	outcome := "created"
+	if report.Exists {
+		outcome = "replaced"
+	}
 	var l reportLines
-	l.add("Dry run: the policy %s would be %s. Nothing was written.", report.Policy, map[bool]string{true: "replaced", false: "created"}[report.Exists])
+	l.add("Dry run: the policy %s would be %s. Nothing was written.", report.Policy, outcome)
 	l.add("")
 
 	for _, r := range report.Rules {
@@ -161,8 +170,15 @@ func dryRunText(report accessreport.DryRun) string {
 			if more := change.Total - len(names); more > 0 {
 				names = append(slices.Clip(names), fmt.Sprintf("%d more", more))
 			}
-			label := map[string]string{"restricted": "gets constraints on", "constraints": "gets different constraints on"}[change.Change]
-			l.addField(cmp.Or(label, change.Change), change.Action+": "+strings.Join(names, ", "))
+
+			label := change.Change
+			switch change.Change {
+			case "restricted":
+				label = "gets constraints on"
+			case "constraints":
+				label = "gets different constraints on"
+			}
+			l.addField(label, change.Action+": "+strings.Join(names, ", "))
 		}
 	}
 	return l.withOmissions(report.Omissions)

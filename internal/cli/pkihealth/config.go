@@ -62,7 +62,8 @@ func (c Config) Merge(file map[string]any) (unknown []string, err error) {
 func (s settings) set(key string, value any) (err error) {
 	text := fmt.Sprint(value)
 	if key == "enabled" {
-		if s[key], err = strconv.ParseBool(text); err != nil {
+		s[key], err = strconv.ParseBool(text)
+		if err != nil {
 			return errors.New("use true or false")
 		}
 		return nil
@@ -86,7 +87,8 @@ func (s settings) set(key string, value any) (err error) {
 		}
 		s[key] = n
 	case []string:
-		if s[key], err = parseutil.ParseCommaStringSlice(value); err != nil {
+		s[key], err = parseutil.ParseCommaStringSlice(value)
+		if err != nil {
 			return errors.New("use a list of strings")
 		}
 	default:

@@ -11,11 +11,15 @@ import (
 
 func checkIssuerExpiry(_ context.Context, r *run) {
 	for _, i := range r.issuers {
-		kind, left, day := "intermediate", time.Until(i.cert.NotAfter), i.cert.NotAfter.Format(time.DateOnly)
+		kind := "intermediate"
 		if i.root {
 			kind = "root"
 		}
-		switch status := grade(r.settings, kind+"_expiry", func(d duration) bool { return left <= d.value() }); {
+		left := time.Until(i.cert.NotAfter)
+		day := i.cert.NotAfter.Format(time.DateOnly)
+		status := grade(r.settings, kind+"_expiry", func(d duration) bool { return left <= d.value() })
+
+		switch {
 		case left <= 0:
 			r.report(Critical, i.path, "The %s %s expired on %s. Create a replacement, then delete the expired issuer.", kind, i.name, day)
 		case status == OK:
@@ -59,7 +63,8 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	case off:
 		r.report(Informational, path, "The CRL is only valid until %s. This is not critical, because config/crl disables this CRL.", expiry)
 	default:
-		r.report(Critical, path, "The CRL is only valid until %s. To rebuild the CRL, send a read request to %s. Also set auto_rebuild=true at config/crl.", expiry, r.apiPath("crl/rotate"))
+		r.report(Critical, path, "The CRL is only valid until %s. To rebuild the CRL, send a read request to %s. "+
+			"Also set auto_rebuild=true at config/crl.", expiry, r.apiPath("crl/rotate"))
 	}
 }
 
@@ -68,12 +73,17 @@ func checkRootKeys(ctx context.Context, r *run) {
 		if !i.root || i.keyID == "" {
 			continue
 		}
-		switch key, ok := r.read(ctx, r.apiPath("key/"+i.keyID)); {
-		case !ok:
-		case key.text("managed_key_id") != "":
+
+		key, ok := r.read(ctx, r.apiPath("key/"+i.keyID))
+		if !ok {
+			continue
+		}
+
+		if key.text("managed_key_id") != "" {
 			r.report(OK, i.path, "The private key of the root CA %s is in an HSM or KMS.", i.name)
-		default:
-			r.report(Informational, i.path, "The server stores the private key of the root CA %s. It is safer to keep that key in an HSM or offline, and to import only intermediate CAs.", i.name)
+		} else {
+			r.report(Informational, i.path, "The server stores the private key of the root CA %s. "+
+				"It is safer to keep that key in an HSM or offline, and to import only intermediate CAs.", i.name)
 		}
 	}
 }
@@ -92,14 +102,18 @@ func checkRootLeaves(ctx context.Context, r *run) {
 			return
 		}
 		certs, err := usertext.Certificates(data.text("certificate"), usertext.AnyPurpose)
-		if err != nil || certs[0].IsCA { // tidy may have removed it since the list request
+		if err != nil { // tidy may have removed it since the list request
+			continue
+		}
+		if certs[0].IsCA {
 			continue
 		}
 
 		for _, i := range r.issuers {
 			if i.root && !reported[i.path] && i.signed(certs[0]) {
 				reported[i.path] = true
-				r.report(Warning, i.path, "The root CA %s signed the leaf certificate %s. Issue leaf certificates from an intermediate, which is easier to replace than a root.", i.name, serial)
+				r.report(Warning, i.path, "The root CA %s signed the leaf certificate %s. "+
+					"Issue leaf certificates from an intermediate, which is easier to replace than a root.", i.name, serial)
 			}
 		}
 	}

@@ -99,7 +99,8 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", i.path, err)
 		}
 
-		if i.cert = certs[0]; i.name == "" {
+		i.cert = certs[0]
+		if i.name == "" {
 			i.name = i.cert.Subject.String()
 		}
 		i.root = i.signed(i.cert)
@@ -143,9 +144,12 @@ func (r *run) report(status Status, path, format string, args ...any) {
 // get reads or lists a path that may not exist. If the request fails, it records the error and returns false.
 func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
 	data, err := r.fetch(ctx, path, list)
+	if err == nil {
+		return data, true
+	}
+
 	refusal, refused := errors.AsType[*api.ResponseError](err)
 	switch {
-	case err == nil:
 	case refused && refusal.StatusCode == http.StatusForbidden:
 		capability := "read"
 		if list {
@@ -155,7 +159,7 @@ func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
 	case r.err == nil:
 		r.err = err
 	}
-	return data, err == nil
+	return data, false
 }
 
 // read reads a path that every current server has.

@@ -57,7 +57,8 @@ func (c Config) Run(ctx context.Context, client *api.Client, path string) ([]Res
 		}
 
 		r := &run{mount: m, settings: c[check.name], findings: []Finding{}}
-		if check.run(ctx, r); r.err != nil {
+		check.run(ctx, r)
+		if r.err != nil {
 			return nil, fmt.Errorf("%s: %w", check.name, r.err)
 		}
 		results = append(results, Result{check.name, r.findings})

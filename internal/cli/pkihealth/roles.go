@@ -34,29 +34,33 @@ func checkGlobWildcards(ctx context.Context, r *run) {
 		domains := role.list("allowed_domains")
 		glob := slices.IndexFunc(domains, func(d string) bool { return strings.Contains(d, "*") })
 		if role["allow_glob_domains"] == true && role["allow_wildcard_certificates"] == true && glob >= 0 {
-			r.report(Warning, path, "The glob %s lets this role issue wildcard certificates for subdomains at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
+			r.report(Warning, path, "The glob %s lets this role issue wildcard certificates for subdomains at any depth. "+
+				"Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
 		}
 	})
 }
 
 func checkNoStore(ctx context.Context, r *run) {
 	var crl object
-	asked := false
-	r.eachRole(ctx, "No role stores certificates, except the roles in this check's allowed_roles setting.", func(name, path string, role object) {
+	crlRead := false
+
+	const allFine = "No role stores certificates, except the roles in this check's allowed_roles setting."
+	r.eachRole(ctx, allFine, func(name, path string, role object) {
 		if role["no_store"] == true || slices.Contains(r.settings["allowed_roles"].([]string), name) {
 			return
 		}
 
-		if !asked {
+		if !crlRead {
 			crl, _ = r.read(ctx, r.apiPath("config/crl"))
-			asked = true
+			crlRead = true
 		}
 
 		if crl["auto_rebuild"] == true {
 			r.report(Informational, path,
 				"The role stores its certificates. If the role issues many short-lived certificates, set no_store=true.")
 		} else {
-			r.report(Warning, path, "The role stores its certificates, and each revocation rebuilds the CRL. Set no_store=true on the role, or auto_rebuild=true at config/crl.")
+			r.report(Warning, path, "The role stores its certificates, and each revocation rebuilds the CRL. "+
+				"Set no_store=true on the role, or auto_rebuild=true at config/crl.")
 		}
 	})
 }

@@ -43,7 +43,8 @@ func checkLastTidy(ctx context.Context, r *run) {
 		return
 	}
 
-	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {
+	severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() })
+	switch {
 	case status.text("state") == "Error":
 		r.report(max(severity, Warning), path, "The last tidy failed: %s.", status.text("error"))
 	case severity == OK:
@@ -56,11 +57,15 @@ func checkLastTidy(ctx context.Context, r *run) {
 
 func checkCertCount(ctx context.Context, r *run) {
 	serials, ok := r.keys(ctx, r.apiPath("certs"))
-	switch status := grade(r.settings, "count", func(limit int) bool { return len(serials) >= limit }); {
-	case !ok:
-	case status == OK:
+	if !ok {
+		return
+	}
+
+	status := grade(r.settings, "count", func(limit int) bool { return len(serials) >= limit })
+	if status == OK {
 		r.report(OK, r.apiPath("certs"), "Stored certificates: %d.", len(serials))
-	default:
-		r.report(status, r.apiPath("certs"), "Stored certificates: %d. Run tidy, shorten certificate TTLs, or set no_store=true on roles that issue many certificates.", len(serials))
+	} else {
+		r.report(status, r.apiPath("certs"), "Stored certificates: %d. "+
+			"Run tidy, shorten certificate TTLs, or set no_store=true on roles that issue many certificates.", len(serials))
 	}
 }

@@ -45,12 +45,16 @@ func checkAuditKeys(ctx context.Context, r *run) {
 }
 
 func checkCacheHeaders(ctx context.Context, r *run) {
-	switch tune, ok := r.read(ctx, r.tunePath()); {
-	case !ok:
-	case tune.hasHeader("passthrough_request_headers", "If-Modified-Since") && tune.hasHeader("allowed_response_headers", "Last-Modified"):
+	tune, ok := r.read(ctx, r.tunePath())
+	if !ok {
+		return
+	}
+
+	if tune.hasHeader("passthrough_request_headers", "If-Modified-Since") && tune.hasHeader("allowed_response_headers", "Last-Modified") {
 		r.report(OK, r.tunePath(), "The mount allows If-Modified-Since and Last-Modified.")
-	default:
-		r.report(Informational, r.tunePath(), "To stop Vault from resending an unchanged CRL, add If-Modified-Since to passthrough_request_headers and Last-Modified to allowed_response_headers. "+
+	} else {
+		r.report(Informational, r.tunePath(), "To stop Vault from resending an unchanged CRL, "+
+			"add If-Modified-Since to passthrough_request_headers and Last-Modified to allowed_response_headers. "+
 			"Strongroom sends the CRL even if it is unchanged, so disable this check if your server is Strongroom.")
 	}
 }
@@ -66,12 +70,15 @@ func checkACMEHeaders(ctx context.Context, r *run) {
 	}
 
 	tune, ok := r.read(ctx, r.tunePath())
-	missing := slices.DeleteFunc([]string{"Replay-Nonce", "Link", "Location"}, func(h string) bool { return tune.hasHeader("allowed_response_headers", h) })
-	switch {
-	case !ok:
-	case len(missing) == 0:
+	if !ok {
+		return
+	}
+
+	needed := []string{"Replay-Nonce", "Link", "Location"}
+	missing := slices.DeleteFunc(needed, func(h string) bool { return tune.hasHeader("allowed_response_headers", h) })
+	if len(missing) == 0 {
 		r.report(OK, r.tunePath(), "The mount allows the headers that ACME needs.")
-	default:
+	} else {
 		r.report(Warning, r.tunePath(), "ACME clients will fail. Add %s to allowed_response_headers.", strings.Join(missing, ", "))
 	}
 }
@@ -79,17 +86,29 @@ func checkACMEHeaders(ctx context.Context, r *run) {
 // checkACME never connects to the address in config/cluster: a mount's setting must not choose where the operator's machine connects.
 func checkACME(ctx context.Context, r *run) {
 	path := r.apiPath("config/acme")
-	switch config, ok := r.read(ctx, path); {
-	case !ok:
-	case !slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root }):
+	config, ok := r.read(ctx, path)
+	if !ok {
+		return
+	}
+
+	hasIntermediate := slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root })
+	if !hasIntermediate {
 		r.report(NotApplicable, path, "The mount has only root CAs, which should not issue certificates to ACME clients.")
-	case config["enabled"] != true:
+		return
+	}
+	if config["enabled"] != true {
 		r.report(Informational, path, "ACME is off. If you enable it, clients can renew their own certificates.")
-	default:
-		if cluster, ok := r.read(ctx, r.apiPath("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
-			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
-		} else if ok {
-			r.report(Warning, r.apiPath("config/cluster"), "ACME is on, but has no HTTPS URL, which ACME clients need. At config/cluster, set the path parameter to this mount's https:// URL.")
-		}
+		return
+	}
+
+	cluster, ok := r.read(ctx, r.apiPath("config/cluster"))
+	if !ok {
+		return
+	}
+	if strings.HasPrefix(cluster.text("path"), "https://") {
+		r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
+	} else {
+		r.report(Warning, r.apiPath("config/cluster"), "ACME is on, but has no HTTPS URL, which ACME clients need. "+
+			"At config/cluster, set the path parameter to this mount's https:// URL.")
 	}
 }
