@@ -53,7 +53,8 @@ func (c *call) printOnce(value any, asTable func() string) error {
 		_, _ = c.Stderr.Write(output.Bytes())
 		return usagef("The operation succeeded, but its output could not be written (%v) or saved (%v). Copy it from above", writeErr, err)
 	}
-	return usagef("The operation succeeded, but its output could not be written (%v). Copy it from %s, and delete that file", writeErr, path)
+	return usagef("The operation succeeded, but its output could not be written (%v). Copy it from %s, and delete that file",
+		writeErr, path)
 }
 
 func (c *call) saveOutput(output []byte) (path string, err error) {

@@ -34,7 +34,9 @@ func newProgress(sys IO, label string, total int64, quiet bool) *transferProgres
 func (p *transferProgress) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.done += int64(len(b))
+
 	step := p.total / logProgressLines
 	if p.total == 0 {
 		step = p.shown // a line whenever the size has doubled
@@ -43,6 +45,7 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	if p.sys.ErrIsTerminal {
 		interval = statusInterval
 	}
+
 	switch {
 	case p.ended:
 	case p.sys.statusLine != nil:
@@ -67,6 +70,7 @@ func (p *transferProgress) finish(suffix string) {
 		p.print(suffix)
 	}
 	p.mu.Unlock()
+
 	p.stop()
 }
 

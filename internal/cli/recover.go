@@ -47,7 +47,8 @@ func recoverCommand() *command {
 		help: recoverHelp,
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
-			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of a loaded snapshot. Without this flag, the command searches the scheduled snapshots.")
+			f.StringVar(&o.snapshotID, "snapshot-id", "",
+				"`ID` of a loaded snapshot. Without this flag, the command searches the scheduled snapshots.")
 			f.StringVar(&o.schedule, "auto-snapshot-config", "", "Search only the snapshots of the schedule with this `name`.")
 			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover the source's data to a different path. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
@@ -74,6 +75,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case o.recursive && c.given("version", "cas"):
 		return usagef("-version and -cas apply to one secret: leave out -recursive")
 	}
+
 	target, err := o.resolve(ctx, c, client, c.args[0])
 	source := target
 	if err == nil && c.given("from") {
@@ -90,6 +92,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case o.snapshotID == "":
 		return o.searchAndRecover(ctx, c, client, source, target)
 	}
+
 	if err := o.checkServer(ctx, c, client); err != nil {
 		return err
 	}
@@ -106,6 +109,7 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 	if c.options.curl {
 		return nil
 	}
+
 	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", map[string][]string{"read_snapshot_id": {o.snapshotID}})
 	switch {
 	case err == nil:
@@ -125,6 +129,7 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 	if !c.isTable() || secret.WrapInfo != nil {
 		return c.printSecret(secret)
 	}
+
 	switch {
 	case secret.Data["outcome"] == "unchanged":
 		c.success("Nothing to do: %s already has the snapshot's value", path)
@@ -166,6 +171,7 @@ func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, s
 	if source != target {
 		req.Headers.Set(api.RecoverSourcePathHeaderName, source.path("data"))
 	}
+
 	body := map[string]any{}
 	if o.dryRun {
 		body["dry_run"] = true
@@ -182,6 +188,7 @@ func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, s
 	if err := req.SetJSONBody(body); err != nil {
 		return nil, err
 	}
+
 	//lint:ignore SA1019 no other method sends both a query and a body
 	resp, err := client.RawRequestWithContext(ctx, req)
 	if err != nil {
@@ -198,15 +205,20 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 	if o.recursive {
 		below = "/*"
 	}
+
 	rules := []policyRule{{target.path("data") + below, []string{"recover"}}}
 	if source != target {
-		rules = []policyRule{{target.path("data") + below, []string{"create", "update", "recover"}}, {source.path("data") + below, []string{"read", "recover"}}}
+		rules = []policyRule{
+			{target.path("data") + below, []string{"create", "update", "recover"}},
+			{source.path("data") + below, []string{"read", "recover"}},
+		}
 	}
 	if last := &rules[len(rules)-1]; o.recursive && source.v2 {
 		rules = append(rules, policyRule{source.path("metadata") + below, []string{"list", "recover"}})
 	} else if o.recursive {
 		last.capabilities = append(last.capabilities, "list")
 	}
+
 	var texts []string
 	if o.snapshotID == "" {
 		if !o.recursive || o.overwrite { // the search compares the snapshots with the live value
@@ -220,6 +232,7 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 		}
 		rules = append(rules, o.searchRules()...)
 	}
+
 	for _, rule := range rules {
 		texts = append(texts, rule.String())
 	}
@@ -230,7 +243,8 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 type snapshotID string
 
 func (id *snapshotID) registerFlags(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
+	f.StringVar((*string)(id), "snapshot-id", "",
+		"Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
 }
 
 // addTo adds the snapshot's ID to query, which may be nil.
@@ -238,6 +252,7 @@ func (id snapshotID) addTo(query map[string][]string, c *call, path string) map[
 	if id == "" {
 		return query
 	}
+
 	alsoNeeds(c, path, "recover")
 	if query == nil {
 		query = map[string][]string{}

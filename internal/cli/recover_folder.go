@@ -140,6 +140,7 @@ func (o *recoverOptions) summary(counts map[string]int) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, kind[1]))
 		}
 	}
+
 	if o.dryRun {
 		return "Dry run, nothing was written: " + strings.Join(parts, ", ")
 	}
@@ -153,6 +154,7 @@ func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Cli
 	if err != nil || secret == nil {
 		return nil, apiError("Error listing "+path, err)
 	}
+
 	var names []string
 	keys, _ := secret.Data["keys"].([]any)
 	for _, key := range keys {

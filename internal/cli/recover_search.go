@@ -38,11 +38,21 @@ type snapshotSearch struct {
 
 func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
-	s := snapshotSearch{options: *o, call: c, client: client, root: client.WithNamespace(""), source: source, target: target, report: folderReport{}}
+	s := snapshotSearch{
+		options: *o,
+		call:    c,
+		client:  client,
+		root:    client.WithNamespace(""),
+		source:  source,
+		target:  target,
+		report:  folderReport{},
+	}
+
 	snapshots, err := s.list(ctx)
 	if err != nil {
 		return err
 	}
+
 	for i, snapshot := range snapshots {
 		plan, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
 		switch {
@@ -54,6 +64,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 			return nil
 		}
 	}
+
 	return answerf("Nothing was recovered: searched %s, and found no earlier value to recover at %s. Check the path",
 		countOf(len(snapshots), "snapshot"), source.path("data"))
 }
@@ -70,20 +81,24 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	if len(names) == 0 {
 		return nil, usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	}
+
 	status, err := s.root.Sys().SealStatusWithContext(ctx)
 	if err != nil {
 		return nil, apiError("Error reading the cluster's ID", err)
 	}
+
 	var own, others []scheduledSnapshot
 	for _, name := range names {
 		listed, err := s.listSchedule(ctx, name)
 		if err != nil {
 			return nil, answerf("Error listing the snapshots of the schedule %s: %v\n%s. To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
 		}
+
 		listed = slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.ClusterID != "" && one.ClusterID != status.ClusterID })
 		own = mergeNewestFirst(own, slices.DeleteFunc(slices.Clone(listed), func(one scheduledSnapshot) bool { return !one.Own }))
 		others = mergeNewestFirst(others, slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.Own }))
 	}
+
 	seen := map[string]bool{} // two schedules can share a prefix
 	return slices.DeleteFunc(append(own, others...), func(one scheduledSnapshot) bool {
 		duplicate := seen[one.URL]
@@ -99,10 +114,12 @@ func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]schedu
 		return nil, err
 	}
 	last, _ := cmp.Or(status, &api.Secret{}).Data["last_snapshot_url"].(string)
+
 	listed, err := listScheduled(ctx, s.root, name)
 	if err == nil && last != "" && !slices.ContainsFunc(listed, func(one scheduledSnapshot) bool { return one.URL == last }) {
 		s.call.complain(ansiYellow, fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, so the search may miss a newer value. "+
-			"If %s is on another node, load it with \"vault operator raft snapshot load FILE\", and pass -snapshot-id", name, printable(last)))
+			"If %s is on another node, load it with \"vault operator raft snapshot load FILE\", and pass -snapshot-id",
+			name, printable(last)))
 	}
 	return listed, err
 }
@@ -115,6 +132,7 @@ func listScheduled(ctx context.Context, client *api.Client, schedule string) (sn
 	if secret == nil {
 		return nil, errors.New("the schedule does not exist")
 	}
+
 	text, err := json.Marshal(secret.Data["snapshots"])
 	if err == nil {
 		err = json.Unmarshal(text, &snapshots)
@@ -145,16 +163,19 @@ func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnaps
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
 	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
+
 	if err := s.options.checkServer(ctx, s.call, s.client); err != nil {
 		return recoveryPlan{}, err
 	}
+
 	plan, err := s.plan(ctx)
 	switch {
 	case err != nil:
 		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
 	case plan.recovered != "" && s.options.version == 0:
 		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
-			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id", printable(plan.recovered))
+			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id",
+			printable(plan.recovered))
 	case len(plan.paths) > 0:
 		err = use(s, ctx, snapshot, plan)
 	}
@@ -232,6 +253,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 			pairs = append(pairs, [2]kvTarget{s.source.child(name), s.target.child(name)})
 		}
 	}
+
 	for _, pair := range pairs {
 		path := pair[1].path("data")
 		if s.report.isSettled(path) {
@@ -275,6 +297,7 @@ func (s snapshotSearch) printChoice(ctx context.Context, snapshot scheduledSnaps
 	if changes := s.fieldChanges(ctx); len(changes) > 0 {
 		text += "\nChanges:  " + printable(strings.Join(changes, ", "))
 	}
+
 	if s.call.isTable() {
 		s.call.println(text)
 	} else {
@@ -287,11 +310,13 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 	if s.options.recursive || s.options.version > 0 || mountType(ctx, s.client, s.target.path("data")) != "kv" {
 		return nil
 	}
+
 	old, oldErr := readFields(ctx, s.client, s.source, map[string][]string{"read_snapshot_id": {s.options.snapshotID}})
 	live, liveErr := readFields(ctx, s.client, s.target, nil)
 	if oldErr != nil || liveErr != nil {
 		return nil
 	}
+
 	for _, name := range sortedKeys(old) {
 		if value, exists := live[name]; !exists {
 			changes = append(changes, "adds "+name)
@@ -319,6 +344,7 @@ func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[s
 	if err != nil || secret == nil {
 		return nil, err
 	}
+
 	if !t.v2 {
 		return secret.Data, nil
 	}

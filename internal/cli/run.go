@@ -44,10 +44,12 @@ while the program runs, and revoked when it exits:
 		setup: func(f *flag.FlagSet) action {
 			var envFlags values
 			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
+
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(envFlags) == 0 {
 					return usagef("No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
 				}
+
 				r := &runner{call: c, client: client, secrets: map[string]*api.Secret{}, variables: map[string]string{}}
 				for _, text := range envFlags {
 					if err := r.addVariables(ctx, text); err != nil {
@@ -81,10 +83,12 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	if path = cleanPath(path); path == "" || hasField && field == "" {
 		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
+
 	fields, err := r.readSecret(ctx, path)
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case name == "" && !hasField:
 		for key, value := range fields {
@@ -103,6 +107,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	case !hasField:
 		return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
 	}
+
 	value, ok := fields[field]
 	if !ok {
 		return answerf("%s has no field %q: its fields are %s", path, field, strings.Join(sortedKeys(fields), ", "))
@@ -119,6 +124,7 @@ func (r *runner) setVariable(name string, value any, path string) error {
 		}
 		text = string(encoded)
 	}
+
 	if strings.ContainsRune(text, 0) {
 		return answerf("The value for %s from %s contains a NUL byte, which is not allowed in an environment variable", name, path)
 	}
@@ -137,6 +143,7 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 		if err != nil {
 			return nil, apiError("Error reading "+path, err)
 		}
+
 		apiPath := path
 		if target.v2 && !strings.HasPrefix(target.key, "data/") {
 			apiPath = target.path("data")
@@ -147,6 +154,7 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 		if secret == nil {
 			return nil, answerf("No value found at %s", apiPath)
 		}
+
 		if target.v2 {
 			if secret.Data, _ = secret.Data["data"].(map[string]any); secret.Data == nil {
 				return nil, answerf("The latest version of %s is deleted", path)
@@ -168,6 +176,7 @@ func (r *runner) run(ctx context.Context) error {
 		r.revokeLeases()
 		return &failure{code, fmt.Errorf("the command cannot be run: %w", err)}
 	}
+
 	leased := false
 	for _, secret := range r.secrets {
 		leased = leased || secret.LeaseID != ""
@@ -176,6 +185,7 @@ func (r *runner) run(ctx context.Context) error {
 		err := syscall.Exec(program, r.args, child.Environment(r.variables)) //nolint:gosec // the user chose this command
 		return &failure{exitCannotRun, fmt.Errorf("the command %s cannot be run: %w", program, err)}
 	}
+
 	signals, release := child.Signals()
 	defer release()
 	process, err := child.Start(r.args, r.variables)
@@ -183,6 +193,7 @@ func (r *runner) run(ctx context.Context) error {
 		r.revokeLeases()
 		return &failure{exitCannotRun, err}
 	}
+
 	stop := r.startRenewals(ctx)
 	for {
 		select {
@@ -211,6 +222,7 @@ func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 			watched = append(watched, secret)
 		}
 	}
+
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // the program may outlive a signal
 	var running sync.WaitGroup
 	for _, secret := range watched {
@@ -229,6 +241,7 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	if secret.LeaseID == "" {
 		renew = func() (*api.Secret, error) { return client.Auth().Token().RenewSelfWithContext(ctx, 0) }
 	}
+
 	ttl, renewable := leaseTerms(secret)
 	for expiry := time.Now().Add(ttl); renewable; {
 		wait := min(time.Second+ttl/20, 10*time.Second)
@@ -236,6 +249,7 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 			ttl, renewable = leaseTerms(renewed)
 			expiry, wait = time.Now().Add(ttl), ttl*2/3
 		}
+
 		if time.Until(expiry) <= wait {
 			return
 		}
@@ -259,6 +273,7 @@ func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
+
 	var requests sync.WaitGroup
 	var printing sync.Mutex
 	for path, secret := range r.secrets {

@@ -79,15 +79,18 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	case s.principals != "" && s.mode != "ca":
 		return usagef("-valid-principals applies only to certificates: use -mode=ca, or leave the flag out")
 	}
+
 	s.executable = cmp.Or(s.executable, c.env("VAULT_SSH_EXECUTABLE"), "ssh")
 	s.mount = cleanPath(s.mount)
 	s.hostKeyChecking = cmp.Or(s.hostKeyChecking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
 	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
+
 	hostMount := cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
 	if s.hostMount = cleanPath(hostMount); s.hostMount == "" && (hostMount != "" || c.given("host-key-mount-point")) {
 		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: pass the path of the SSH engine that signs host keys, or leave it out", hostMount)
 	}
 	s.hostNames = cmp.Or(s.hostNames, c.env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
+
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -96,11 +99,13 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
+
 	if !s.noExec {
 		if s.dir, err = os.MkdirTemp("", "vault-ssh-"); err != nil {
 			return usagef("Failed to create a temporary directory: %w", err)
 		}
 		defer os.RemoveAll(s.dir)
+
 		if s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.args); err != nil {
 			return err
 		}
@@ -119,6 +124,7 @@ func readSSHConfig(ctx context.Context, executable string, args []string) (map[s
 	} else if err != nil {
 		return nil, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
+
 	config := map[string]string{}
 	for line := range strings.Lines(stdout.String()) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -143,6 +149,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 			break
 		}
 	}
+
 	path := s.mount + "/creds/" + s.role
 	secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"ip": ip.String(), "username": target.user})
 	if err != nil {
@@ -151,20 +158,24 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	if s.noExec {
 		return c.printSecret(secret)
 	}
+
 	password, _ := secret.Data["key"].(string)
 	if password == "" {
 		return answerf("%s returned no password: check that the role has key_type=otp", path)
 	}
+
 	options := append(s.hostOptions, "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
 	if port := stringField(secret, "port"); port != "" && target.port == "22" {
 		options = append(options, "-o", "Port="+port)
 	}
 	options = append(options, c.args...)
+
 	sshpass, err := exec.LookPath("sshpass")
 	if err != nil {
 		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, the password is entered for you.")
 		return runSSH(ctx, c, nil, s.executable, options)
 	}
+
 	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))
 	var exit *failure
 	if errors.As(err, &exit) && exit.code == 6 && s.hostKeyChecking == "" {
@@ -193,6 +204,7 @@ func runSSH(ctx context.Context, c *call, environment []string, program string, 
 		}
 		return nil
 	}
+
 	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return silent(max(exit.ExitCode(), exitUsage))

@@ -14,12 +14,15 @@ import (
 
 // hostKeyOptions returns the ssh options that control which host keys are accepted. They must precede the user's arguments,
 // because ssh uses the first value of each option. config is the result of readSSHConfig for args.
-func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, config map[string]string, args []string) (options []string, err error) {
+func (s *sshLogin) hostKeyOptions(
+	ctx context.Context, client *api.Client, config map[string]string, args []string,
+) (options []string, err error) {
 	set := func(values ...string) {
 		for _, value := range values {
 			options = append(options, "-o", value)
 		}
 	}
+
 	if s.hostMount == "" {
 		if s.hostKeyChecking != "" {
 			set("StrictHostKeyChecking=" + s.hostKeyChecking)
@@ -29,6 +32,7 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 		}
 		return options, nil
 	}
+
 	revoked := revokedHostKeys(config["globalknownhostsfile"]) + revokedHostKeys(config["userknownhostsfile"])
 	if s.knownHosts != "" {
 		withFlag, err := readSSHConfig(ctx, s.executable, append([]string{"-o", "UserKnownHostsFile=" + s.knownHosts}, args...))
@@ -37,10 +41,12 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 		}
 		revoked += revokedHostKeys(withFlag["userknownhostsfile"])
 	}
+
 	knownHosts := filepath.Join(s.dir, "known_hosts")
 	if err := s.writeKnownHosts(ctx, client, knownHosts, revoked); err != nil {
 		return nil, err
 	}
+
 	// Disable every other way for ssh to accept a host. A shared connection (ControlPath) skips the check altogether.
 	set("StrictHostKeyChecking=yes", "UserKnownHostsFile="+quoteSSHPath(knownHosts), "GlobalKnownHostsFile="+os.DevNull,
 		"VerifyHostKeyDNS=no", "NoHostAuthenticationForLocalhost=no", "ControlPath=none")
@@ -51,6 +57,7 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 	if config["gssapikeyexchange"] != "" {
 		set("GSSAPIKeyExchange=no")
 	}
+
 	if config, err = readSSHConfig(ctx, s.executable, slices.Concat(options, args)); err != nil {
 		return nil, err
 	}
@@ -84,6 +91,7 @@ func expandSSHTilde(path string) string {
 	if !ok {
 		return path
 	}
+
 	name, rest, _ := strings.Cut(rest, "/")
 	owner, err := user.Current()
 	if name != "" {
@@ -101,6 +109,7 @@ func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path
 	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
 		return usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
 	}
+
 	resp, err := client.Logical().ReadRawWithContext(ctx, s.hostMount+"/public_key")
 	if err != nil {
 		return apiError("Error reading "+s.hostMount+"/public_key", err)
@@ -110,6 +119,7 @@ func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path
 	if err != nil {
 		return apiError("Error reading "+s.hostMount+"/public_key", err)
 	}
+
 	line := "@cert-authority " + hosts.String() + " " + strings.TrimSpace(string(caKey)) + "\n"
 	if err := os.WriteFile(path, []byte(line+revoked), 0o600); err != nil {
 		return usagef("Failed to write the known_hosts file: %w", err)

@@ -19,6 +19,7 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if err := s.findKeys(); err != nil {
 		return err
 	}
+
 	content, err := os.ReadFile(s.publicKeyPath)
 	if err != nil {
 		return usagef("Failed to read the public key: %w", err)
@@ -27,6 +28,7 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if err != nil {
 		return usagef("Failed to read the public key: %s: %w", s.publicKeyPath, err)
 	}
+
 	secret, err := s.signKey(ctx, client, publicKey, cmp.Or(s.principals, target.user))
 	if err != nil {
 		return apiError("Error signing "+s.publicKeyPath+" with "+s.mount+"/sign/"+s.role, err)
@@ -34,6 +36,7 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if s.noExec {
 		return c.printSecret(secret)
 	}
+
 	certificate := stringField(secret, "signed_key")
 	if certificate == "" {
 		return answerf("%s/sign/%s returned no certificate: check that the role has key_type=ca", s.mount, s.role)
@@ -42,7 +45,10 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if err := os.WriteFile(path, []byte(certificate), 0o600); err != nil {
 		return usagef("Failed to write the certificate: %w", err)
 	}
-	options := []string{"-o", "IdentitiesOnly=yes", "-o", "CertificateFile=" + quoteSSHPath(path), "-o", "IdentityFile=" + quoteSSHPath(s.privateKeyPath)}
+
+	options := []string{"-o", "IdentitiesOnly=yes",
+		"-o", "CertificateFile=" + quoteSSHPath(path),
+		"-o", "IdentityFile=" + quoteSSHPath(s.privateKeyPath)}
 	return runSSH(ctx, c, nil, s.executable, slices.Concat(options, s.hostOptions, c.args))
 }
 
@@ -51,6 +57,7 @@ func (s *sshLogin) findKeys() error {
 	if s.privateKeyPath == "" && s.publicKeyPath != "" {
 		s.privateKeyPath = strings.TrimSuffix(s.publicKeyPath, ".pub")
 	}
+
 	if s.privateKeyPath == "" {
 		home, err := os.UserHomeDir()
 		if err != nil {
@@ -67,6 +74,7 @@ func (s *sshLogin) findKeys() error {
 			return usagef("There is no SSH key in %s: create one with ssh-keygen, or use -private-key-path", filepath.Join(home, ".ssh"))
 		}
 	}
+
 	if s.publicKeyPath == "" {
 		s.publicKeyPath = s.privateKeyPath + ".pub"
 	}
@@ -76,9 +84,16 @@ func (s *sshLogin) findKeys() error {
 // signKey requests a certificate with all the extensions that a session may need. If the role rejects them, it retries with the
 // role's default extensions.
 func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, principals string) (*api.Secret, error) {
-	extensions := map[string]string{"permit-X11-forwarding": "", "permit-agent-forwarding": "", "permit-port-forwarding": "", "permit-pty": "", "permit-user-rc": ""}
+	extensions := map[string]string{
+		"permit-X11-forwarding":   "",
+		"permit-agent-forwarding": "",
+		"permit-port-forwarding":  "",
+		"permit-pty":              "",
+		"permit-user-rc":          "",
+	}
 	body := map[string]any{"public_key": publicKey, "valid_principals": principals, "cert_type": "user", "extensions": extensions}
 	path := s.mount + "/sign/" + s.role
+
 	secret, err := client.Logical().WriteWithContext(ctx, path, body)
 	respErr, ok := errors.AsType[*api.ResponseError](err)
 	if ok && respErr.StatusCode == http.StatusBadRequest && strings.Contains(respErr.Error(), "extension") {

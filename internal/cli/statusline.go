@@ -45,11 +45,13 @@ func showStatus(c *call, activity string, mode statusMode) (stop func()) {
 	if activity == "" || !c.ErrIsTerminal || c.outIsPipe || c.env("TERM") == "dumb" || parsed {
 		return func() {}
 	}
+
 	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground, late: mode == statusLate}
 	c.statusLine, c.Stdin, c.Stderr = s, statusReader{s, c.Stdin}, statusWriter{s, c.Stderr}
 	if c.OutIsTerminal {
 		c.Stdout = statusWriter{s, c.Stdout}
 	}
+
 	start, done := time.Now(), make(chan struct{})
 	go func() {
 		for wait := statusDelay; ; wait = statusInterval {
@@ -61,6 +63,7 @@ func showStatus(c *call, activity string, mode statusMode) (stop func()) {
 			}
 		}
 	}()
+
 	return func() {
 		done <- struct{}{} // waits for a draw in flight
 		s.update(s.erase)

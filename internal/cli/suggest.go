@@ -38,6 +38,7 @@ func (c *command) unknownCommand(path string, args []string) string {
 	if !spelling.IsName(typed) {
 		text = "Unknown command (not shown, because it may be a secret).\n"
 	}
+
 	if name := strings.TrimLeft(typed, "-"); c.name == "" && spelling.Closest(name, []string{"help", "version"}) != nil {
 		typed = name
 	}
@@ -54,6 +55,7 @@ func (c *command) similarCommands(typed string, rest []string) (meant []string) 
 	if spelling.Closest(typed, []string{"help"}) != nil {
 		return []string{"-h"}
 	}
+
 	paths := map[string][][]string{}
 	c.indexByName(paths, nil)
 	candidates := paths[typed]
@@ -67,6 +69,7 @@ func (c *command) similarCommands(typed string, rest []string) (meant []string) 
 			candidates = append(candidates, paths[name]...)
 		}
 	}
+
 	slices.SortStableFunc(candidates, func(a, b []string) int { return len(a) - len(b) })
 	for _, path := range candidates {
 		_, words, _ := c.find(slices.Concat(path, rest)) // keeps subcommands, and drops arguments
@@ -118,6 +121,7 @@ func suggestType(err error, typed, types string) error {
 	if !unknown {
 		return err
 	}
+
 	if meant := similarNames(typed, names); meant != nil {
 		return fmt.Errorf("%w\n\nDid you mean %s?", err, strings.Join(meant, " or "))
 	}
