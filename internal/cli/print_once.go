@@ -68,8 +68,10 @@ func (c *call) saveOutput(output []byte) (path string, err error) {
 		return "", err
 	}
 
-	_, err = file.Write(output)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+	_, writeErr := file.Write(output)
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	if err := errors.Join(writeErr, syncErr, closeErr); err != nil {
 		_ = os.Remove(file.Name())
 		return "", err
 	}

@@ -60,13 +60,16 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 func (p *transferProgress) restart() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.done, p.shown, p.ended = 0, 0, false
+	p.done = 0
+	p.shown = 0
+	p.ended = false
 }
 
 // finish prints the last line of a complete transfer, with a suffix.
 func (p *transferProgress) finish(suffix string) {
 	p.mu.Lock()
-	if !p.ended && (!p.quiet || p.shown > 0) {
+	wantsLastLine := !p.quiet || p.shown > 0
+	if wantsLastLine && !p.ended {
 		p.print(suffix)
 	}
 	p.mu.Unlock()
@@ -92,5 +95,6 @@ func (p *transferProgress) text() string {
 
 func (p *transferProgress) print(suffix string) {
 	fmt.Fprintln(p.sys.Stderr, p.text()+suffix)
-	p.shown, p.last = p.done, time.Now()
+	p.shown = p.done
+	p.last = time.Now()
 }

@@ -50,9 +50,13 @@ func recoverCommand() *command {
 			f.StringVar(&o.snapshotID, "snapshot-id", "",
 				"`ID` of a loaded snapshot. Without this flag, the command searches the scheduled snapshots.")
 			f.StringVar(&o.schedule, "auto-snapshot-config", "", "Search only the snapshots of the schedule with this `name`.")
-			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover the source's data to a different path. The source and the destination must be on the same mount.")
+			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. "+
+				"Use this flag to recover the source's data to a different path. "+
+				"The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
-			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot was taken, its data is restored under the same version number.")
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. "+
+				"If the version that you name was destroyed after the snapshot was taken, "+
+				"its data is restored under the same version number.")
 			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret's current version is this number.")
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
@@ -63,8 +67,9 @@ func recoverCommand() *command {
 }
 
 func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) error {
+	needsSnapshotID := c.given("snapshot-id") || c.options.curl // an empty shell variable must not start a search
 	switch {
-	case o.snapshotID == "" && (c.given("snapshot-id") || c.options.curl): // an empty shell variable must not start a search
+	case needsSnapshotID && o.snapshotID == "":
 		return usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	case o.snapshotID != "" && o.schedule != "":
 		return usagef("Pass either -snapshot-id or -auto-snapshot-config, but not both")
@@ -77,17 +82,23 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	}
 
 	target, err := o.resolve(ctx, c, client, c.args[0])
-	source := target
-	if err == nil && c.given("from") {
-		source, err = o.resolve(ctx, c, client, o.from)
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	source := target
+	if c.given("from") {
+		source, err = o.resolve(ctx, c, client, o.from)
+		if err != nil {
+			return err
+		}
+	}
+
+	isFolder := target.key == "" || strings.HasSuffix(c.args[0], "/")
+	switch {
 	case c.options.policy:
 		c.println(o.policy(cleanPath(client.Namespace()), source, target))
 		return nil
-	case !o.recursive && (target.key == "" || strings.HasSuffix(c.args[0], "/")):
+	case isFolder && !o.recursive:
 		return usagef("%s is a folder: add -recursive", c.args[0])
 	case o.snapshotID == "":
 		return o.searchAndRecover(ctx, c, client, source, target)
@@ -110,7 +121,8 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 		return nil
 	}
 
-	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", map[string][]string{"read_snapshot_id": {o.snapshotID}})
+	query := map[string][]string{"read_snapshot_id": {o.snapshotID}}
+	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", query)
 	switch {
 	case err == nil:
 		return answerf("This server cannot recover from a snapshot. Upgrade every node of the cluster first")
@@ -155,10 +167,16 @@ func recoverWarnings(secret *api.Secret) []string {
 // resolve splits arg at its mount. Without -mount, a KV version 2 path may include data/ or metadata/.
 func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Client, arg string) (kvTarget, error) {
 	target, err := resolveKV(ctx, c, client, o.mount, arg)
-	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
+	if o.mount != "" {
+		return target, err
+	}
+	if isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
 		return kvTarget{key: cleanPath(arg)}, nil
 	}
-	if section, key, _ := strings.Cut(target.key, "/"); target.v2 && o.mount == "" && (section == "data" || section == "metadata") {
+
+	section, key, _ := strings.Cut(target.key, "/")
+	isAPIPath := section == "data" || section == "metadata"
+	if target.v2 && isAPIPath {
 		target.key = key
 	}
 	return target, err
@@ -213,10 +231,11 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 			{source.path("data") + below, []string{"read", "recover"}},
 		}
 	}
-	if last := &rules[len(rules)-1]; o.recursive && source.v2 {
+	if o.recursive && source.v2 {
 		rules = append(rules, policyRule{source.path("metadata") + below, []string{"list", "recover"}})
 	} else if o.recursive {
-		last.capabilities = append(last.capabilities, "list")
+		sourceRule := &rules[len(rules)-1]
+		sourceRule.capabilities = append(sourceRule.capabilities, "list")
 	}
 
 	var texts []string

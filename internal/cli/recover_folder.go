@@ -84,7 +84,8 @@ func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string
 	return nil
 }
 
-// finishReport prints the rest of a folder's report, and returns the command's error. stopped is the error that interrupted the recovery, or nil.
+// finishReport prints the rest of a folder's report, and returns the command's error.
+// stopped is the error that interrupted the recovery, or nil.
 func (s snapshotSearch) finishReport(stopped error) error {
 	if len(s.report) == 0 {
 		return stopped
@@ -113,14 +114,16 @@ func (s snapshotSearch) finishReport(stopped error) error {
 
 // record stores the result of one request. It returns only errors that are not specific to this path.
 func (p *recoveredPath) record(secret *api.Secret, err error) error {
-	refused, _ := errors.AsType[*api.ResponseError](err)
-	switch {
-	case err == nil:
-		p.Outcome, p.Warnings = fmt.Sprint(secret.Data["outcome"]), recoverWarnings(secret)
+	if err == nil {
+		p.Outcome = fmt.Sprint(secret.Data["outcome"])
+		p.Warnings = recoverWarnings(secret)
 		return nil
-	case !isStatus(err, http.StatusBadRequest, http.StatusForbidden):
+	}
+	if !isStatus(err, http.StatusBadRequest, http.StatusForbidden) {
 		return err
 	}
+
+	refused, _ := errors.AsType[*api.ResponseError](err)
 	text := strings.Join(strings.Fields(strings.Join(refused.Errors, " ")), " ")
 	switch {
 	case strings.HasPrefix(text, "no snapshot with this ID"):
@@ -128,16 +131,22 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 	case strings.HasPrefix(text, nothingToRecover):
 		p.Outcome = "deleted"
 	default:
-		p.Outcome, p.Error = "failed", strings.TrimPrefix(text, "1 error occurred: * ")
+		p.Outcome = "failed"
+		p.Error = strings.TrimPrefix(text, "1 error occurred: * ")
 	}
 	return nil
 }
 
 func (o *recoverOptions) summary(counts map[string]int) string {
 	parts := []string{fmt.Sprintf("%d created, %d updated, %d unchanged", counts["created"], counts["updated"], counts["unchanged"])}
-	for _, kind := range [][2]string{{"skipped", "skipped because a live value exists (add -overwrite to replace it)"}, {"deleted", "deleted in the snapshot too"}, {"failed", "failed"}} {
-		if n := counts[kind[0]]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, kind[1]))
+	others := []struct{ outcome, label string }{
+		{"skipped", "skipped because a live value exists (add -overwrite to replace it)"},
+		{"deleted", "deleted in the snapshot too"},
+		{"failed", "failed"},
+	}
+	for _, other := range others {
+		if n := counts[other.outcome]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, other.label))
 		}
 	}
 
@@ -150,21 +159,29 @@ func (o *recoverOptions) summary(counts map[string]int) string {
 // listBelow recursively lists a subfolder of root in the snapshot. The paths are relative to root.
 func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Client, root kvTarget, subfolder string) ([]string, error) {
 	path := root.child(subfolder).path("metadata")
-	secret, err := (&page{snapshot: snapshotID(o.snapshotID)}).list(ctx, c, client, path)
-	if err != nil || secret == nil {
+	listing := &page{snapshot: snapshotID(o.snapshotID)}
+	secret, err := listing.list(ctx, c, client, path)
+	if err != nil {
 		return nil, apiError("Error listing "+path, err)
+	}
+	if secret == nil {
+		return nil, nil
 	}
 
 	var names []string
 	keys, _ := secret.Data["keys"].([]any)
 	for _, key := range keys {
-		found := []string{subfolder + fmt.Sprint(key)}
-		if strings.HasSuffix(found[0], "/") {
-			if found, err = o.listBelow(ctx, c, client, root, found[0]); err != nil {
-				return nil, err
-			}
+		name := subfolder + fmt.Sprint(key)
+		if !strings.HasSuffix(name, "/") {
+			names = append(names, name)
+			continue
 		}
-		names = append(names, found...)
+
+		below, err := o.listBelow(ctx, c, client, root, name)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, below...)
 	}
 	return names, nil
 }

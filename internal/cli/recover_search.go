@@ -55,14 +55,18 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 
 	for i, snapshot := range snapshots {
 		plan, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
-		switch {
-		case err != nil:
+		if err != nil {
 			return s.finishReport(err)
-		case len(plan.paths) > 0 && o.recursive:
-			return s.finishReport(s.recoverOlder(ctx, snapshots[i+1:], plan))
-		case len(plan.paths) > 0:
+		}
+		if len(plan.paths) == 0 {
+			continue
+		}
+
+		if !o.recursive {
 			return nil
 		}
+		err = s.recoverOlder(ctx, snapshots[i+1:], plan)
+		return s.finishReport(err)
 	}
 
 	return answerf("Nothing was recovered: searched %s, and found no earlier value to recover at %s. Check the path",
@@ -74,12 +78,15 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	names := []string{s.options.schedule}
 	if s.options.schedule == "" {
 		var err error
-		if names, err = listSchedules(ctx, s.root); err != nil {
-			return nil, answerf("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. To skip the search, load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
+		names, err = listSchedules(ctx, s.root)
+		if err != nil {
+			return nil, answerf("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. "+
+				"To skip the search, load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
 		}
 	}
 	if len(names) == 0 {
-		return nil, usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
+		return nil, usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: " +
+			"run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	}
 
 	status, err := s.root.Sys().SealStatusWithContext(ctx)
@@ -91,12 +98,23 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	for _, name := range names {
 		listed, err := s.listSchedule(ctx, name)
 		if err != nil {
-			return nil, answerf("Error listing the snapshots of the schedule %s: %v\n%s. To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
+			return nil, answerf("Error listing the snapshots of the schedule %s: %v\n%s. "+
+				"To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
 		}
 
-		listed = slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.ClusterID != "" && one.ClusterID != status.ClusterID })
-		own = mergeNewestFirst(own, slices.DeleteFunc(slices.Clone(listed), func(one scheduledSnapshot) bool { return !one.Own }))
-		others = mergeNewestFirst(others, slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.Own }))
+		var listedOwn, listedOthers []scheduledSnapshot
+		for _, one := range listed {
+			if one.ClusterID != "" && one.ClusterID != status.ClusterID {
+				continue
+			}
+			if one.Own {
+				listedOwn = append(listedOwn, one)
+			} else {
+				listedOthers = append(listedOthers, one)
+			}
+		}
+		own = mergeNewestFirst(own, listedOwn)
+		others = mergeNewestFirst(others, listedOthers)
 	}
 
 	seen := map[string]bool{} // two schedules can share a prefix
@@ -113,15 +131,23 @@ func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]schedu
 	if err != nil {
 		return nil, err
 	}
-	last, _ := cmp.Or(status, &api.Secret{}).Data["last_snapshot_url"].(string)
+	var last string
+	if status != nil {
+		last, _ = status.Data["last_snapshot_url"].(string)
+	}
 
 	listed, err := listScheduled(ctx, s.root, name)
-	if err == nil && last != "" && !slices.ContainsFunc(listed, func(one scheduledSnapshot) bool { return one.URL == last }) {
-		s.call.complain(ansiYellow, fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, so the search may miss a newer value. "+
+	if err != nil {
+		return nil, err
+	}
+
+	if last != "" && !slices.ContainsFunc(listed, func(one scheduledSnapshot) bool { return one.URL == last }) {
+		s.call.complain(ansiYellow, fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, "+
+			"so the search may miss a newer value. "+
 			"If %s is on another node, load it with \"vault operator raft snapshot load FILE\", and pass -snapshot-id",
 			name, printable(last)))
 	}
-	return listed, err
+	return listed, nil
 }
 
 func listScheduled(ctx context.Context, client *api.Client, schedule string) (snapshots []scheduledSnapshot, err error) {
@@ -134,13 +160,17 @@ func listScheduled(ctx context.Context, client *api.Client, schedule string) (sn
 	}
 
 	text, err := json.Marshal(secret.Data["snapshots"])
-	if err == nil {
-		err = json.Unmarshal(text, &snapshots)
+	if err != nil {
+		return nil, err
 	}
+	if err := json.Unmarshal(text, &snapshots); err != nil {
+		return nil, err
+	}
+
 	for i := range snapshots {
 		snapshots[i].schedule = schedule
 	}
-	return snapshots, err
+	return snapshots, nil
 }
 
 // mergeNewestFirst keeps the order within each list, because the server's order is more reliable than the timestamps.
@@ -149,17 +179,21 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 		if b[0].Created.After(a[0].Created) {
 			a, b = b, a
 		}
-		merged, a = append(merged, a[0]), a[1:]
+		merged = append(merged, a[0])
+		a = a[1:]
 	}
 	return slices.Concat(merged, a, b)
 }
 
 // loadAndPlan loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use before unloading. A
 // snapshot that cannot be checked stops the search: skipping it could recover an older value than the user expects.
-func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot, recoveryPlan) error) (recoveryPlan, error) {
+func (s snapshotSearch) loadAndPlan(
+	ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot, recoveryPlan) error,
+) (recoveryPlan, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
-		return recoveryPlan{}, answerf("Error loading %s, so the search stopped: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
+		return recoveryPlan{}, answerf("Error loading %s, so the search stopped: %v\n"+
+			"To use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
 	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
@@ -169,17 +203,19 @@ func (s snapshotSearch) loadAndPlan(ctx context.Context, snapshot scheduledSnaps
 	}
 
 	plan, err := s.plan(ctx)
-	switch {
-	case err != nil:
+	if err != nil {
 		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
-	case plan.recovered != "" && s.options.version == 0:
+	}
+	if plan.recovered != "" && s.options.version == 0 {
 		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
 			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id",
 			printable(plan.recovered))
-	case len(plan.paths) > 0:
-		err = use(s, ctx, snapshot, plan)
 	}
-	return plan, err
+
+	if len(plan.paths) == 0 {
+		return plan, nil
+	}
+	return plan, use(s, ctx, snapshot, plan)
 }
 
 // recoverFrom requires snapshot to be loaded.
@@ -187,8 +223,10 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 	s.printChoice(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
 		return answerf("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
-			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. If it is the right one, run:\n"+
-			"    VAULT_NAMESPACE= vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\nThen repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
+			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. "+
+			"If it is the right one, run:\n"+
+			"    VAULT_NAMESPACE= vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\n"+
+			"Then repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
 	}
 
 	if s.options.recursive {
@@ -242,7 +280,9 @@ type recoveryPlan struct {
 func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error) {
 	dry := s.options
 	dry.dryRun = true
-	pairs := [][2]kvTarget{{s.source, s.target}}
+
+	type pathPair struct{ source, target kvTarget }
+	pairs := []pathPair{{s.source, s.target}}
 	if dry.recursive {
 		names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
 		if err != nil && !snapshotLacksPath(err) {
@@ -250,27 +290,34 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		}
 		pairs = nil
 		for _, name := range names {
-			pairs = append(pairs, [2]kvTarget{s.source.child(name), s.target.child(name)})
+			pairs = append(pairs, pathPair{s.source.child(name), s.target.child(name)})
 		}
 	}
 
 	for _, pair := range pairs {
-		path := pair[1].path("data")
+		path := pair.target.path("data")
 		if s.report.isSettled(path) {
 			continue
 		}
 
-		secret, err := dry.sendRecovery(ctx, s.client, pair[0], pair[1])
-		switch {
-		case snapshotLacksPath(err):
-		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report will show the rejection
+		secret, err := dry.sendRecovery(ctx, s.client, pair.source, pair.target)
+		if snapshotLacksPath(err) {
+			continue
+		}
+		if dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report will show the rejection
 			plan.paths = append(plan.paths, path)
-		case err != nil:
+			continue
+		}
+		if err != nil {
 			return plan, err
-		case secret.Data["outcome"] == "updated" && secret.Data["not_compared"] == true: // the newest snapshot may have the mistake too
+		}
+
+		outcome := secret.Data["outcome"]
+		if outcome == "updated" && secret.Data["not_compared"] == true { // the newest snapshot may have the mistake too
 			return plan, fmt.Errorf("your token cannot read %s, so the server does not reveal which snapshot has a different value. "+
 				"Grant read on that path, or load a snapshot and pass -snapshot-id", printable(path))
-		case secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated":
+		}
+		if outcome == "created" || outcome == "updated" {
 			plan.paths = append(plan.paths, path)
 			plan.earlierMount, _ = secret.Data["earlier_mount"].(string)
 			if secret.Data["already_recovered"] == true {
@@ -341,8 +388,11 @@ func sameJSON(a, b any) bool {
 
 func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[string][]string) (map[string]any, error) {
 	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.path("data"), query)
-	if err != nil || secret == nil {
+	if err != nil {
 		return nil, err
+	}
+	if secret == nil {
+		return nil, nil
 	}
 
 	if !t.v2 {

@@ -80,7 +80,9 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		name, source = "", text
 	}
 	path, field, hasField := strings.Cut(source, "#")
-	if path = cleanPath(path); path == "" || hasField && field == "" {
+	path = cleanPath(path)
+	hasEmptyField := hasField && field == ""
+	if path == "" || hasEmptyField {
 		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
 
@@ -137,31 +139,34 @@ func (r *runner) setVariable(name string, value any, path string) error {
 
 // readSecret returns the fields of the secret at path. It reads each path from the server only once.
 func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, error) {
-	secret := r.secrets[path]
-	if secret == nil {
-		target, err := resolveKV(ctx, r.call, r.client, "", path)
-		if err != nil {
-			return nil, apiError("Error reading "+path, err)
-		}
-
-		apiPath := path
-		if target.v2 && !strings.HasPrefix(target.key, "data/") {
-			apiPath = target.path("data")
-		}
-		if secret, err = r.client.Logical().ReadWithContext(ctx, apiPath); err != nil {
-			return nil, apiError("Error reading "+path, err)
-		}
-		if secret == nil {
-			return nil, answerf("No value found at %s", apiPath)
-		}
-
-		if target.v2 {
-			if secret.Data, _ = secret.Data["data"].(map[string]any); secret.Data == nil {
-				return nil, answerf("The latest version of %s is deleted", path)
-			}
-		}
-		r.secrets[path] = secret
+	if secret := r.secrets[path]; secret != nil {
+		return secret.Data, nil
 	}
+
+	target, err := resolveKV(ctx, r.call, r.client, "", path)
+	if err != nil {
+		return nil, apiError("Error reading "+path, err)
+	}
+
+	apiPath := path
+	if target.v2 && !strings.HasPrefix(target.key, "data/") {
+		apiPath = target.path("data")
+	}
+	secret, err := r.client.Logical().ReadWithContext(ctx, apiPath)
+	if err != nil {
+		return nil, apiError("Error reading "+path, err)
+	}
+	if secret == nil {
+		return nil, answerf("No value found at %s", apiPath)
+	}
+
+	if target.v2 {
+		secret.Data, _ = secret.Data["data"].(map[string]any)
+		if secret.Data == nil {
+			return nil, answerf("The latest version of %s is deleted", path)
+		}
+	}
+	r.secrets[path] = secret
 	return secret.Data, nil
 }
 
@@ -243,11 +248,14 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 	}
 
 	ttl, renewable := leaseTerms(secret)
-	for expiry := time.Now().Add(ttl); renewable; {
-		wait := min(time.Second+ttl/20, 10*time.Second)
-		if renewed, err := renew(); err == nil && renewed != nil {
+	expiry := time.Now().Add(ttl)
+	for renewable {
+		wait := min(time.Second+ttl/20, 10*time.Second) // applies if the renewal fails
+		renewed, err := renew()
+		if err == nil && renewed != nil {
 			ttl, renewable = leaseTerms(renewed)
-			expiry, wait = time.Now().Add(ttl), ttl*2/3
+			expiry = time.Now().Add(ttl)
+			wait = ttl * 2 / 3
 		}
 
 		if time.Until(expiry) <= wait {

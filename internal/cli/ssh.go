@@ -37,13 +37,23 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 			f.StringVar(&s.role, "role", "", "Name of the role in the SSH engine.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
-			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts the destination's host key only if this engine signed it, and no known_hosts file marks it @revoked. A jump host is not checked against this CA: ssh's own configuration applies to it.")
-			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated host names (VAULT_SSH_HOST_KEY_HOSTNAMES). ssh trusts the CA at -host-key-mount-point only for these hosts. The default is \"*\".")
-			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
-			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. Applies only to -mode=ca.")
-			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user name that ssh logs in with. Applies only to -mode=ca.")
+			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: "+
+				"\"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). "+
+				"Without this flag, ssh's own configuration applies.")
+			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option "+
+				"(VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys "+
+				"(VAULT_SSH_HOST_KEY_MOUNT_POINT). "+
+				"ssh then accepts the destination's host key only if this engine signed it, and no known_hosts file marks it @revoked. "+
+				"A jump host is not checked against this CA: ssh's own configuration applies to it.")
+			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated host names (VAULT_SSH_HOST_KEY_HOSTNAMES). "+
+				"ssh trusts the CA at -host-key-mount-point only for these hosts. The default is \"*\".")
+			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. "+
+				"The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
+			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. "+
+				"The default is the private key's path plus .pub. Applies only to -mode=ca.")
+			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. "+
+				"The default is the user name that ssh logs in with. Applies only to -mode=ca.")
 			f.StringVar(&s.executable, "ssh-executable", "", "`Path` of the ssh binary to run (VAULT_SSH_EXECUTABLE). The default is ssh.")
 			return s.run
 		},
@@ -68,12 +78,19 @@ type sshTarget struct{ user, host, port string }
 
 func (s *sshLogin) run(ctx context.Context, c *call) error {
 	s.mode = strings.ToLower(s.mode)
-	login := map[string]func(context.Context, *call, *api.Client, sshTarget) error{"ca": s.loginWithCertificate, "otp": s.loginWithOTP}[s.mode]
-	switch {
-	case s.mode == "dynamic":
+	var login func(context.Context, *call, *api.Client, sshTarget) error
+	switch s.mode {
+	case "ca":
+		login = s.loginWithCertificate
+	case "otp":
+		login = s.loginWithOTP
+	case "dynamic":
 		return usagef("-mode=dynamic is not supported: use ca or otp, with a role of that type")
-	case login == nil:
+	default:
 		return usagef("-mode must be ca (for a signed key) or otp (for a one-time password)")
+	}
+
+	switch {
 	case s.role == "":
 		return usagef("-role is missing: pass the name of a role in the SSH engine")
 	case s.principals != "" && s.mode != "ca":
@@ -86,8 +103,11 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
 
 	hostMount := cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
-	if s.hostMount = cleanPath(hostMount); s.hostMount == "" && (hostMount != "" || c.given("host-key-mount-point")) {
-		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: pass the path of the SSH engine that signs host keys, or leave it out", hostMount)
+	wantsHostCA := hostMount != "" || c.given("host-key-mount-point")
+	s.hostMount = cleanPath(hostMount)
+	if wantsHostCA && s.hostMount == "" {
+		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: "+
+			"pass the path of the SSH engine that signs host keys, or leave it out", hostMount)
 	}
 	s.hostNames = cmp.Or(s.hostNames, c.env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
 
@@ -101,12 +121,14 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	}
 
 	if !s.noExec {
-		if s.dir, err = os.MkdirTemp("", "vault-ssh-"); err != nil {
+		s.dir, err = os.MkdirTemp("", "vault-ssh-")
+		if err != nil {
 			return usagef("Failed to create a temporary directory: %w", err)
 		}
 		defer os.RemoveAll(s.dir)
 
-		if s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.args); err != nil {
+		s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.args)
+		if err != nil {
 			return err
 		}
 	}
@@ -119,9 +141,10 @@ func readSSHConfig(ctx context.Context, executable string, args []string) (map[s
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		return nil, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
-	} else if err != nil {
+	if err := cmd.Run(); err != nil {
+		if cmd.ProcessState == nil {
+			return nil, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
+		}
 		return nil, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
 
@@ -179,7 +202,8 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))
 	var exit *failure
 	if errors.As(err, &exit) && exit.code == 6 && s.hostKeyChecking == "" {
-		c.complain(ansiYellow, "sshpass exits with code 6 if the host key is not known yet: connect once with ssh, or add -strict-host-key-checking=accept-new.")
+		c.complain(ansiYellow, "sshpass exits with code 6 if the host key is not known yet: "+
+			"connect once with ssh, or add -strict-host-key-checking=accept-new.")
 	}
 	return err
 }
@@ -196,7 +220,9 @@ func stringField(secret *api.Secret, name string) string {
 // runSSH runs program attached to the terminal, and passes on its exit code.
 func runSSH(ctx context.Context, c *call, environment []string, program string, args []string) error {
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
+	cmd.Stdin = c.Stdin
+	cmd.Stdout = c.Stdout
+	cmd.Stderr = c.Stderr
 	cmd.Env = append(os.Environ(), environment...)
 	cmd.Cancel = func() error { // a killed ssh would leave the terminal without echo
 		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {

@@ -58,7 +58,8 @@ func (s *sshLogin) hostKeyOptions(
 		set("GSSAPIKeyExchange=no")
 	}
 
-	if config, err = readSSHConfig(ctx, s.executable, slices.Concat(options, args)); err != nil {
+	config, err = readSSHConfig(ctx, s.executable, slices.Concat(options, args))
+	if err != nil {
 		return nil, err
 	}
 	if path := config["controlpath"]; path != "" && path != "none" { // -S overrides -o
@@ -74,9 +75,11 @@ func revokedHostKeys(paths string) string {
 	words := strings.Split(paths, " ")
 	for first := range words {
 		for last := first; last < len(words); last++ {
-			content, _ := os.ReadFile(expandSSHTilde(strings.Join(words[first:last+1], " "))) // ssh also skips a file that it cannot read
+			path := expandSSHTilde(strings.Join(words[first:last+1], " "))
+			content, _ := os.ReadFile(path) // ssh also skips a file that it cannot read
 			for line := range strings.Lines(string(content)) {
-				if line = strings.TrimSpace(line); strings.HasPrefix(line, "@revoked") {
+				line = strings.TrimSpace(line)
+				if strings.HasPrefix(line, "@revoked") {
 					revoked.WriteString(line + "\n")
 				}
 			}
@@ -106,7 +109,8 @@ func expandSSHTilde(path string) string {
 // writeKnownHosts writes a known_hosts file that trusts only the CA at -host-key-mount-point. It appends the @revoked lines.
 func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path, revoked string) error {
 	var hosts list
-	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
+	err := hosts.Set(s.hostNames)
+	if err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
 		return usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
 	}
 

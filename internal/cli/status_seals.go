@@ -23,16 +23,19 @@ type sealHealth struct {
 // showsSeals reports whether to list the seals. With one healthy seal, the output must match Vault's, because scripts parse it.
 func (s *sealStatus) showsSeals() bool {
 	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h sealHealth) bool {
-		return h.Pending != "" || h.UnhealthySince != "" || !h.Configured && !h.Healthy
+		isMissing := !h.Configured && !h.Healthy
+		return h.Pending != "" || h.UnhealthySince != "" || isMissing
 	})
 }
 
 func sealRows(seals []sealHealth) (rows []string) {
 	for _, s := range seals {
-		key, value := "Seal "+s.Name, "healthy"
+		key := "Seal " + s.Name
 		if s.Name != s.Type {
 			key += fmt.Sprintf(" (%s)", s.Type)
 		}
+
+		value := "healthy"
 		if !s.Healthy {
 			value = cmp.Or(s.Problem, "unhealthy")
 		}

@@ -40,19 +40,20 @@ type statusLine struct {
 
 // showStatus runs a status line for c until stop is called.
 func showStatus(c *call, activity string, mode statusMode) (stop func()) {
-	parsed := mode != statusAlways && c.OutIsTerminal && (c.given("format", "field") || cmp.Or(c.env("VAULT_FORMAT"), "table") != "table")
-	// The next process in a pipeline may prompt on the terminal at any time.
-	if activity == "" || !c.ErrIsTerminal || c.outIsPipe || c.env("TERM") == "dumb" || parsed {
+	if activity == "" || !canShowStatus(c, mode) {
 		return func() {}
 	}
 
 	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground, late: mode == statusLate}
-	c.statusLine, c.Stdin, c.Stderr = s, statusReader{s, c.Stdin}, statusWriter{s, c.Stderr}
+	c.statusLine = s
+	c.Stdin = statusReader{s, c.Stdin}
+	c.Stderr = statusWriter{s, c.Stderr}
 	if c.OutIsTerminal {
 		c.Stdout = statusWriter{s, c.Stdout}
 	}
 
-	start, done := time.Now(), make(chan struct{})
+	start := time.Now()
+	done := make(chan struct{})
 	go func() {
 		for wait := statusDelay; ; wait = statusInterval {
 			select {
@@ -70,6 +71,19 @@ func showStatus(c *call, activity string, mode statusMode) (stop func()) {
 	}
 }
 
+func canShowStatus(c *call, mode statusMode) bool {
+	if !c.ErrIsTerminal || c.env("TERM") == "dumb" {
+		return false
+	}
+	if c.outIsPipe { // the next process in a pipeline may prompt on the terminal at any time
+		return false
+	}
+
+	formatSelected := c.given("format", "field") || cmp.Or(c.env("VAULT_FORMAT"), "table") != "table"
+	mayBeParsed := c.OutIsTerminal && formatSelected
+	return mode == statusAlways || !mayBeParsed
+}
+
 // update calls change with the lock held.
 func (s *statusLine) update(change func()) {
 	if s != nil {
@@ -83,7 +97,9 @@ func (s *statusLine) update(change func()) {
 func (s *statusLine) inForeground() bool { return s.inBackground == nil || !s.inBackground() }
 
 func (s *statusLine) draw(activity string, elapsed time.Duration) {
-	if (!s.late || elapsed >= lateStatusDelay) && !s.midLine && s.pauses == 0 && s.inForeground() {
+	isDue := !s.late || elapsed >= lateStatusDelay
+	mayBePrompting := s.midLine || s.pauses > 0
+	if isDue && !mayBePrompting && s.inForeground() {
 		fmt.Fprintf(s.terminal, "%s[%s] %s", eraseLine, elapsed.Truncate(time.Second), cmp.Or(s.detail, activity))
 		s.visible = true
 	}
@@ -118,7 +134,8 @@ type statusWriter struct {
 func (w statusWriter) Write(p []byte) (n int, err error) {
 	w.line.update(func() {
 		w.line.erase()
-		if n, err = w.to.Write(p); n > 0 {
+		n, err = w.to.Write(p)
+		if n > 0 {
 			w.line.midLine = p[n-1] != '\n'
 		}
 	})
@@ -131,6 +148,7 @@ type statusReader struct {
 }
 
 func (r statusReader) Read(p []byte) (int, error) {
-	defer r.line.pause()()
+	resume := r.line.pause()
+	defer resume()
 	return r.from.Read(p)
 }

@@ -13,20 +13,22 @@ import (
 
 // synonyms are the commands and types that a word may stand for, although they are spelled differently.
 func synonyms(word string) []string {
-	return strings.Fields(map[string]string{
+	meanings := map[string]string{
 		"ls": "list", "rm": "delete", "remove": "delete disable", "delete": "disable revoke",
 		"get": "read lookup", "read": "get lookup", "show": "get read lookup",
 		"set": "put write", "put": "write", "write": "put", "create": "put write enable save", "add": "put write enable create",
 		"mount": "enable", "unmount": "disable", "policies": "policy",
 		"kv1": "kv", "kv2": "kv-v2", "k8s": "kubernetes", "k3s": "kubernetes", "password": "userpass", "tls": "cert pki", "stdout": "file",
 		"db": "database", "postgres": "database", "postgresql": "database", "mysql": "database", "redis": "database",
-	}[strings.ToLower(word)])
+	}
+	return strings.Fields(meanings[strings.ToLower(word)])
 }
 
 // similarNames returns the names that typed may stand for.
 func similarNames(typed string, names []string) []string {
-	if same := slices.DeleteFunc(synonyms(typed), func(s string) bool { return !slices.Contains(names, s) }); len(same) > 0 {
-		return same
+	existing := slices.DeleteFunc(synonyms(typed), func(s string) bool { return !slices.Contains(names, s) })
+	if len(existing) > 0 {
+		return existing
 	}
 	return spelling.Closest(typed, names)
 }
@@ -39,7 +41,9 @@ func (c *command) unknownCommand(path string, args []string) string {
 		text = "Unknown command (not shown, because it may be a secret).\n"
 	}
 
-	if name := strings.TrimLeft(typed, "-"); c.name == "" && spelling.Closest(name, []string{"help", "version"}) != nil {
+	name := strings.TrimLeft(typed, "-")
+	isTopLevel := c.name == ""
+	if isTopLevel && spelling.Closest(name, []string{"help", "version"}) != nil {
 		typed = name
 	}
 	if strings.HasPrefix(typed, "-") {
@@ -81,7 +85,8 @@ func (c *command) similarCommands(typed string, rest []string) (meant []string) 
 // indexByName adds the path of every command below c to paths.
 func (c *command) indexByName(paths map[string][][]string, parent []string) {
 	for _, sub := range c.sub {
-		if path := append(slices.Clone(parent), sub.name); !sub.absent {
+		if !sub.absent {
+			path := append(slices.Clone(parent), sub.name)
 			paths[sub.name] = append(paths[sub.name], path)
 			sub.indexByName(paths, path)
 		}
@@ -106,8 +111,12 @@ const (
 
 // suggestMethod adds a suggestion to a refused login. The server does not tell an anonymous client whether the method exists.
 func suggestMethod(err error, typed string) error {
+	if _, refused := errors.AsType[*api.ResponseError](err); !refused {
+		return err
+	}
+
 	meant := similarNames(typed, strings.Split(authTypes+", token", ", "))
-	if _, refused := errors.AsType[*api.ResponseError](err); !refused || meant == nil || slices.Contains(meant, typed) {
+	if meant == nil || slices.Contains(meant, typed) {
 		return err
 	}
 	return fmt.Errorf("%w\n\nDid you mean -method=%s?", err, strings.Join(meant, " or "))
@@ -115,10 +124,12 @@ func suggestMethod(err error, typed string) error {
 
 // suggestType adds a suggestion to err, if err says that the server does not know the type.
 func suggestType(err error, typed, types string) error {
-	names, text := strings.Split(types, ", "), err.Error()
-	unknown := strings.Contains(text, "not found in the catalog: "+typed+";") ||
-		types == auditTypes && strings.Contains(text, "audit device") && !slices.Contains(names, typed) // a default server refuses all types but file alike
-	if !unknown {
+	names := strings.Split(types, ", ")
+	text := err.Error()
+	unknownPlugin := strings.Contains(text, "not found in the catalog: "+typed+";")
+	// By default, a server refuses every audit type except file with the same error, whether or not the type exists.
+	unknownDevice := types == auditTypes && strings.Contains(text, "audit device") && !slices.Contains(names, typed)
+	if !unknownPlugin && !unknownDevice {
 		return err
 	}
 
