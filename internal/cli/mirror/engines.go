@@ -41,8 +41,10 @@ var mountLayouts = map[string]mountLayout{
 	"auth/jwt":     jwtLayout,
 	"auth/oidc":    jwtLayout,
 	"auth/kubernetes": {
-		objects:   []string{"config", "role/"},
-		writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read from the old server; set it on the new server"},
+		objects: []string{"config", "role/"},
+		writeOnly: map[string]string{
+			"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read from the old server; set it on the new server",
+		},
 	},
 	"auth/ldap": {
 		restrictions: []string{"groups/", "users/"},
@@ -60,8 +62,10 @@ var mountLayouts = map[string]mountLayout{
 	},
 	"generic": {},
 	"kubernetes": {
-		objects:   []string{"config", "roles/"},
-		writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"},
+		objects: []string{"config", "roles/"},
+		writeOnly: map[string]string{
+			"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server",
+		},
 	},
 	"kv":       {},
 	"ldap":     ldapLayout,
