@@ -61,9 +61,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 			return err
 		}
 
-		if err == nil {
-			results[i].URL, err = backupURL(secret)
-		}
+		results[i].URL, err = backupURL(secret, err)
 		if err != nil {
 			results[i].Error = err.Error()
 			failures = append(failures, apiError("Error backing up with the schedule "+name, err))
@@ -83,7 +81,11 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	return nil
 }
 
-func backupURL(secret *api.Secret) (string, error) {
+// backupURL returns the snapshot's URL from the result of a backup request.
+func backupURL(secret *api.Secret, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
 	if secret != nil {
 		if url, _ := secret.Data["url"].(string); url != "" {
 			return url, nil

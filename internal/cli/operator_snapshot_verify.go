@@ -305,7 +305,8 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	case few.Encrypted:
 		text += "\nSome of the given keys are PGP-encrypted. Decrypt each one first: base64 -d | gpg -d"
 	case len(few.Malformed) > 0:
-		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A complete key is 44 characters long in base64.",
+		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. "+
+			"A complete key is 44 characters long in base64.",
 			keyPositions(few.Malformed))
 	case few.Repeated:
 		text += "\nA key that is given twice is counted only once."

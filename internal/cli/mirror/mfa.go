@@ -50,7 +50,8 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 				"Then copy again. Or import a snapshot")
 		case uncovered:
 			r.alert(apiPath+"/"+name, "this enforcement covers fewer logins on the new server than on the old server. "+
-				"On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. Then copy again")
+				"On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. "+
+				"Then copy again")
 		}
 	}
 	return nil
