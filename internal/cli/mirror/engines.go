@@ -181,7 +181,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	if err != nil {
 		return err
 	}
-	reportTargetOnly(ctx, m.namespaceCopy, listedAll, list, names)
+	m.reportTargetOnly(ctx, listedAll, list, names)
 
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
@@ -224,7 +224,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 
 	m.prune(ctx, listedAll, m.path+name, names)
 	if m.isAuthMethod() && name != "crls/" { // CRLs grant no access
-		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
+		m.reportTargetOnly(ctx, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
 }
@@ -245,7 +245,7 @@ func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (b
 	case "database roles/":
 		return m.copyDatabaseRole
 	case "transit keys/":
-		return transitCopy{m}.copyKey
+		return m.copyTransitKey
 	}
 	return m.copyObject
 }

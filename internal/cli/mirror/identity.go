@@ -8,13 +8,10 @@ import (
 	"strings"
 )
 
-// identityCopy copies the entities and groups of a namespace.
-type identityCopy struct{ *namespaceCopy }
-
 // copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a policy or MFA requirement
 // that applies to an entity cannot be copied, the entity is copied as disabled. If the entity were skipped instead, its user's next
 // login would create an unrestricted entity.
-func (r identityCopy) copyIdentities(ctx context.Context) error {
+func (r *namespaceCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
 		groups[id] = data
@@ -50,7 +47,7 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 
 // eachIdentity calls fn for each entity or group on the old server, and deletes copies whose originals are gone. An unreadable entity or
 // group might be disabled or have a deny policy. So a failed read withholds the auth methods' content, to prevent logins.
-func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
+func (r *namespaceCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
 		return err
@@ -77,13 +74,13 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 		r.missing.all = "the token cannot read every object under " + r.path + "identity/" + kind + " on the old server"
 		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
 	}
-	reportTargetOnly(ctx, r.namespaceCopy, listedAll, "identity/"+kind+"/name/", names)
+	r.reportTargetOnly(ctx, listedAll, "identity/"+kind+"/name/", names)
 	return nil
 }
 
 // pruneIdentities deletes the copied entities or groups that no longer exist on the old server. It deletes by ID, because some
 // names cannot be used in a URL path.
-func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
+func (r *namespaceCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
@@ -92,7 +89,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 			continue
 		}
 
-		if dstData, err := r.lookup(ctx, kind, name); err != nil {
+		if dstData, err := r.lookupIdentity(ctx, kind, name); err != nil {
 			r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
 		} else if dstData != nil {
 			r.remove(ctx, "identity/"+kind+"/id/"+asString(dstData["id"]))
@@ -100,8 +97,8 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 	}
 }
 
-// lookup finds an entity or group by name on the new server. It returns nil if there is none.
-func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string]any, error) {
+// lookupIdentity finds an entity or group by name on the new server. It returns nil if there is none.
+func (r *namespaceCopy) lookupIdentity(ctx context.Context, kind, name string) (map[string]any, error) {
 	secret, err := r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name})
 	if err != nil {
 		return nil, err
@@ -114,7 +111,7 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 
 // restrictGroup records that an access control on a group, and thus on its members, was not copied. For an external group, it also
 // withholds the content of the alias's auth method, because any user of that method might become a member.
-func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
+func (r *namespaceCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
 	}
@@ -127,13 +124,13 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 }
 
 // restrictMethod withholds the content of the alias's auth method, such as its roles and users.
-func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
+func (r *namespaceCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
 	}
 }
 
-func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string]any) error {
+func (r *namespaceCopy) copyEntity(ctx context.Context, id string, data map[string]any) error {
 	apiPath := "identity/entity/name/" + asString(data["name"])
 	want := withoutNils(map[string]any{
 		"metadata": data["metadata"],
@@ -168,13 +165,13 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 }
 
 // putIdentity writes an entity or group and reads it back. It returns a nil map if either step fails.
-func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
+func (r *namespaceCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
 		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
 		return nil, nil
 	}
 
-	dstData, err := r.lookup(ctx, kind, name)
+	dstData, err := r.lookupIdentity(ctx, kind, name)
 	if dstData != nil {
 		r.identityIDs[id] = asString(dstData["id"])
 	}
@@ -183,7 +180,7 @@ func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, wa
 
 // writeIdentity is like writeIfChanged, for an entity or a group. It sends the name in the body, because the name "/org/dev" would
 // become "org/dev" in a URL path.
-func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
+func (r *namespaceCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
 	apiPath := "identity/" + kind + "/name/" + name
 	want["name"] = name
 	current := stateOf(want)
@@ -191,7 +188,7 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 		return nil
 	}
 
-	existing, err := r.lookup(ctx, kind, name)
+	existing, err := r.lookupIdentity(ctx, kind, name)
 	upToDate := err == nil && containsFields(existing, want)
 	if !upToDate {
 		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
@@ -206,7 +203,7 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 
 // copyAlias adds an alias to its entity or group. It skips the write if that entity or group already has the alias with the same
 // custom_metadata. It reports whether the alias exists afterwards.
-func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
+func (r *namespaceCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
 	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
 		r.reportLoss(apiPath+"/id/"+asString(srcAlias["id"]), "the alias's auth method does not exist on the new server")
@@ -251,7 +248,7 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 }
 
 // copyGroup copies a group with its members. It copies member groups first.
-func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
+func (r *namespaceCopy) copyGroup(ctx context.Context, groups map[string]map[string]any, id string, visited map[string]bool) error {
 	data := groups[id]
 	if visited[id] || data == nil {
 		return nil

@@ -149,22 +149,21 @@ func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrict
 		mfa:         &restrictions{all: mfa.all, methods: maps.Clone(mfa.methods), identities: maps.Clone(mfa.identities)},
 	}
 
-	mounts, err := enableMounts(ctx, r)
+	mounts, err := r.enableMounts(ctx)
 	if err != nil {
 		return err
 	}
 
-	access := accessCopy{r}
 	steps := []func(context.Context) error{
-		access.copyPolicies,
-		access.checkSentinel,
+		r.copyPolicies,
+		r.checkSentinel,
 		mfaCopy{r, mounts}.checkEnforcements,
-		identityCopy{r}.copyIdentities,
+		r.copyIdentities,
 	}
 	for _, mount := range mounts {
 		steps = append(steps, mount.copy)
 	}
-	steps = append(steps, oidcCopy{r}.copyOIDC, access.reportMFAMethods, r.syncChildNamespaces, clusterCopy{r}.copyClusterSettings)
+	steps = append(steps, r.copyOIDC, r.reportMFAMethods, r.syncChildNamespaces, r.copyClusterSettings)
 
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -180,7 +179,7 @@ func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 	if err != nil && !isNotConfigured(err) {
 		r.reportLoss("sys/namespaces", "cannot list it on the old server: "+summarizeError(err))
 	}
-	reportTargetOnly(ctx, r, err == nil, "sys/namespaces/", children)
+	r.reportTargetOnly(ctx, err == nil, "sys/namespaces/", children)
 
 	for _, child := range children {
 		apiPath := "sys/namespaces/" + strings.Trim(child, "/")

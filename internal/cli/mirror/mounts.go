@@ -24,7 +24,7 @@ type mount struct {
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.
-func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err error) {
+func (r *namespaceCopy) enableMounts(ctx context.Context) (mounts []*mount, err error) {
 	for _, table := range []struct{ at, class string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
 		all, err := r.readSource(ctx, table.at)
 		if err != nil {

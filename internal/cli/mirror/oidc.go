@@ -5,12 +5,9 @@ import (
 	"net/url"
 )
 
-// oidcCopy copies the identity/oidc objects of one namespace.
-type oidcCopy struct{ *namespaceCopy }
-
 // copyOIDC copies the settings of identity tokens and OIDC providers. It does not copy private signing keys or client secrets,
 // because the API cannot set them.
-func (r oidcCopy) copyOIDC(ctx context.Context) error {
+func (r *namespaceCopy) copyOIDC(ctx context.Context) error {
 	const prefix = "identity/oidc/"
 	config, err := r.readSource(ctx, prefix+"config")
 	if err != nil {
@@ -49,7 +46,7 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 }
 
 // translateOIDC rewrites the entity and group IDs, mount accessors and issuer in data for the new server.
-func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
+func (r *namespaceCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
 		r.addNote(apiPath, "on the new server, this role's tokens have a different signing key and subject; "+

@@ -48,7 +48,7 @@ func TestOpenBaoRestrictions(t *testing.T) {
 		copied, err := true, error(nil)
 		switch m := (&mount{namespaceCopy: r}); c.path {
 		case policy:
-			copied, err = accessCopy{r}.copyPolicy(t.Context(), c.path)
+			copied, err = r.copyPolicy(t.Context(), c.path)
 		case role:
 			copied, err = m.copyObject(t.Context(), c.path)
 		case secret:

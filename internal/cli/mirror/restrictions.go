@@ -45,12 +45,9 @@ func (s *restrictions) policyCause(data map[string]any) string {
 	return ""
 }
 
-// accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
-type accessCopy struct{ *namespaceCopy }
-
 // checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If there are any, it withholds the auth methods'
 // content, to prevent logins on the new server.
-func (r accessCopy) checkSentinel(ctx context.Context) error {
+func (r *namespaceCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, apiPath)
 		if isFatal(err) {
@@ -71,7 +68,7 @@ var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|i
 var builtinPolicies = []string{"root", "response-wrapping", "control-group"}
 
 // copyPolicies copies policies and password policies.
-func (r accessCopy) copyPolicies(ctx context.Context) error {
+func (r *namespaceCopy) copyPolicies(ctx context.Context) error {
 	const apiPath = "sys/policies/acl"
 	names, listedAll, err := r.listSource(ctx, apiPath)
 	if err != nil {
@@ -98,12 +95,12 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	}
 
 	r.prune(ctx, listedAll, apiPath+"/", names)
-	reportTargetOnly(ctx, r.namespaceCopy, listedAll, apiPath+"/", slices.Concat(names, builtinPolicies, []string{"default"}))
+	r.reportTargetOnly(ctx, listedAll, apiPath+"/", slices.Concat(names, builtinPolicies, []string{"default"}))
 	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
 }
 
 // copyPolicy copies a policy, and translates the mount accessors in its templates.
-func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
+func (r *namespaceCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
@@ -168,7 +165,7 @@ const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d
 
 // replacesOtherPolicy reports whether writing body would overwrite a different policy on the new server. A policy that this process wrote
 // does not count, nor does the unmodified default policy.
-func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath string, body map[string]any) bool {
+func (r *namespaceCopy) replacesOtherPolicy(ctx context.Context, apiPath string, body map[string]any) bool {
 	written := r.lastState(apiPath)
 	if written == stateOf(body) {
 		return false

@@ -125,7 +125,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	delete(srcData, "last_read") // reading a secret does not count as a change
-	if err := raiseMaxVersions(ctx, m, apiPath, srcData); err != nil {
+	if err := m.raiseMaxVersions(ctx, apiPath, srcData); err != nil {
 		return err
 	}
 
@@ -178,7 +178,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 }
 
 // raiseMaxVersions sets max_versions in a secret's metadata to the number of versions that Vault keeps.
-func raiseMaxVersions(ctx context.Context, m *mount, apiPath string, metadata map[string]any) error {
+func (m *mount) raiseMaxVersions(ctx context.Context, apiPath string, metadata map[string]any) error {
 	limit := asInt(metadata["max_versions"])
 	if limit == 0 || m.FromStrongroom {
 		return nil

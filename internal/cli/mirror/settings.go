@@ -87,16 +87,13 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	r.countWrite()
 }
 
-func (r accessCopy) reportMFAMethods(ctx context.Context) error {
+func (r *namespaceCopy) reportMFAMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method",
 		"not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
 }
 
-// clusterCopy copies the settings that exist only in the root namespace.
-type clusterCopy struct{ *namespaceCopy }
-
 // copyClusterSettings copies the cluster-wide settings, if both the source and the destination are the root namespace.
-func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
+func (r *namespaceCopy) copyClusterSettings(ctx context.Context) error {
 	if r.path != "" || r.from.Namespace() != "" {
 		return nil
 	}
@@ -140,7 +137,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 }
 
 // reportSchedules reports the snapshot schedules that the new server lacks.
-func (r clusterCopy) reportSchedules(ctx context.Context) error {
+func (r *namespaceCopy) reportSchedules(ctx context.Context) error {
 	const apiPath = "sys/storage/raft/snapshot-auto/config"
 	names, err := list(ctx, r.from, apiPath)
 	switch {
@@ -164,7 +161,7 @@ func (r clusterCopy) reportSchedules(ctx context.Context) error {
 	return nil
 }
 
-func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
+func (r *namespaceCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; " +
 		"set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
@@ -196,7 +193,7 @@ func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 }
 
 // copyAuditSettings copies the audited headers, and reports the audit devices that the new server lacks.
-func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
+func (r *namespaceCopy) copyAuditSettings(ctx context.Context) error {
 	const apiPath = "sys/config/auditing/request-headers"
 	config, err := r.readSource(ctx, apiPath)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 func TestSchedulesAreReportedAsLost(t *testing.T) {
 	r := copyOf(t, `{"keys":["offsite"]}`)
-	if err := (clusterCopy{r}).copyClusterSettings(t.Context()); err != nil {
+	if err := r.copyClusterSettings(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 

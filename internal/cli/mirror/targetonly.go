@@ -14,7 +14,7 @@ const onlyOnTarget = "exists only on the new server, and may grant access. " +
 // reportTargetOnly raises an alert for each object below prefix that only the new server has. It does nothing unless listedAll, because
 // names may be incomplete. It deletes nothing: after a restart, the mirror cannot distinguish its earlier copies from objects that someone
 // created on the new server.
-func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
+func (r *namespaceCopy) reportTargetOnly(ctx context.Context, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
 	}
@@ -30,7 +30,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 		exists[strings.ToLower(name)] = true
 	}
 	for _, name := range dstNames {
-		if !exists[strings.ToLower(name)] && !isLoginEntity(ctx, r, prefix+name) {
+		if !exists[strings.ToLower(name)] && !r.isLoginEntity(ctx, prefix+name) {
 			r.alert(prefix+name, onlyOnTarget)
 		}
 	}
@@ -40,7 +40,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
 // isLoginEntity reports whether apiPath is an entity that the new server generated at a login, and that has no policies.
-func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
+func (r *namespaceCopy) isLoginEntity(ctx context.Context, apiPath string) bool {
 	if !generatedEntity.MatchString(apiPath) {
 		return false
 	}

@@ -10,12 +10,9 @@ import (
 	"strconv"
 )
 
-// transitCopy copies the keys of a transit mount.
-type transitCopy struct{ *mount }
-
-// copyKey copies a key with all its versions and settings. The old server's key must allow backups. An existing key on the
+// copyTransitKey copies a key with all its versions and settings. The old server's key must allow backups. An existing key on the
 // new server is replaced only if it is an earlier copy of the same key.
-func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
+func (m *mount) copyTransitKey(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
@@ -38,7 +35,7 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 		return false, fatalOnly(err)
 	}
 
-	copied, err := m.restoreKey(ctx, apiPath, data, dstData)
+	copied, err := m.restoreTransitKey(ctx, apiPath, data, dstData)
 	if err != nil {
 		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(err))
 		return false, fatalOnly(err)
@@ -52,9 +49,9 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 	return true, fatalOnly(err)
 }
 
-// restoreKey restores the old server's backup of a key, unless that would destroy key material. data describes the old server's
+// restoreTransitKey restores the old server's backup of a key, unless that would destroy key material. data describes the old server's
 // key, and dstData describes the new server's key.
-func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstData map[string]any) (bool, error) {
+func (m *mount) restoreTransitKey(ctx context.Context, apiPath string, data, dstData map[string]any) (bool, error) {
 	name := path.Base(apiPath)
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
 	if err != nil {
