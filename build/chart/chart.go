@@ -38,6 +38,7 @@ func Files(root, name, version string) ([]tgz.File, error) {
 	if app == nil || !chartVersion.Match(description) {
 		return nil, errors.New(dir + "/Chart.yaml must set both version and appVersion")
 	}
+
 	description = chartVersion.ReplaceAll(description, []byte("version: "+Version(version)))
 	description = appVersion.ReplaceAll(description, []byte("appVersion: "+version))
 	files := []tgz.File{{Name: name + "/Chart.yaml", Mode: 0o644, Content: description}} // Helm expects this file first
@@ -52,6 +53,7 @@ func Files(root, name, version string) ([]tgz.File, error) {
 		if err != nil || entry.IsDir() || path == "Chart.yaml" || matches(string(ignored), entry.Name()) {
 			return err
 		}
+
 		content, err := fs.ReadFile(chart, path)
 		if err != nil {
 			return err
@@ -59,6 +61,7 @@ func Files(root, name, version string) ([]tgz.File, error) {
 		if path == "values.yaml" || path == "files/defaults.yaml" {
 			content = []byte(strings.ReplaceAll(string(content), "tag: "+string(app[1])+"\n", "tag: "+version+"\n"))
 		}
+
 		files = append(files, tgz.File{Name: name + "/" + path, Mode: 0o644, Content: content})
 		return nil
 	})

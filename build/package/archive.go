@@ -23,12 +23,14 @@ func (o options) writeArchive(src program.Source, p program.Program, system, arc
 	if err != nil {
 		return err
 	}
+
 	var files []tgz.File
 	for i, path := range append(paths, completions...) {
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
+
 		f := tgz.File{Name: name + "/" + filepath.Base(path), Mode: 0o644, Content: content}
 		switch {
 		case i == 0:
@@ -61,10 +63,12 @@ func writeSums(dir string, progress io.Writer) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
+
 		content, err := fs.ReadFile(root, name)
 		if err != nil {
 			return err
 		}
+
 		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(content), name)
 		fmt.Fprintln(progress, filepath.Join(dir, name))
 		return nil

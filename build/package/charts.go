@@ -30,16 +30,19 @@ func (o options) writeCharts(src program.Source) error {
 		if err != nil {
 			return err
 		}
+
 		path := filepath.Join(o.out, name+"-"+o.version+".tgz")
 		if err := writeTar(path, files, src.Created); err != nil {
 			return err
 		}
+
 		for _, f := range files {
 			unpacked := filepath.Join(o.out, "helm", f.Name)
 			if err := errors.Join(os.MkdirAll(filepath.Dir(unpacked), 0o755), os.WriteFile(unpacked, f.Content, 0o644)); err != nil {
 				return err
 			}
 		}
+
 		archive, err := os.ReadFile(path)
 		if err != nil {
 			return err
@@ -49,6 +52,7 @@ func (o options) writeCharts(src program.Source) error {
 		}
 		encoded = append(encoded, base64.StdEncoding.EncodeToString(archive))
 	}
+
 	text, err := yaml.Marshal(index)
 	if err != nil {
 		return err
@@ -72,6 +76,7 @@ func (r repositoryIndex) add(name, filename string, chartYAML, archive []byte) e
 	if err := yaml.Unmarshal(chartYAML, &entry); err != nil {
 		return fmt.Errorf("parse Chart.yaml of %s: %w", name, err)
 	}
+
 	entry["urls"] = []string{filename}
 	entry["digest"] = fmt.Sprintf("%x", sha256.Sum256(archive))
 	entry["created"] = r.Generated

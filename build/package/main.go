@@ -25,6 +25,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	o, err := parse(os.Args[1:], os.Stderr)
 	if err == nil {
 		err = o.build(ctx, os.Stdout)
@@ -56,12 +57,14 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
+
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q; see -h", flags.Arg(0))
 	}
 	if !semantic.MatchString(o.version) {
 		return o, fmt.Errorf("-version %q is not a version like 1.2.3 or 1.2.3-rc.1", o.version)
 	}
+
 	var err error
 	if o.architectures, err = parseChoices("-arch", architectures, "amd64", "arm64"); err != nil {
 		return o, err
@@ -89,17 +92,20 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
 	}
 	if err := removeStale(o.out, o.version); err != nil {
 		return err
 	}
+
 	work, err := os.MkdirTemp("", "strongroom-package-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)
+
 	var programs []program.Program
 	for _, system := range o.systems {
 		for _, arch := range o.architectures {
@@ -111,6 +117,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 			programs = append(programs, p)
 		}
 	}
+
 	if slices.Contains(o.systems, "linux") {
 		plugins, err := o.pkcs11Archives(ctx, src, work, progress)
 		if err != nil {
@@ -118,6 +125,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 		}
 		programs = append(programs, plugins...)
 	}
+
 	operator, err := src.Compile(ctx, "linux", o.architectures[0], filepath.Join(work, "operator"), "strongroom-operator")
 	if err != nil {
 		return err
@@ -125,6 +133,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err := writeBill(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, append(programs, operator...)); err != nil {
 		return err
 	}
+
 	if err := o.writeCharts(src); err != nil {
 		return err
 	}
@@ -141,6 +150,7 @@ func (o options) buildPlatform(ctx context.Context, src program.Source, system, 
 		return program.Program{}, err
 	}
 	p := programs[0]
+
 	notices, err := src.Licences(ctx, p)
 	if err != nil {
 		return p, err
@@ -149,12 +159,14 @@ func (o options) buildPlatform(ctx context.Context, src program.Source, system, 
 	if err != nil {
 		return p, err
 	}
+
 	if err := errors.Join(
 		os.WriteFile(filepath.Join(dir, "LICENSE"), licence, 0o644),
 		os.WriteFile(filepath.Join(dir, "THIRD-PARTY"), notices, 0o644),
 	); err != nil {
 		return p, err
 	}
+
 	if err := o.writeArchive(src, p, system, arch); err != nil {
 		return p, err
 	}

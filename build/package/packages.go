@@ -20,13 +20,16 @@ func (o options) buildPackages(ctx context.Context, src program.Source, arch, di
 	if err != nil {
 		return err
 	}
+
 	version := semantic.FindStringSubmatch(o.version)
 	for _, kind := range kinds {
 		prerelease := version[2]
 		if kind == "apk" {
 			prerelease = alpinePrerelease(prerelease)
 		}
-		cmd := exec.CommandContext(ctx, "go", "run", nfpm, "package", "--config", "build/package/nfpm.yaml", "--packager", kind, "--target", out+"/")
+
+		cmd := exec.CommandContext(ctx, "go", "run", nfpm, "package",
+			"--config", "build/package/nfpm.yaml", "--packager", kind, "--target", out+"/")
 		cmd.Dir = src.Root
 		cmd.Env = append(os.Environ(), "VERSION="+version[1], "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, epoch(src.Created))
 		if text, err := cmd.CombinedOutput(); err != nil {

@@ -43,6 +43,7 @@ func (o options) pkcs11Archive(ctx context.Context, src program.Source, p progra
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
+
 	name := fmt.Sprintf("%s-%s-linux-%s", pkcs11Plugin, o.version, arch)
 	files := []tgz.File{
 		{Name: name + "/" + pkcs11Plugin, Mode: 0o755, Content: binary},

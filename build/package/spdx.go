@@ -57,7 +57,15 @@ type relationship struct {
 const unknown = "NOASSERTION"
 
 func newComponent(name, version, licence string) component {
-	return component{ID: identifier(name), Name: name, Version: version, DownloadLocation: unknown, Concluded: unknown, Declared: licence, Copyright: unknown}
+	return component{
+		ID:               identifier(name),
+		Name:             name,
+		Version:          version,
+		DownloadLocation: unknown,
+		Concluded:        unknown,
+		Declared:         licence,
+		Copyright:        unknown,
+	}
 }
 
 var notInIdentifier = regexp.MustCompile(`[^A-Za-z0-9.]+`)
@@ -67,16 +75,24 @@ func identifier(name string) string { return "SPDXRef-" + notInIdentifier.Replac
 // writeBill writes the SBOM: the modules in each binary's build info, and the packages in the web UI. A binary that was built for several
 // platforms is listed once.
 func writeBill(ctx context.Context, path string, src program.Source, version string, programs []program.Program) error {
-	d := document{Version: "SPDX-2.3", DataLicense: "CC0-1.0", ID: "SPDXRef-DOCUMENT", Name: "strongroom-" + version,
-		Namespace: "https://github.com/strongroom/strongroom/spdx/" + version + "/" + src.Revision}
+	d := document{
+		Version:     "SPDX-2.3",
+		DataLicense: "CC0-1.0",
+		ID:          "SPDXRef-DOCUMENT",
+		Name:        "strongroom-" + version,
+		Namespace:   "https://github.com/strongroom/strongroom/spdx/" + version + "/" + src.Revision,
+	}
 	d.Creation.Created = src.Created.UTC().Format("2006-01-02T15:04:05Z")
 	d.Creation.Creators = []string{"Tool: strongroom-build-package"}
+
 	for _, p := range programs {
 		own := newComponent(filepath.Base(p.Path), version, "MPL-2.0")
 		d.add(own, "SPDXRef-DOCUMENT", "DESCRIBES")
+
 		library := newComponent("stdlib", strings.TrimPrefix(p.Info.GoVersion, "go"), "BSD-3-Clause")
 		library.References = purl("golang", "stdlib", library.Version)
 		d.add(library, own.ID, "CONTAINS")
+
 		modules, err := src.Modules(ctx, p)
 		if err != nil {
 			return err
@@ -91,9 +107,11 @@ func writeBill(ctx context.Context, path string, src program.Source, version str
 			d.add(module, own.ID, "CONTAINS")
 		}
 	}
+
 	if err := d.addUI(src.Root); err != nil {
 		return fmt.Errorf("list the web UI's dependencies: %w", err)
 	}
+
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err
@@ -112,6 +130,7 @@ func (d *document) addUI(root string) error {
 		return err
 	}
 	defer file.Close()
+
 	list, err := gzip.NewReader(file)
 	if err != nil {
 		return err
@@ -120,6 +139,7 @@ func (d *document) addUI(root string) error {
 	if err := json.NewDecoder(list).Decode(&packages); err != nil {
 		return err
 	}
+
 	for _, p := range packages {
 		c := newComponent(p.Name, p.Version, p.Licence)
 		c.ID = identifier("npm-" + p.Name)

@@ -18,6 +18,7 @@ func (s Source) CompileWithCgo(ctx context.Context, arch, dir, name string) (Pro
 	if err != nil {
 		return Program{}, err
 	}
+
 	programs, err := s.compile(ctx, "linux", arch, dir, []string{"CGO_ENABLED=1", "CC=" + compiler}, []string{name})
 	if err != nil {
 		return Program{}, err
@@ -31,10 +32,12 @@ func findCompiler(arch string) (string, error) {
 	if runtime.GOOS == "linux" && runtime.GOARCH == arch {
 		names = []string{"gcc", target + "-gcc"} // Go's default comes first, to share its build cache
 	}
+
 	for _, name := range names {
 		if _, err := exec.LookPath(name); err == nil {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("%w for linux/%s: on Debian, install gcc-%s with its recommended packages", ErrNoCompiler, arch, strings.ReplaceAll(target, "_", "-"))
+	return "", fmt.Errorf("%w for linux/%s: on Debian, install gcc-%s with its recommended packages",
+		ErrNoCompiler, arch, strings.ReplaceAll(target, "_", "-"))
 }

@@ -17,10 +17,12 @@ func Licence(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for _, entry := range entries {
 		if !licenceFile.MatchString(entry.Name()) || !entry.Type().IsRegular() {
 			continue
 		}
+
 		text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
 		if err != nil {
 			return "", err
@@ -36,6 +38,7 @@ func Licence(dir string) (string, error) {
 func identifyLicence(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	has := func(part string) bool { return strings.Contains(text, part) }
+
 	switch {
 	case has("GNU GENERAL PUBLIC LICENSE Version"), has("GNU LESSER GENERAL PUBLIC LICENSE Version"), has("Business Source License"):
 		return ""
@@ -50,7 +53,8 @@ func identifyLicence(text string) string {
 			return "BSD-3-Clause"
 		}
 		return "BSD-2-Clause"
-	case has("Permission to use, copy, modify, and/or distribute this software") || has("Permission to use, copy, modify, and distribute this software"):
+	case has("Permission to use, copy, modify, and/or distribute this software") ||
+		has("Permission to use, copy, modify, and distribute this software"):
 		return "ISC"
 	}
 	return ""

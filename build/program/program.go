@@ -34,14 +34,17 @@ func Find(ctx context.Context, version string) (Source, error) {
 	if err != nil {
 		return Source{}, err
 	}
+
 	s := Source{Root: filepath.Dir(mod), Created: time.Unix(0, 0).UTC()}
 	script := filepath.Join(s.Root, "build", "ldflags")
 	if _, err := os.Stat(script); err != nil {
 		return Source{}, fmt.Errorf("%w; run this inside the repository", err)
 	}
+
 	if s.ldflags, err = Output(ctx, s.Root, script, version); err != nil {
 		return Source{}, err
 	}
+
 	if m := revision.FindStringSubmatch(s.ldflags); m != nil {
 		s.Revision = m[1]
 	}
@@ -75,16 +78,19 @@ func (s Source) compile(ctx context.Context, system, arch, dir string, env, name
 	if err != nil {
 		return nil, err
 	}
+
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags", s.ldflags, "-o", dir + string(filepath.Separator)}
 	for _, name := range names {
 		args = append(args, "./cmd/"+name)
 	}
+
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = s.Root
 	cmd.Env = append(append(os.Environ(), env...), "GOOS="+system, "GOARCH="+arch)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("go build for %s/%s: %w\n%s", system, arch, err, out)
 	}
+
 	var programs []Program
 	for _, name := range names {
 		path := filepath.Join(dir, name)
@@ -122,6 +128,7 @@ func (s Source) Modules(ctx context.Context, p Program) ([]Module, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var modules []Module
 	for line := range strings.Lines(listed) {
 		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
@@ -136,10 +143,12 @@ func (s Source) Licences(ctx context.Context, p Program) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	modules, err := s.Modules(ctx, p)
 	if err != nil {
 		return nil, err
 	}
+
 	var text bytes.Buffer
 	for _, m := range append(modules, Module{"Go", p.Info.GoVersion, goLicenceDir(goroot, modules)}) {
 		if err := addLicences(&text, m.Path+" "+m.Version, m.Dir); err != nil {
@@ -168,11 +177,13 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 	if err != nil {
 		return fmt.Errorf("the licence of %s: %w", module, err)
 	}
+
 	found := false
 	for _, entry := range entries {
 		if !noticeFile.MatchString(entry.Name()) || !entry.Type().IsRegular() {
 			continue
 		}
+
 		content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
 		if err != nil {
 			return err
@@ -180,6 +191,7 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 		found = true
 		fmt.Fprintf(text, "==== %s, %s\n\n%s\n\n", module, entry.Name(), bytes.TrimSpace(content))
 	}
+
 	if !found {
 		return fmt.Errorf("found no licence file for %s in %s: check whether the module may be redistributed, and add the location of its licence to build/program", module, dir)
 	}
@@ -200,6 +212,7 @@ func Capture(ctx context.Context, dir, name string, args ...string) ([]byte, err
 	cmd.Dir = dir
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
+
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w\n%s", filepath.Base(name), args[0], err, bytes.TrimSpace(stderr.Bytes()))

@@ -45,7 +45,8 @@ func (s *session) findKey(name hsmconfig.KeyName, mechanism hsmconfig.Mechanism)
 			return key{name, kind.mechanism, handle}, err
 		}
 	}
-	return key{}, status.Errorf(codeNoKey, "the token has no %s key with %s: create or restore the key, or correct key_label and key_id", mechanism.KeyType(), name.Describe())
+	return key{}, status.Errorf(codeNoKey, "the token has no %s key with %s: create or restore the key, or correct key_label and key_id",
+		mechanism.KeyType(), name.Describe())
 }
 
 func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs11.ObjectHandle, bool, error) {
@@ -56,16 +57,19 @@ func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs1
 	if name.ID != "" {
 		template = append(template, pkcs11.NewAttribute(pkcs11.CKA_ID, name.ID))
 	}
+
 	if err := s.lib.FindObjectsInit(s.handle, template); err != nil {
 		return 0, false, tokenError("search for the key", err)
 	}
 	defer s.lib.FindObjectsFinal(s.handle)
+
 	found, _, err := s.lib.FindObjects(s.handle, 2)
 	switch {
 	case err != nil:
 		return 0, false, tokenError("search for the key", err)
 	case len(found) > 1:
-		return 0, false, status.Errorf(codeSettings, "the token has several keys with %s: give the newer keys a different label", name.Describe())
+		return 0, false, status.Errorf(codeSettings, "the token has several keys with %s: give the newer keys a different label",
+			name.Describe())
 	case len(found) == 0:
 		return 0, false, nil
 	}
@@ -82,6 +86,7 @@ func (s *session) encrypt(k key, plaintext, aad []byte) (*wrapping.BlobInfo, err
 		blob.Ciphertext, err = s.encryptRSA(k, plaintext)
 		return blob, err
 	}
+
 	nonce := make([]byte, gcmNonceSize)
 	rand.Read(nonce)
 	blob.Ciphertext, blob.Iv, err = s.encryptGCM(k, nonce, plaintext, aad)
@@ -123,15 +128,18 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		stored := s.readPublicKey(handle)
 		if !found || stored == nil || public != nil && !public.Equal(stored) {
 			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: import the public key with the same label and ID", k.name.Describe())
 		}
 		public, object = stored, handle
 	}
+
 	if bits := public.N.BitLen(); bits < minRSABits {
 		return nil, status.Errorf(codeSettings, "the RSA key has %d bits: use one with at least %d", bits, minRSABits)
 	}
+
 	if s.config.EncryptOnToken {
 		return s.encryptOnToken(oaep(s.config.OAEPHash), object, plaintext)
 	}
@@ -140,10 +148,14 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 
 // readPublicKey returns nil if the object does not reveal its modulus and exponent.
 func (s *session) readPublicKey(object pkcs11.ObjectHandle) *rsa.PublicKey {
-	values, err := s.lib.GetAttributeValue(s.handle, object, []*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_MODULUS, nil), pkcs11.NewAttribute(pkcs11.CKA_PUBLIC_EXPONENT, nil)})
+	values, err := s.lib.GetAttributeValue(s.handle, object, []*pkcs11.Attribute{
+		pkcs11.NewAttribute(pkcs11.CKA_MODULUS, nil),
+		pkcs11.NewAttribute(pkcs11.CKA_PUBLIC_EXPONENT, nil),
+	})
 	if err != nil || len(values) != 2 {
 		return nil
 	}
+
 	n, e := new(big.Int).SetBytes(values[0].Value), new(big.Int).SetBytes(values[1].Value)
 	if n.Sign() == 0 || e.Sign() == 0 || e.BitLen() > 31 {
 		return nil
@@ -168,6 +180,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 	if failure == nil {
 		return plaintext, nil
 	}
+
 	if k.mechanism == hsmconfig.RSAOAEP {
 		// The ciphertext does not record its hash, and a rotation may have changed rsa_oaep_hash.
 		for _, hash := range hsmconfig.OAEPHashes() {
@@ -176,6 +189,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 			}
 		}
 	}
+
 	const probe = "round trip"
 	encrypted, err := s.encrypt(k, []byte(probe), nil)
 	if err != nil {
@@ -186,8 +200,10 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 		return nil, tokenError("decrypt", err)
 	}
 	if string(back) != probe {
-		return nil, status.Error(codeUnreachable, "the token cannot decrypt data that it has just encrypted: check the token and its library")
+		return nil, status.Error(codeUnreachable,
+			"the token cannot decrypt data that it has just encrypted: check the token and its library")
 	}
+
 	// The first failure may have been transient.
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
@@ -202,6 +218,7 @@ func (s *session) decryptWithHash(k key, blob *wrapping.BlobInfo, aad []byte, ha
 		defer params.Free()
 		m = pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)
 	}
+
 	if err := s.lib.DecryptInit(s.handle, []*pkcs11.Mechanism{m}, k.handle); err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ const exitTimeout = 3 * time.Second
 func main() {
 	// A crash in the vendor's library must not write the PIN to a core file.
 	_ = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{})
+
 	libs := new(libraries)
 	exitOnSIGTERM(libs)
 	plugin.Serve(&plugin.ServeOpts{WrapperFactoryFunc: func() wrapping.Wrapper { return &wrapper{libraries: libs} }})

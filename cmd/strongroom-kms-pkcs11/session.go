@@ -27,6 +27,7 @@ func (l *libraries) load(path string) (*pkcs11.Ctx, error) {
 	if lib := l.loaded[path]; lib != nil {
 		return lib, nil
 	}
+
 	lib := pkcs11.New(path)
 	if lib == nil {
 		if _, err := os.Stat(path); err != nil {
@@ -34,6 +35,7 @@ func (l *libraries) load(path string) (*pkcs11.Ctx, error) {
 		}
 		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: check its architecture, and use ldd to check that its dependencies are installed", path)
 	}
+
 	if l.loaded == nil {
 		l.loaded = map[string]*pkcs11.Ctx{}
 	}
@@ -55,8 +57,10 @@ func (w *wrapper) withSession(use func(*session) error) error {
 	if w.wrongPIN != nil {
 		return w.wrongPIN
 	}
+
 	runtime.LockOSThread() // some libraries keep session state in thread-local storage
 	defer runtime.UnlockOSThread()
+
 	lib, err := w.libraries.load(w.config.Library)
 	if err != nil {
 		return err
@@ -65,6 +69,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return status.Errorf(codeUnreachable, "cannot initialize the library: %v; check the library's own configuration, and use env in the plugin block to set the library's environment variables", err)
 	}
 	defer lib.Finalize()
+
 	slot, token, err := findToken(lib, w.config)
 	if err != nil {
 		return err
@@ -72,11 +77,13 @@ func (w *wrapper) withSession(use func(*session) error) error {
 	if err := checkPINCounter(token); err != nil {
 		return err
 	}
+
 	handle, err := lib.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION)
 	if err != nil {
 		return tokenError("open a session", err)
 	}
 	defer lib.CloseSession(handle)
+
 	switch err := lib.Login(handle, pkcs11.CKU_USER, w.config.PIN); {
 	case is(err, pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE):
 		w.wrongPIN = status.Errorf(codeRefused, "the token %q rejected the PIN (%v)", token.Label, err)
@@ -85,6 +92,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return tokenError("log in", err)
 	}
 	defer lib.Logout(handle)
+
 	return use(&session{lib, handle, w.config})
 }
 
@@ -106,6 +114,7 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 	if err != nil {
 		return 0, token, tokenError("list the slots", err)
 	}
+
 	var present []string
 	matches := 0
 	for _, id := range slots {
@@ -113,6 +122,7 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 		if err != nil || info.Flags&pkcs11.CKF_TOKEN_INITIALIZED == 0 && info.Label == "" {
 			continue
 		}
+
 		info.Label, info.SerialNumber = strings.TrimRight(info.Label, "\x00 "), strings.TrimRight(info.SerialNumber, "\x00 ")
 		present = append(present, fmt.Sprintf("%q in slot %d", info.Label, id))
 		if c.MatchesToken(uint64(id), info.Label, info.SerialNumber) {
@@ -120,11 +130,14 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 			matches++
 		}
 	}
+
 	switch {
 	case matches > 1:
-		return 0, token, status.Errorf(codeSettings, "%d tokens match: set slot or serial to choose one of %s", matches, strings.Join(present, ", "))
+		return 0, token, status.Errorf(codeSettings, "%d tokens match: set slot or serial to choose one of %s",
+			matches, strings.Join(present, ", "))
 	case len(present) == 0:
-		return 0, token, status.Error(codeUnreachable, "the library found no token: connect the token, and check that the server's operating system user may access it")
+		return 0, token, status.Error(codeUnreachable,
+			"the library found no token: connect the token, and check that the server's operating system user may access it")
 	case matches == 0:
 		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: connect it, or correct token_label, slot or serial. The library found %s", strings.Join(present, ", "))
 	}
@@ -142,7 +155,8 @@ func tokenError(action string, err error) error {
 		return status.Errorf(codeRefused, "%s: %v; set the PIN again with the token vendor's tools", action, err)
 	case is(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_USER_NOT_LOGGED_IN, pkcs11.CKR_FUNCTION_REJECTED):
 		return status.Errorf(codeRefused, "%s: %v; the key must allow this user to encrypt and decrypt", action, err)
-	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):
+	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID,
+		pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):
 		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. Some tokens support RSA only with rsa_oaep_hash = \"sha1\"", action, err)
 	}
 	return status.Errorf(codeUnreachable, "%s: %v; check the token and its connection", action, err)

@@ -38,6 +38,7 @@ func (w *wrapper) SetConfig(_ context.Context, options ...wrapping.Option) (*wra
 	if err != nil {
 		return nil, err
 	}
+
 	if w.config, err = hsmconfig.Parse(opts.WithConfigMap); err != nil {
 		return nil, status.Error(codeSettings, err.Error())
 	}
@@ -49,6 +50,7 @@ func (w *wrapper) Encrypt(_ context.Context, plaintext []byte, options ...wrappi
 	if err != nil {
 		return nil, err
 	}
+
 	err = w.withSession(func(s *session) error {
 		k, err := s.findKey(w.config.Key, w.config.Mechanism)
 		if err != nil {
@@ -68,6 +70,7 @@ func (w *wrapper) Decrypt(_ context.Context, blob *wrapping.BlobInfo, options ..
 	if len(blob.GetCiphertext()) == 0 {
 		return nil, status.Error(codeOtherKey, "the ciphertext is empty")
 	}
+
 	err = w.withSession(func(s *session) error {
 		plaintext, err = w.decrypt(s, blob, opts.WithAad)
 		return err
@@ -82,10 +85,12 @@ func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]by
 	if len(blob.Iv) == 0 {
 		mechanism = hsmconfig.RSAOAEP
 	}
+
 	name, ok := hsmconfig.ParseKeyName(blob.GetKeyInfo().GetKeyId())
 	if !ok {
 		name = w.config.Key
 	}
+
 	k, err := s.findKey(name, mechanism)
 	if err == nil {
 		return s.decrypt(k, blob, aad)
@@ -93,6 +98,7 @@ func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]by
 	if status.Code(err) != codeNoKey || name == w.config.Key {
 		return nil, err
 	}
+
 	if k, err = s.findKey(w.config.Key, w.config.Mechanism); err != nil {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ func (c *schemaChecker) requireAllFields(ctx context.Context) error {
 		if err == nil || attempt == publishAttempts {
 			return err
 		}
+
 		select {
 		case <-time.After(publishPause):
 		case <-ctx.Done():
@@ -54,12 +55,15 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	if err := checker.requireAllFields(ctx); err != nil {
 		return err
 	}
+
 	guarded, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
+
 	guard := &schemaGuard{checker: checker, logger: logger, stop: stop}
 	cluster = rest.CopyConfig(cluster)
 	cluster.WarningHandlerWithContext = guard
 	go guard.pollSchemas(guarded)
+
 	err = run(guarded, cluster)
 	if guarded.Err() != nil && ctx.Err() == nil {
 		return context.Cause(guarded)
@@ -72,12 +76,14 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 func (g *schemaGuard) pollSchemas(ctx context.Context) {
 	ticker := time.NewTicker(guardInterval)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
+
 		switch diff, err := g.checker.diff(ctx); {
 		case err != nil:
 			g.logger.V(1).Info("the CRDs were not checked", "error", err.Error())

@@ -38,6 +38,7 @@ func (s *fieldTree) UnmarshalJSON(data []byte) error {
 	if json.Unmarshal(data, &s.KeepsUnknown) == nil {
 		return nil
 	}
+
 	type plain fieldTree
 	return json.Unmarshal(data, (*plain)(s))
 }
@@ -53,6 +54,7 @@ func (s *fieldTree) droppedBy(served *fieldTree, path string) (dropped []string)
 			dropped = append(dropped, path)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		compare(s.Properties[name], served.Properties[name], path+"."+name)
 	}
@@ -74,6 +76,7 @@ func (d schemaDiff) err() error {
 	if len(missing) == 0 {
 		return nil
 	}
+
 	text := strings.Join(missing[:min(named, len(missing))], ", ")
 	if len(missing) > named {
 		text += fmt.Sprintf(" and %d more", len(missing)-named)
@@ -96,6 +99,7 @@ func newSchemaChecker(cluster *rest.Config) (*schemaChecker, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	server, _, err := rest.DefaultServerUrlFor(cluster)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the cluster: %w", err)
@@ -113,6 +117,7 @@ func ownSchemas() (map[string]*fieldTree, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	schemas := make(map[string]*fieldTree)
 	for _, name := range names {
 		var definition struct {
@@ -123,6 +128,7 @@ func ownSchemas() (map[string]*fieldTree, error) {
 				}
 			}
 		}
+
 		text, err := crd.Files.ReadFile(name)
 		if err == nil {
 			err = yaml.Unmarshal(text, &definition)
@@ -139,6 +145,7 @@ func ownSchemas() (map[string]*fieldTree, error) {
 func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	ctx, cancel := context.WithTimeout(ctx, schemasTimeout)
 	defer cancel()
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url, nil)
 	if err != nil {
 		return schemaDiff{}, err
@@ -147,11 +154,13 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	if c.etag != "" {
 		request.Header.Set("If-None-Match", c.etag)
 	}
+
 	response, err := c.client.Do(request)
 	if err != nil {
 		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: %w", err)
 	}
 	defer response.Body.Close()
+
 	var document struct {
 		Components struct{ Schemas map[string]*fieldTree }
 	}
@@ -166,6 +175,7 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	default:
 		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: GET %s: %s; the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
 	}
+
 	c.etag, c.last = response.Header.Get("Etag"), compareSchemas(c.want, document.Components.Schemas)
 	return c.last, nil
 }
@@ -178,6 +188,7 @@ func compareSchemas(want, published map[string]*fieldTree) (d schemaDiff) {
 			served[schema.Kinds[0].Kind] = schema
 		}
 	}
+
 	for _, kind := range slices.Sorted(maps.Keys(want)) {
 		if have := served[kind]; have != nil {
 			d.fields = append(d.fields, want[kind].droppedBy(have, kind)...)

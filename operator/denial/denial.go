@@ -26,7 +26,8 @@ const (
 var shellSafe = regexp.MustCompile(`^\w[\w./@:+=,-]*$`)
 
 // commandShape matches what explainCommand returns. Other parts of a status message can come from a tenant.
-var commandShape = regexp.MustCompile(`^vault policy explain -role=[\w./@:+=,-]+( -namespace=[\w./@:+=,-]+)? -capability=\w+ -api \w[\w./@:+=,-]*$`)
+var commandShape = regexp.MustCompile(
+	`^vault policy explain -role=[\w./@:+=,-]+( -namespace=[\w./@:+=,-]+)? -capability=\w+ -api \w[\w./@:+=,-]*$`)
 
 // Request is a request that a server denied.
 type Request struct {
@@ -54,10 +55,12 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 	if report.Summary == "" || report.Allowed && len(report.Hints)+len(report.Restrictions) == 0 {
 		return Explanation{}
 	}
+
 	sentences := []string{report.Summary}
 	for _, hint := range report.Hints {
 		sentences = append(sentences, hint.Message)
 	}
+
 	// A tenant chooses the server, so its text must not control a terminal or imitate the command.
 	words := strings.FieldsFunc(truncate(strings.Join(sentences, " "), maxText), func(r rune) bool {
 		return r == ' ' || r == '`' || !unicode.IsPrint(r)
@@ -72,6 +75,7 @@ func explainCommand(role Role, request Request) string {
 	if !inside {
 		return ""
 	}
+
 	if role.Method == v1beta1.MethodAppRole { // the operator knows only the role ID
 		role.Name = ""
 	}
@@ -103,6 +107,7 @@ func (e Explanation) AppendTo(message string, limit int) string {
 	if e.Text == "" || room <= len(ellipsis) {
 		return message
 	}
+
 	text := e.Text + commandPrefix + e.Command + "`"
 	if e.Command == "" || len(text) > room {
 		text = truncate(e.Text, room)

@@ -72,10 +72,13 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 			conn.SetReadLimit(maxEvent)
 			return &Stream{i == 0, conn}, nil
 		}
+
 		switch {
 		case response == nil:
 			return nil, &Away{Err: err}
-		case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusBadGateway, response.StatusCode == http.StatusGatewayTimeout:
+		case response.StatusCode == http.StatusServiceUnavailable,
+			response.StatusCode == http.StatusBadGateway,
+			response.StatusCode == http.StatusGatewayTimeout:
 			return nil, &Away{Status: response.StatusCode}
 		case response.StatusCode == http.StatusTooManyRequests:
 			return nil, fmt.Errorf("the server has no capacity for another event stream (HTTP %d)", response.StatusCode)
@@ -89,6 +92,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		}
 		return nil, fmt.Errorf("%w (HTTP %d)", ErrNone, response.StatusCode)
 	}
+
 	if denied {
 		return nil, fmt.Errorf("%w: the token's policies lack the read capability on sys/events/subscribe/%s", ErrNone, onlyKV2)
 	}
@@ -120,6 +124,7 @@ func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err err
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go keepAlive(ctx, cancel, s.conn)
+
 	for {
 		_, message, err := s.conn.Read(ctx)
 		if err != nil {
@@ -138,12 +143,14 @@ func (s *Stream) Close() { _ = s.conn.CloseNow() }
 func keepAlive(ctx context.Context, dead context.CancelFunc, conn *websocket.Conn) {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
+
 		answer, cancel := context.WithTimeout(ctx, pingTimeout)
 		err := conn.Ping(answer)
 		cancel()
@@ -171,10 +178,12 @@ func parse(message []byte) (Event, bool) {
 	if json.Unmarshal(message, &body) != nil {
 		return Event{}, false
 	}
+
 	text := func(name string) (value string) {
 		_ = json.Unmarshal(body.Data.Event.Metadata[name], &value) // anything but a string counts as empty
 		return value
 	}
+
 	kind, what, _ := strings.Cut(body.Data.Type, "/")
 	path := text("path")
 	if path == "" {
@@ -182,6 +191,7 @@ func parse(message []byte) (Event, bool) {
 	}
 	mount := body.Data.Plugin.Mount
 	key, below := strings.CutPrefix(path, mount)
+
 	switch {
 	case path == "" || what == "config-write" || text("modified") == "false":
 		return Event{}, false
