@@ -50,8 +50,11 @@ func Files(root, name, version string) ([]tgz.File, error) {
 
 	chart := os.DirFS(dir)
 	err = fs.WalkDir(chart, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || path == "Chart.yaml" || matches(string(ignored), entry.Name()) {
+		if err != nil {
 			return err
+		}
+		if entry.IsDir() || path == "Chart.yaml" || matches(string(ignored), entry.Name()) {
+			return nil
 		}
 
 		content, err := fs.ReadFile(chart, path)

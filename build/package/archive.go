@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
@@ -25,7 +26,7 @@ func (o options) writeArchive(src program.Source, p program.Program, system, arc
 	}
 
 	var files []tgz.File
-	for i, path := range append(paths, completions...) {
+	for _, path := range append(paths, completions...) {
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return err
@@ -33,9 +34,9 @@ func (o options) writeArchive(src program.Source, p program.Program, system, arc
 
 		f := tgz.File{Name: name + "/" + filepath.Base(path), Mode: 0o644, Content: content}
 		switch {
-		case i == 0:
+		case path == p.Path:
 			f.Mode = 0o755
-		case i > 2:
+		case slices.Contains(completions, path):
 			f.Name = name + "/completion/" + filepath.Base(path)
 		}
 		files = append(files, f)
@@ -60,8 +61,11 @@ func writeSums(dir string, progress io.Writer) error {
 		if name == "helm" { // the charts' archives have the same files
 			return fs.SkipDir
 		}
-		if err != nil || entry.IsDir() {
+		if err != nil {
 			return err
+		}
+		if entry.IsDir() {
+			return nil
 		}
 
 		content, err := fs.ReadFile(root, name)

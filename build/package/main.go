@@ -26,14 +26,19 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	o, err := parse(os.Args[1:], os.Stderr)
-	if err == nil {
-		err = o.build(ctx, os.Stdout)
-	}
+	err := run(ctx)
 	if err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "package:", err)
 		os.Exit(1)
 	}
+}
+
+func run(ctx context.Context) error {
+	o, err := parse(os.Args[1:], os.Stderr)
+	if err != nil {
+		return err
+	}
+	return o.build(ctx, os.Stdout)
 }
 
 type options struct {
@@ -66,7 +71,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 
 	var err error
-	if o.architectures, err = parseChoices("-arch", architectures, "amd64", "arm64"); err != nil {
+	o.architectures, err = parseChoices("-arch", architectures, "amd64", "arm64")
+	if err != nil {
 		return o, err
 	}
 	o.systems, err = parseChoices("-system", systems, "linux", "darwin")
@@ -130,7 +136,9 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := writeBill(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, append(programs, operator...)); err != nil {
+	programs = append(programs, operator...)
+
+	if err := writeBill(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, programs); err != nil {
 		return err
 	}
 

@@ -25,10 +25,11 @@ func (o options) pkcs11Archives(ctx context.Context, src program.Source, work st
 			fmt.Fprintf(progress, "skipped %s: %v\n", pkcs11Plugin, err)
 			continue
 		}
-		if err == nil {
-			err = o.pkcs11Archive(ctx, src, p, arch)
-		}
 		if err != nil {
+			return nil, err
+		}
+
+		if err := o.pkcs11Archive(ctx, src, p, arch); err != nil {
 			return nil, err
 		}
 		plugins = append(plugins, p)
@@ -37,10 +38,10 @@ func (o options) pkcs11Archives(ctx context.Context, src program.Source, work st
 }
 
 func (o options) pkcs11Archive(ctx context.Context, src program.Source, p program.Program, arch string) error {
-	binary, err1 := os.ReadFile(p.Path)
-	licence, err2 := os.ReadFile(filepath.Join(src.Root, "LICENSE"))
-	notices, err3 := src.Licences(ctx, p)
-	if err := errors.Join(err1, err2, err3); err != nil {
+	binary, binaryErr := os.ReadFile(p.Path)
+	licence, licenceErr := os.ReadFile(filepath.Join(src.Root, "LICENSE"))
+	notices, noticesErr := src.Licences(ctx, p)
+	if err := errors.Join(binaryErr, licenceErr, noticesErr); err != nil {
 		return err
 	}
 

@@ -41,7 +41,8 @@ func Find(ctx context.Context, version string) (Source, error) {
 		return Source{}, fmt.Errorf("%w; run this inside the repository", err)
 	}
 
-	if s.ldflags, err = Output(ctx, s.Root, script, version); err != nil {
+	s.ldflags, err = Output(ctx, s.Root, script, version)
+	if err != nil {
 		return Source{}, err
 	}
 
@@ -49,7 +50,8 @@ func Find(ctx context.Context, version string) (Source, error) {
 		s.Revision = m[1]
 	}
 	if m := buildDate.FindStringSubmatch(s.ldflags); m != nil {
-		if s.Created, err = time.Parse(time.RFC3339, m[1]); err != nil {
+		s.Created, err = time.Parse(time.RFC3339, m[1])
+		if err != nil {
 			return Source{}, fmt.Errorf("BUILD_DATE: %w; write it as 2006-01-02T15:04:05Z", err)
 		}
 	}
@@ -193,7 +195,8 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 	}
 
 	if !found {
-		return fmt.Errorf("found no licence file for %s in %s: check whether the module may be redistributed, and add the location of its licence to build/program", module, dir)
+		return fmt.Errorf("found no licence file for %s in %s: "+
+			"check whether the module may be redistributed, and add the location of its licence to build/program", module, dir)
 	}
 	return nil
 }

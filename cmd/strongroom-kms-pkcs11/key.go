@@ -34,15 +34,26 @@ type key struct {
 
 // findKey returns the key for a mechanism. Without a mechanism it prefers an AES key to an RSA key.
 func (s *session) findKey(name hsmconfig.KeyName, mechanism hsmconfig.Mechanism) (key, error) {
-	for _, kind := range []struct {
+	kinds := []struct {
 		mechanism      hsmconfig.Mechanism
 		class, keyType uint
-	}{{hsmconfig.AESGCM, pkcs11.CKO_SECRET_KEY, pkcs11.CKK_AES}, {hsmconfig.RSAOAEP, pkcs11.CKO_PRIVATE_KEY, pkcs11.CKK_RSA}} {
+	}{
+		{hsmconfig.AESGCM, pkcs11.CKO_SECRET_KEY, pkcs11.CKK_AES},
+		{hsmconfig.RSAOAEP, pkcs11.CKO_PRIVATE_KEY, pkcs11.CKK_RSA},
+	}
+
+	for _, kind := range kinds {
 		if mechanism != hsmconfig.AnyMechanism && mechanism != kind.mechanism {
 			continue
 		}
-		if handle, found, err := s.findObject(name, kind.class, kind.keyType); err != nil || found {
-			return key{name, kind.mechanism, handle}, err
+
+		handle, found, err := s.findObject(name, kind.class, kind.keyType)
+		k := key{name, kind.mechanism, handle}
+		if err != nil {
+			return k, err
+		}
+		if found {
+			return k, nil
 		}
 	}
 	return key{}, status.Errorf(codeNoKey, "the token has no %s key with %s: create or restore the key, or correct key_label and key_id",
@@ -64,9 +75,11 @@ func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs1
 	defer s.lib.FindObjectsFinal(s.handle)
 
 	found, _, err := s.lib.FindObjects(s.handle, 2)
-	switch {
-	case err != nil:
+	if err != nil {
 		return 0, false, tokenError("search for the key", err)
+	}
+
+	switch {
 	case len(found) > 1:
 		return 0, false, status.Errorf(codeSettings, "the token has several keys with %s: give the newer keys a different label",
 			name.Describe())
@@ -94,8 +107,10 @@ func (s *session) encrypt(k key, plaintext, aad []byte) (*wrapping.BlobInfo, err
 		// Some tokens, such as AWS CloudHSM, accept only a zeroed buffer, and generate the nonce into it.
 		// If it stays zero, the ciphertext is discarded: that nonce would repeat.
 		zero := make([]byte, gcmNonceSize)
-		if ciphertext, used, retryErr := s.encryptGCM(k, zero, plaintext, aad); retryErr == nil && !bytes.Equal(used, zero) {
-			blob.Ciphertext, blob.Iv, err = ciphertext, used, nil
+		ciphertext, used, retryErr := s.encryptGCM(k, zero, plaintext, aad)
+		if retryErr == nil && !bytes.Equal(used, zero) {
+			blob.Ciphertext, blob.Iv = ciphertext, used
+			return blob, nil
 		}
 	}
 	return blob, err
@@ -109,10 +124,12 @@ func (s *session) encryptGCM(k key, nonce, plaintext, aad []byte) (ciphertext, u
 	return ciphertext, params.IV(), err
 }
 
-func (s *session) encryptOnToken(m *pkcs11.Mechanism, object pkcs11.ObjectHandle, plaintext []byte) (ciphertext []byte, err error) {
-	if err = s.lib.EncryptInit(s.handle, []*pkcs11.Mechanism{m}, object); err == nil {
-		ciphertext, err = s.lib.Encrypt(s.handle, plaintext)
+func (s *session) encryptOnToken(m *pkcs11.Mechanism, object pkcs11.ObjectHandle, plaintext []byte) ([]byte, error) {
+	if err := s.lib.EncryptInit(s.handle, []*pkcs11.Mechanism{m}, object); err != nil {
+		return nil, tokenError("encrypt", err)
 	}
+
+	ciphertext, err := s.lib.Encrypt(s.handle, plaintext)
 	if err != nil {
 		return nil, tokenError("encrypt", err)
 	}
@@ -130,8 +147,11 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 		}
 
 		stored := s.readPublicKey(handle)
-		if !found || stored == nil || public != nil && !public.Equal(stored) {
-			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: import the public key with the same label and ID", k.name.Describe())
+		isMissing := !found || stored == nil
+		isOtherKey := !isMissing && public != nil && !public.Equal(stored)
+		if isMissing || isOtherKey {
+			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: "+
+				"import the public key with the same label and ID", k.name.Describe())
 		}
 		public, object = stored, handle
 	}
@@ -156,7 +176,8 @@ func (s *session) readPublicKey(object pkcs11.ObjectHandle) *rsa.PublicKey {
 		return nil
 	}
 
-	n, e := new(big.Int).SetBytes(values[0].Value), new(big.Int).SetBytes(values[1].Value)
+	n := new(big.Int).SetBytes(values[0].Value)
+	e := new(big.Int).SetBytes(values[1].Value)
 	if n.Sign() == 0 || e.Sign() == 0 || e.BitLen() > 31 {
 		return nil
 	}
@@ -176,8 +197,7 @@ func oaep(hash crypto.Hash) *pkcs11.Mechanism {
 
 // decrypt uses a round trip to distinguish a wrong key from a failing token, because tokens disagree on the error for a wrong key.
 func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, error) {
-	plaintext, failure := s.decryptWithHash(k, blob, aad, s.config.OAEPHash)
-	if failure == nil {
+	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
 	}
 
@@ -208,7 +228,8 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
 	}
-	return nil, status.Errorf(codeOtherKey, "the key with %s did not encrypt this data, although it works: restore the original key, or use the PKCS#11 token that holds it", k.name.Describe())
+	return nil, status.Errorf(codeOtherKey, "the key with %s did not encrypt this data, although it works: "+
+		"restore the original key, or use the PKCS#11 token that holds it", k.name.Describe())
 }
 
 func (s *session) decryptWithHash(k key, blob *wrapping.BlobInfo, aad []byte, hash crypto.Hash) ([]byte, error) {

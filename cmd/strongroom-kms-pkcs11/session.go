@@ -33,7 +33,8 @@ func (l *libraries) load(path string) (*pkcs11.Ctx, error) {
 		if _, err := os.Stat(path); err != nil {
 			return nil, status.Errorf(codeUnreachable, "%v: install the token's PKCS#11 library, or correct the lib setting", err)
 		}
-		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: check its architecture, and use ldd to check that its dependencies are installed", path)
+		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: "+
+			"check its architecture, and use ldd to check that its dependencies are installed", path)
 	}
 
 	if l.loaded == nil {
@@ -65,8 +66,10 @@ func (w *wrapper) withSession(use func(*session) error) error {
 	if err != nil {
 		return err
 	}
-	if err := lib.Initialize(); err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
-		return status.Errorf(codeUnreachable, "cannot initialize the library: %v; check the library's own configuration, and use env in the plugin block to set the library's environment variables", err)
+	err = lib.Initialize()
+	if err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
+		return status.Errorf(codeUnreachable, "cannot initialize the library: %v; check the library's own configuration, "+
+			"and use env in the plugin block to set the library's environment variables", err)
 	}
 	defer lib.Finalize()
 
@@ -84,7 +87,8 @@ func (w *wrapper) withSession(use func(*session) error) error {
 	}
 	defer lib.CloseSession(handle)
 
-	switch err := lib.Login(handle, pkcs11.CKU_USER, w.config.PIN); {
+	err = lib.Login(handle, pkcs11.CKU_USER, w.config.PIN)
+	switch {
 	case is(err, pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE):
 		w.wrongPIN = status.Errorf(codeRefused, "the token %q rejected the PIN (%v)", token.Label, err)
 		return w.wrongPIN
@@ -119,11 +123,16 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 	matches := 0
 	for _, id := range slots {
 		info, err := lib.GetTokenInfo(id)
-		if err != nil || info.Flags&pkcs11.CKF_TOKEN_INITIALIZED == 0 && info.Label == "" {
+		if err != nil {
+			continue
+		}
+		isBlank := info.Flags&pkcs11.CKF_TOKEN_INITIALIZED == 0 && info.Label == ""
+		if isBlank {
 			continue
 		}
 
-		info.Label, info.SerialNumber = strings.TrimRight(info.Label, "\x00 "), strings.TrimRight(info.SerialNumber, "\x00 ")
+		info.Label = strings.TrimRight(info.Label, "\x00 ")
+		info.SerialNumber = strings.TrimRight(info.SerialNumber, "\x00 ")
 		present = append(present, fmt.Sprintf("%q in slot %d", info.Label, id))
 		if c.MatchesToken(uint64(id), info.Label, info.SerialNumber) {
 			slot, token = id, info
@@ -139,7 +148,8 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 		return 0, token, status.Error(codeUnreachable,
 			"the library found no token: connect the token, and check that the server's operating system user may access it")
 	case matches == 0:
-		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: connect it, or correct token_label, slot or serial. The library found %s", strings.Join(present, ", "))
+		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: "+
+			"connect it, or correct token_label, slot or serial. The library found %s", strings.Join(present, ", "))
 	}
 	return slot, token, nil
 }
@@ -157,7 +167,8 @@ func tokenError(action string, err error) error {
 		return status.Errorf(codeRefused, "%s: %v; the key must allow this user to encrypt and decrypt", action, err)
 	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID,
 		pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):
-		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. Some tokens support RSA only with rsa_oaep_hash = \"sha1\"", action, err)
+		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. "+
+			"Some tokens support RSA only with rsa_oaep_hash = \"sha1\"", action, err)
 	}
 	return status.Errorf(codeUnreachable, "%s: %v; check the token and its connection", action, err)
 }

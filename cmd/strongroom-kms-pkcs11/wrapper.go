@@ -39,7 +39,8 @@ func (w *wrapper) SetConfig(_ context.Context, options ...wrapping.Option) (*wra
 		return nil, err
 	}
 
-	if w.config, err = hsmconfig.Parse(opts.WithConfigMap); err != nil {
+	w.config, err = hsmconfig.Parse(opts.WithConfigMap)
+	if err != nil {
 		return nil, status.Error(codeSettings, err.Error())
 	}
 	return &wrapping.WrapperConfig{Metadata: map[string]string{"lib": w.config.Library, "key": w.config.Key.String()}}, nil
@@ -99,7 +100,8 @@ func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]by
 		return nil, err
 	}
 
-	if k, err = s.findKey(w.config.Key, w.config.Mechanism); err != nil {
+	k, err = s.findKey(w.config.Key, w.config.Mechanism)
+	if err != nil {
 		return nil, err
 	}
 	if k.mechanism == mechanism {
@@ -107,5 +109,6 @@ func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]by
 			return plaintext, err
 		}
 	}
-	return nil, status.Errorf(codeOtherKey, "the key that encrypted the data (%s) is not on the token: restore that key, or use the token that has it", name.Describe())
+	return nil, status.Errorf(codeOtherKey, "the key that encrypted the data (%s) is not on the token: "+
+		"restore that key, or use the token that has it", name.Describe())
 }

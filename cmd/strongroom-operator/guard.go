@@ -21,10 +21,7 @@ const (
 // requireAllFields fails unless the cluster serves every kind with every field.
 func (c *schemaChecker) requireAllFields(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
-		diff, err := c.diff(ctx)
-		if err == nil {
-			err = diff.err()
-		}
+		err := c.checkFields(ctx)
 		if err == nil || attempt == publishAttempts {
 			return err
 		}
@@ -35,6 +32,14 @@ func (c *schemaChecker) requireAllFields(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+func (c *schemaChecker) checkFields(ctx context.Context) error {
+	diff, err := c.diff(ctx)
+	if err != nil {
+		return err
+	}
+	return diff.err()
 }
 
 // schemaGuard stops the operator when the CRDs lack its fields. The API server silently drops such fields. The operator would then forget
@@ -71,8 +76,8 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	return err
 }
 
-// pollSchemas checks for missing fields until ctx is done. It ignores a missing kind, which has no resources to damage. Also, an API server that
-// has just restarted publishes its kinds one by one.
+// pollSchemas checks for missing fields until ctx is done. It ignores a missing kind, which has no resources to damage.
+// Also, an API server that has just restarted publishes its kinds one by one.
 func (g *schemaGuard) pollSchemas(ctx context.Context) {
 	ticker := time.NewTicker(guardInterval)
 	defer ticker.Stop()
@@ -84,10 +89,12 @@ func (g *schemaGuard) pollSchemas(ctx context.Context) {
 			return
 		}
 
-		switch diff, err := g.checker.diff(ctx); {
-		case err != nil:
+		diff, err := g.checker.diff(ctx)
+		if err != nil {
 			g.logger.V(1).Info("the CRDs were not checked", "error", err.Error())
-		case len(diff.fields) > 0:
+			continue
+		}
+		if len(diff.fields) > 0 {
 			g.stop(schemaDiff{fields: diff.fields}.err())
 		}
 	}
@@ -97,7 +104,9 @@ func (g *schemaGuard) pollSchemas(ctx context.Context) {
 // for the next poll. The operator writes the status of its own kinds only.
 func (g *schemaGuard) HandleWarningHeaderWithContext(_ context.Context, _ int, _, text string) {
 	quoted, unknown := strings.CutPrefix(text, "unknown field ")
-	if field, err := strconv.Unquote(quoted); unknown && err == nil && strings.HasPrefix(field, "status.") {
+	field, err := strconv.Unquote(quoted)
+	droppedStatusField := unknown && err == nil && strings.HasPrefix(field, "status.")
+	if droppedStatusField {
 		g.stop(schemaDiff{fields: []string{field}}.err())
 		return
 	}

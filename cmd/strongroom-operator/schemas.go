@@ -35,7 +35,7 @@ type fieldTree struct {
 
 // UnmarshalJSON also accepts a boolean, which is valid for additionalProperties.
 func (s *fieldTree) UnmarshalJSON(data []byte) error {
-	if json.Unmarshal(data, &s.KeepsUnknown) == nil {
+	if err := json.Unmarshal(data, &s.KeepsUnknown); err == nil {
 		return nil
 	}
 
@@ -130,10 +130,10 @@ func ownSchemas() (map[string]*fieldTree, error) {
 		}
 
 		text, err := crd.Files.ReadFile(name)
-		if err == nil {
-			err = yaml.Unmarshal(text, &definition)
-		}
 		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		if err := yaml.Unmarshal(text, &definition); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		schemas[definition.Spec.Names.Kind] = definition.Spec.Versions[0].Schema.OpenAPIV3Schema
@@ -173,10 +173,12 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 			return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: read %s: %w", schemasPath, err)
 		}
 	default:
-		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: GET %s: %s; the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
+		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: GET %s: %s; "+
+			"the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
 	}
 
-	c.etag, c.last = response.Header.Get("Etag"), compareSchemas(c.want, document.Components.Schemas)
+	c.etag = response.Header.Get("Etag")
+	c.last = compareSchemas(c.want, document.Components.Schemas)
 	return c.last, nil
 }
 

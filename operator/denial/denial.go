@@ -52,7 +52,8 @@ type Explanation struct {
 
 // Explain converts a server's report. It returns the zero value if the report allows the request without hints or restrictions.
 func Explain(report accessreport.Explanation, role Role, request Request) Explanation {
-	if report.Summary == "" || report.Allowed && len(report.Hints)+len(report.Restrictions) == 0 {
+	plainlyAllowed := report.Allowed && len(report.Hints) == 0 && len(report.Restrictions) == 0
+	if report.Summary == "" || plainlyAllowed {
 		return Explanation{}
 	}
 
@@ -68,7 +69,8 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 	return Explanation{Text: strings.Join(words, " "), Command: explainCommand(role, request)}
 }
 
-// explainCommand returns the CLI command that prints the details. It runs in the role's namespace, so there is none for a request outside it.
+// explainCommand returns the CLI command that prints the details.
+// It runs in the role's namespace, so there is none for a request outside it.
 func explainCommand(role Role, request Request) string {
 	home := namespacePrefix(role.Namespace)
 	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, home)
@@ -79,7 +81,8 @@ func explainCommand(role Role, request Request) string {
 	if role.Method == v1beta1.MethodAppRole { // the operator knows only the role ID
 		role.Name = ""
 	}
-	line := "vault policy explain -role=auth/" + shellSafeArgument(strings.Trim(role.Mount, "/"), "MOUNT") + "/role/" + shellSafeArgument(role.Name, "ROLE")
+	mount := shellSafeArgument(strings.Trim(role.Mount, "/"), "MOUNT")
+	line := "vault policy explain -role=auth/" + mount + "/role/" + shellSafeArgument(role.Name, "ROLE")
 	if home != "" {
 		line += " -namespace=" + shellSafeArgument(strings.TrimSuffix(home, "/"), "NAMESPACE")
 	}
@@ -87,7 +90,8 @@ func explainCommand(role Role, request Request) string {
 }
 
 func namespacePrefix(namespace string) string {
-	if namespace = strings.Trim(namespace, "/"); namespace == "" || namespace == "root" {
+	namespace = strings.Trim(namespace, "/")
+	if namespace == "" || namespace == "root" {
 		return ""
 	}
 	return namespace + "/"
@@ -119,7 +123,8 @@ func (e Explanation) AppendTo(message string, limit int) string {
 func Split(full string) (message string, e Explanation) {
 	message, e.Text, _ = strings.Cut(full, textPrefix)
 	if i := strings.LastIndex(e.Text, commandPrefix); i >= 0 && strings.HasSuffix(e.Text, "`") {
-		e.Text, e.Command = e.Text[:i], strings.TrimSuffix(e.Text[i+len(commandPrefix):], "`")
+		e.Command = strings.TrimSuffix(e.Text[i+len(commandPrefix):], "`")
+		e.Text = e.Text[:i]
 	}
 	if !commandShape.MatchString(e.Command) {
 		e.Command = ""

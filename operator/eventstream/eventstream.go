@@ -70,7 +70,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		conn, response, err := websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: client, HTTPHeader: header})
 		if err == nil {
 			conn.SetReadLimit(maxEvent)
-			return &Stream{i == 0, conn}, nil
+			return &Stream{Follows: i == 0, conn: conn}, nil
 		}
 
 		switch {
@@ -111,7 +111,8 @@ func invalidToken(response *http.Response) bool {
 // HTTP1 clones t for WebSockets, which need HTTP/1.1. It disables keep-alives, so a retry after a sealed server can reach another node.
 func HTTP1(t *http.Transport) *http.Transport {
 	t = t.Clone()
-	t.ForceAttemptHTTP2, t.DisableKeepAlives = false, true
+	t.ForceAttemptHTTP2 = false
+	t.DisableKeepAlives = true
 	t.TLSNextProto = map[string]func(string, *tls.Conn) http.RoundTripper{}
 	if t.TLSClientConfig != nil {
 		t.TLSClientConfig.NextProtos = []string{"http/1.1"}
@@ -119,8 +120,8 @@ func HTTP1(t *http.Transport) *http.Transport {
 	return t
 }
 
-// Run calls told for each event, in order, until the stream closes. ended is true if the token expired or lost its access.
-func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err error) {
+// Run calls onEvent for each event, in order, until the stream closes. ended is true if the token expired or lost its access.
+func (s *Stream) Run(ctx context.Context, onEvent func(Event)) (ended bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go keepAlive(ctx, cancel, s.conn)
@@ -131,7 +132,7 @@ func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err err
 			return websocket.CloseStatus(err) == websocket.StatusPolicyViolation, fmt.Errorf("the event stream ended: %w", err)
 		}
 		if event, ok := parse(message); ok {
-			told(event)
+			onEvent(event)
 		}
 	}
 }
@@ -140,7 +141,7 @@ func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err err
 func (s *Stream) Close() { _ = s.conn.CloseNow() }
 
 // keepAlive pings the server, because an idle stream is otherwise indistinguishable from a broken one.
-func keepAlive(ctx context.Context, dead context.CancelFunc, conn *websocket.Conn) {
+func keepAlive(ctx context.Context, stopStream context.CancelFunc, conn *websocket.Conn) {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
 
@@ -151,11 +152,11 @@ func keepAlive(ctx context.Context, dead context.CancelFunc, conn *websocket.Con
 			return
 		}
 
-		answer, cancel := context.WithTimeout(ctx, pingTimeout)
-		err := conn.Ping(answer)
+		pingCtx, cancel := context.WithTimeout(ctx, pingTimeout)
+		err := conn.Ping(pingCtx)
 		cancel()
 		if err != nil {
-			dead()
+			stopStream()
 			return
 		}
 	}
@@ -175,37 +176,41 @@ func parse(message []byte) (Event, bool) {
 			} `json:"plugin_info"`
 		} `json:"data"`
 	}
-	if json.Unmarshal(message, &body) != nil {
+	if err := json.Unmarshal(message, &body); err != nil {
 		return Event{}, false
 	}
 
-	text := func(name string) (value string) {
+	metadata := func(name string) (value string) {
 		_ = json.Unmarshal(body.Data.Event.Metadata[name], &value) // anything but a string counts as empty
 		return value
 	}
-
-	kind, what, _ := strings.Cut(body.Data.Type, "/")
-	path := text("path")
-	if path == "" {
-		path = text("data_path")
+	eventFor := func(path string) Event {
+		return Event{Path: path, At: body.Time, Index: metadata("vault_index")}
 	}
-	mount := body.Data.Plugin.Mount
-	key, below := strings.CutPrefix(path, mount)
 
-	switch {
-	case path == "" || what == "config-write" || text("modified") == "false":
+	engine, operation, _ := strings.Cut(body.Data.Type, "/")
+	path := metadata("path")
+	if path == "" {
+		path = metadata("data_path")
+	}
+	if path == "" || operation == "config-write" || metadata("modified") == "false" {
 		return Event{}, false
-	case kind == "database":
-		return Event{Path: mount + "static-creds/" + text("name"), At: body.Time, Index: text("vault_index")}, what == "rotate"
-	case kind == "ldap":
-		return Event{Path: mount + "static-cred/" + text("name"), At: body.Time, Index: text("vault_index")}, what == "rotate"
-	case kind == "kv-v2":
+	}
+
+	mount := body.Data.Plugin.Mount
+	switch engine {
+	case "database":
+		return eventFor(mount + "static-creds/" + metadata("name")), operation == "rotate"
+	case "ldap":
+		return eventFor(mount + "static-cred/" + metadata("name")), operation == "rotate"
+	case "kv-v2":
 		// path is the request's path, such as secret/undelete/app or secret/metadata/app.
-		if !below || mount == "" {
+		key, inMount := strings.CutPrefix(path, mount)
+		if !inMount || mount == "" {
 			return Event{}, false
 		}
 		_, name, ok := strings.Cut(key, "/")
-		return Event{Path: mount + "data/" + name, At: body.Time, Index: text("vault_index")}, ok && name != ""
+		return eventFor(mount + "data/" + name), ok && name != ""
 	}
-	return Event{Path: path, At: body.Time, Index: text("vault_index")}, true
+	return eventFor(path), true
 }
