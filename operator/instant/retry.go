@@ -16,11 +16,13 @@ func (h *Hub) RetryRefused() {
 	h.metrics.mu.Lock()
 	for t, now := range h.metrics.states {
 		switch now.reason {
-		case v1beta1.ReasonLoginFailed, v1beta1.ReasonPermissionDenied, v1beta1.ReasonMountNotFound, v1beta1.ReasonNotFound, v1beta1.ReasonWriteRefused:
+		case v1beta1.ReasonLoginFailed, v1beta1.ReasonPermissionDenied, v1beta1.ReasonMountNotFound,
+			v1beta1.ReasonNotFound, v1beta1.ReasonWriteRefused:
 			refused = append(refused, t)
 		}
 	}
 	h.metrics.mu.Unlock()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i, t := range refused {

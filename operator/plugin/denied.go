@@ -15,11 +15,13 @@ func (w *walk) haltDenied(ctx context.Context, client *vault.Client, at *account
 	if w.stop <= atPolicy {
 		return
 	}
+
 	request := denial.Request{Namespace: at.serverNamespace, Path: path, Capability: capability}
 	response, err := client.Logical().ReadRawWithDataWithContext(ctx, denial.ExplainPath, request.Query())
 	if response != nil {
 		defer func() { _ = response.Body.Close() }()
 	}
+
 	var body struct{ Data accessreport.Explanation }
 	if err == nil && response.DecodeJSON(&body) == nil {
 		role := denial.Role{Namespace: at.serverNamespace, Method: at.method, Mount: at.mount, Name: at.role}

@@ -32,10 +32,12 @@ type exporter struct {
 func export(ctx context.Context, c *call) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
+
 	e, err := newExporter(c)
 	if err != nil {
 		return err
 	}
+
 	if err := e.exportPolicies(ctx); err != nil {
 		return err
 	}
@@ -53,10 +55,12 @@ func newExporter(c *call) (*exporter, error) {
 	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), func(s string) bool { return len(validation.IsDNS1123Subdomain(s)) > 0 }) {
 		return nil, fmt.Errorf("--auth-ref %q must name a VaultAuth, as NAME or NAMESPACE/NAME", c.authRef)
 	}
+
 	if c.serverNamespace == "" {
 		c.serverNamespace = c.Getenv("VAULT_NAMESPACE")
 	}
 	c.serverNamespace = strings.Trim(c.serverNamespace, "/")
+
 	at := &account{serverNamespace: c.serverNamespace}
 	token, err := c.ownToken(at)
 	if err != nil {
@@ -65,6 +69,7 @@ func newExporter(c *call) (*exporter, error) {
 	if token == "" {
 		return nil, errors.New("export needs a server and a token: set VAULT_TOKEN, and either set VAULT_ADDR or pass --address")
 	}
+
 	client, err := c.dial(at)
 	if err != nil {
 		return nil, err
@@ -107,6 +112,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 		e.recordOmission(path, "the operator cannot manage this name: %v", err)
 		return nil, nil
 	}
+
 	response, err := e.client.Logical().ReadWithContext(ctx, path)
 	if err != nil {
 		return nil, e.omitIfRefused(path, "read", err)
@@ -124,6 +130,7 @@ func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, 
 		e.recordOmission(path, "this path is nested more than %d levels deep, so its contents are not exported", maxListDepth)
 		return nil, nil
 	}
+
 	response, err := e.client.Logical().ListWithContext(ctx, path)
 	if err != nil {
 		return nil, e.omitIfRefused(path, "list", err)
@@ -131,16 +138,19 @@ func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, 
 	if response == nil {
 		return nil, nil
 	}
+
 	var names []string
 	for _, name := range stringsOf(response.Data["keys"]) {
 		if !strings.HasSuffix(name, "/") {
 			names = append(names, name)
 			continue
 		}
+
 		if _, err := serverconfig.CleanPath("folder/" + name + "name"); err != nil {
 			e.recordOmission(path+name, "the operator cannot manage this name")
 			continue
 		}
+
 		below, err := e.list(ctx, path+name, depth+1)
 		if err != nil {
 			return nil, err
@@ -149,6 +159,7 @@ func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, 
 			names = append(names, name+each)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names), nil
 }
@@ -168,10 +179,12 @@ func (e *exporter) forEachItem(ctx context.Context, path string, visit func(name
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if slices.Contains(skip, name) {
 			continue
 		}
+
 		data, err := e.read(ctx, path+name)
 		if err != nil {
 			return err
@@ -207,6 +220,7 @@ func (e *exporter) authMethods(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(mounts)) {
 		method := strings.TrimPrefix(text(mounts, path, "type"), "ns_") // a namespace has ns_token
 		if err := e.exportRoles(ctx, method, strings.Trim(path, "/")); err != nil {
@@ -222,6 +236,7 @@ func (e *exporter) noteNamespaces(ctx context.Context) {
 	if err != nil || response == nil {
 		return
 	}
+
 	for _, name := range slices.Sorted(slices.Values(stringsOf(response.Data["keys"]))) {
 		e.notes = append(e.notes, fmt.Sprintf("To export the Vault namespace %q, run export again with --server-namespace.", strings.Trim(e.serverNamespace+"/"+name, "/")))
 	}
@@ -233,12 +248,14 @@ func (e *exporter) printManifests() error {
 	for _, each := range e.omitted {
 		lines = append(lines, "NOT EXPORTED: "+each)
 	}
+
 	var header strings.Builder
 	header.WriteString("# ACL policies and auth method roles. This export omits mounts, mount configuration, passwords and role IDs.\n")
 	for _, line := range lines {
 		fmt.Fprintln(e.Stderr, line)
 		fmt.Fprintln(&header, "#", line)
 	}
+
 	if e.out.Len() > 0 {
 		if _, err := fmt.Fprint(e.Stdout, header.String(), e.out.String()); err != nil {
 			return err

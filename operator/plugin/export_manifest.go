@@ -28,6 +28,7 @@ func (e *exporter) resourceName(kind, mount, name string) string {
 	if mount != "" {
 		plain = mount + "." + name
 	}
+
 	chosen := plain
 	valid := e.serverNamespace == "" && !strings.Contains(mount, ".") && len(validation.IsDNS1123Subdomain(plain)) == 0
 	for attempt := 0; !valid || e.taken[kind+"/"+chosen]; attempt++ {
@@ -46,6 +47,7 @@ func (e *exporter) add(kind, name, path string, spec object) {
 		e.recordOmission(path, "its name is longer than %d characters", maxSpecName)
 		return
 	}
+
 	// The path predates the manifest, so deleting or renaming the manifest must not delete it.
 	spec["adopt"], spec["deletionPolicy"] = true, "Retain"
 	if e.authRef != "" {
@@ -54,6 +56,7 @@ func (e *exporter) add(kind, name, path string, spec object) {
 	if e.serverNamespace != "" {
 		spec["namespace"] = e.serverNamespace
 	}
+
 	encoded, err := encodeExactly(made(kind, e.namespace, name, spec))
 	if err != nil {
 		e.recordOmission(path, "%v", err)
@@ -73,6 +76,7 @@ func encodeExactly(manifest object) ([]byte, error) {
 		if encoder.Encode(yamlNode(manifest, style)) != nil || encoder.Close() != nil {
 			continue
 		}
+
 		var back object
 		exactNumbers := func(d *json.Decoder) *json.Decoder { d.UseNumber(); return d }
 		if kubeyaml.Unmarshal(out.Bytes(), &back, exactNumbers) == nil && reflect.DeepEqual(back, manifest) {

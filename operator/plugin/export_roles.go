@@ -16,6 +16,7 @@ import (
 func exportableFields(method string) []string {
 	const token = ` alias_metadata token_bound_cidrs token_explicit_max_ttl token_max_ttl token_no_default_policy token_num_uses
 		token_period token_policies token_ttl token_type`
+
 	switch method {
 	case "approle":
 		return strings.Fields(`bind_secret_id local_secret_ids secret_id_bound_cidrs secret_id_num_uses secret_id_ttl` + token)
@@ -44,9 +45,11 @@ func exportableFields(method string) []string {
 func (e *exporter) exportRoles(ctx context.Context, method, mount string) error {
 	prefix := "auth/" + mount + "/"
 	if exportableFields(method) == nil {
-		e.recordOmission(prefix, "export cannot determine which fields of the auth method %q are secret; write the manifests for its roles by hand", method)
+		e.recordOmission(prefix,
+			"export cannot determine which fields of the auth method %q are secret; write the manifests for its roles by hand", method)
 		return nil
 	}
+
 	collection := prefix + serverconfig.RoleCollection(method) + "/"
 	err := e.forEachItem(ctx, collection, func(name string, data object) {
 		fields, err := roleFields(method, data)
@@ -63,6 +66,7 @@ func (e *exporter) exportRoles(ctx context.Context, method, mount string) error 
 	if err != nil || method != "ldap" {
 		return err
 	}
+
 	// For LDAP, a VaultAuthRole is a group, but users can have policies too.
 	return e.forEachItem(ctx, prefix+"users/", func(name string, data object) {
 		path := prefix + "users/" + name
@@ -87,6 +91,7 @@ func roleFields(method string, data object) (object, error) {
 			}
 			name = current
 		}
+
 		switch {
 		case isDefault(name, value), name == "name" && method == "token":
 		case !slices.Contains(known, name):
@@ -97,8 +102,10 @@ func roleFields(method string, data object) (object, error) {
 			fields[name] = readableDuration(name, value)
 		}
 	}
+
 	if len(unknown) > 0 {
-		return nil, fmt.Errorf("export cannot determine whether the value of %s is secret; write the manifest for this role by hand", strings.Join(unknown, ", "))
+		return nil, fmt.Errorf("export cannot determine whether the value of %s is secret; write the manifest for this role by hand",
+			strings.Join(unknown, ", "))
 	}
 	return fields, nil
 }
@@ -145,6 +152,7 @@ func roleSpec(method, mount, name, resource string, fields object) object {
 	if strings.HasPrefix(mount, "auth/") {
 		spec["mount"] = "auth/" + mount // the operator removes this prefix once
 	}
+
 	for parameter, field := range map[string]string{
 		serverconfig.PoliciesField(method): "policies", "token_ttl": "ttl",
 		"bound_service_account_names": "serviceAccounts", "bound_service_account_namespaces": "serviceAccountNamespaces",
@@ -157,8 +165,11 @@ func roleSpec(method, mount, name, resource string, fields object) object {
 	if len(fields) > 0 {
 		spec["data"] = fields
 	}
+
 	if method == "userpass" { // the operator needs this Secret only if the user does not exist
-		spec["secretData"] = []any{object{"field": "password", "createOnly": true, "secretKeyRef": object{"name": resource, "key": "password"}}}
+		spec["secretData"] = []any{
+			object{"field": "password", "createOnly": true, "secretKeyRef": object{"name": resource, "key": "password"}},
+		}
 	}
 	return spec
 }

@@ -21,6 +21,7 @@ func generatedKeys(object *unstructured.Unstructured) []generatedKey {
 	if one, found, _ := unstructured.NestedMap(object.Object, "spec", "source"); found {
 		parts = append(parts, one)
 	}
+
 	var keys []generatedKey
 	for _, each := range parts {
 		part, _ := each.(map[string]any)
@@ -28,7 +29,8 @@ func generatedKeys(object *unstructured.Unstructured) []generatedKey {
 		for _, each := range entries {
 			entry, _ := each.(map[string]any)
 			keys = append(keys, generatedKey{
-				source: strings.Trim(text(part, "kv", "path"), "/"), key: text(entry, "key"),
+				source:     strings.Trim(text(part, "kv", "path"), "/"),
+				key:        text(entry, "key"),
 				policyPath: "sys/policies/password/" + text(entry, "passwordPolicy") + "/generate",
 			})
 		}
@@ -49,10 +51,12 @@ func (w *walk) tryGenerate(ctx context.Context, client *vault.Client, at *accoun
 	if len(missingKeys(w.object, source, nil)) == 0 {
 		return
 	}
+
 	data, err := read(ctx, client, w.object, source)
 	if err != nil {
 		return // the read check reports it
 	}
+
 	for _, missing := range missingKeys(w.object, source, data) {
 		write := "update"
 		if data == nil {

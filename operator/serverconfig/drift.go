@@ -27,6 +27,7 @@ func (o *Object) Baseline(state Values) Baseline {
 			baseline.WriteOnly = append(baseline.WriteOnly, field)
 		}
 	}
+
 	for _, field := range o.omittedFields(state, Baseline{}) {
 		if !o.isDefault(field, state[field]) {
 			if baseline.ServerFields == nil {
@@ -49,11 +50,13 @@ func (o *Object) Drift(state Values, baseline Baseline) []string {
 			fields = append(fields, field)
 		}
 	}
+
 	for _, field := range o.omittedFields(state, baseline) {
 		if o.fieldChanged(field, state, baseline) {
 			fields = append(fields, field)
 		}
 	}
+
 	slices.Sort(fields)
 	return fields
 }
@@ -67,11 +70,13 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 		}
 		baseline = &Baseline{}
 	}
+
 	resets := Values{}
 	for _, field := range o.omittedFields(state, *baseline) {
 		if !o.fieldChanged(field, state, *baseline) {
 			continue
 		}
+
 		zero := zeroLike(state[field])
 		switch known, kept := baseline.ServerFields[field]; {
 		case known == hashValue(zero):
@@ -98,6 +103,7 @@ func (o *Object) omittedFields(state Values, baseline Baseline) []string {
 			fields = append(fields, field)
 		}
 	}
+
 	slices.Sort(fields)
 	return fields
 }
@@ -132,6 +138,7 @@ func hashValue(value any) string {
 		}
 		slices.Sort(parts)
 	}
+
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:8])
 }

@@ -31,6 +31,7 @@ func equal(want, got any, ordered bool) bool {
 			return err == nil && equalMap(want, parsed)
 		}
 	}
+
 	_, isNumber := got.(json.Number)
 	return equalScalar(formatScalar(want), formatScalar(got), isNumber)
 }
@@ -43,6 +44,7 @@ func equalScalar(want, got string, isNumber bool) bool {
 	if !isNumber && strings.TrimRight(got, "smh") == got {
 		return false // the server returns a duration as seconds or with a unit, and "007" is not "7"
 	}
+
 	wantTime, wantOK := parseDuration(want)
 	gotTime, gotOK := parseDuration(got)
 	return wantOK && gotOK && wantTime == gotTime
@@ -58,10 +60,12 @@ func equalList(want any, got []any, ordered bool) bool {
 			items = splitList(text)
 		}
 	}
+
 	same := func(want, got any) bool { return equal(want, got, ordered) }
 	if ordered {
 		return slices.EqualFunc(items, got, same)
 	}
+
 	for _, item := range items {
 		if item != "" && !slices.ContainsFunc(got, func(other any) bool { return same(item, other) }) {
 			return false
@@ -83,6 +87,7 @@ func equalMap(want any, got map[string]any) bool {
 	if len(pairs) != len(got) {
 		return false
 	}
+
 	for key, value := range pairs {
 		if other, ok := got[key]; !ok || !equal(value, other, false) {
 			return false
@@ -100,6 +105,7 @@ func parsePairs(value any) Values {
 		}
 		items = []any{value}
 	}
+
 	pairs := Values{}
 	for _, item := range items {
 		key, text, _ := strings.Cut(formatScalar(item), "=")
@@ -139,6 +145,7 @@ func parseDuration(text string) (time.Duration, bool) {
 		hours, err := time.ParseDuration(days + "h")
 		return 24 * hours, err == nil
 	}
+
 	duration, err := time.ParseDuration(text)
 	if err != nil && strings.Trim(text, "-.0123456789") == "" {
 		duration, err = time.ParseDuration(text + "s")
@@ -170,6 +177,7 @@ func zeroLike(value any) any {
 	case json.Number:
 		return json.Number("0")
 	}
+
 	if _, isDuration := parseDuration(formatScalar(value)); isDuration && strings.HasSuffix(formatScalar(value), "s") {
 		return "0s"
 	}

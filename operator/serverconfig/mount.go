@@ -46,12 +46,14 @@ func flattenMount(values Values) Values {
 			flat[name+"."+key] = inner
 		}
 	}
+
 	if lockout, isMap := flat[lockoutField].(map[string]any); isMap {
 		delete(flat, lockoutField)
 		for key, value := range lockout {
 			flat[lockoutField+"."+strings.TrimPrefix(key, "user_")] = value // reads return this prefix
 		}
 	}
+
 	if version, ok := strings.CutPrefix(formatScalar(flat["type"]), "kv-v"); ok {
 		flat["type"], flat["options.version"] = "kv", version
 	}
@@ -66,6 +68,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		if strings.HasSuffix(name, "_ttl") || group == "options" {
 			value = formatScalar(value) // Vault requires a string here
 		}
+
 		switch {
 		case name == "options.version" && current != nil && value != cmp.Or(formatScalar(current[name]), "1"):
 			// An upgrade cannot be undone, and moves every secret to a path that existing clients and policies do not name.
@@ -80,7 +83,8 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		case name == "description" || name == "plugin_version":
 			create[name], tune[name] = value, value
 		case current != nil && !equal(value, current[name], false):
-			return nil, fmt.Errorf("the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
+			return nil, fmt.Errorf(
+				"the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
 				name, path, formatScalar(current[name]))
 		default:
 			create[name] = value
@@ -89,6 +93,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	if len(lockout) > 0 {
 		tune["user_lockout_config"] = lockout
 	}
+
 	var requests []Request
 	if current == nil {
 		create["config"], create["options"] = config, options
@@ -99,6 +104,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	} else if len(options) > 0 {
 		tune["options"] = options
 	}
+
 	if len(tune) > 0 {
 		requests = append(requests, Request{path + "/tune", tune})
 	}

@@ -33,8 +33,10 @@ type Object struct {
 // NewObject checks a spec. It refuses a field that the server would ignore, because that field may narrow access.
 func NewObject(spec Spec, schema Schema) (*Object, error) {
 	if schema.isKVSecret() {
-		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which prevents the loss of concurrent writes", spec.Path)
+		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which prevents the loss of concurrent writes",
+			spec.Path)
 	}
+
 	o := &Object{Spec: spec, schema: Schema{Template: schema.Template, Fields: maps.Clone(schema.Fields)}}
 	o.Values, o.Secret = Values{}, map[string]bool{}
 	if o.isTransitKey() {
@@ -50,10 +52,12 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 			o.schema.Fields[name] = nil // a JWT role stores 0, but Vault's help shows the effective value, sometimes in nanoseconds
 		}
 	}
+
 	given := spec.Values
 	if isMount(o.Path) {
 		given = flattenMount(given)
 	}
+
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		field := o.currentName(name)
@@ -63,11 +67,13 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 		if !o.schema.hasField(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
 			unknown = append(unknown, field)
 		}
+
 		o.Values[field] = given[name]
 		if createOnly, secret := spec.Secret[name]; secret {
 			o.Secret[field] = createOnly
 		}
 	}
+
 	if len(unknown) > 0 {
 		return nil, fmt.Errorf("%s has no parameter %s: see `vault path-help %s`", o.Path, strings.Join(unknown, ", "), o.Path)
 	}
@@ -97,7 +103,14 @@ func (o *Object) isTransitKey() bool {
 
 // transitKeySettings are the fields that KEY/config changes.
 func transitKeySettings() []string {
-	return []string{"min_decryption_version", "min_encryption_version", "deletion_allowed", "exportable", "allow_plaintext_backup", "auto_rotate_period"}
+	return []string{
+		"min_decryption_version",
+		"min_encryption_version",
+		"deletion_allowed",
+		"exportable",
+		"allow_plaintext_backup",
+		"auto_rotate_period",
+	}
 }
 
 // isWrittenOnce reports whether a second write would fail or replace a key: TOTP keys, SSH CAs and namespaces.
@@ -108,8 +121,12 @@ func (o *Object) isWrittenOnce() bool {
 // watchesOmittedFields reports whether only clients change the object. Elsewhere the server changes fields too, such as
 // the members of a group or the default issuer, and resetting those would do harm.
 func (o *Object) watchesOmittedFields() bool {
-	return o.IsAccessRule() || isMount(o.Path) || strings.HasPrefix(o.Path, "auth/") || o.schema.isItemOf("static-roles", "config") ||
-		o.schema.Template == "/config" || o.schema.Template == "/config/urls"
+	return o.IsAccessRule() ||
+		isMount(o.Path) ||
+		strings.HasPrefix(o.Path, "auth/") ||
+		o.schema.isItemOf("static-roles", "config") ||
+		o.schema.Template == "/config" ||
+		o.schema.Template == "/config/urls"
 }
 
 // State converts the data of a read to the fields of a write. It returns nil if nothing exists at the path.
@@ -120,6 +137,7 @@ func (o *Object) State(data Values) Values {
 	if isMount(o.Path) {
 		return flattenMount(data)
 	}
+
 	state := maps.Clone(data)
 	if details, ok := data["connection_details"].(map[string]any); ok && o.schema.hasField("plugin_name") {
 		maps.Copy(state, details)
@@ -133,6 +151,7 @@ func (o *Object) IsUnconfigured(state Values) bool {
 	if o.schema.Template != "/config" && !strings.HasPrefix(o.schema.Template, "/config/") || strings.Contains(o.schema.Template, "{") || o.isWrittenOnce() {
 		return false
 	}
+
 	for field := range o.schema.Fields {
 		if value, ok := state[field]; ok && !isZero(value) && !o.isDefault(field, value) {
 			return false
@@ -158,6 +177,7 @@ func (o *Object) Requests(state, resets Values) ([]Request, error) {
 		delete(body, "local_secret_ids") // Vault refuses it for an AppRole that exists, even if it is unchanged
 	}
 	maps.Copy(body, resets)
+
 	switch {
 	case isMount(o.Path):
 		return mountRequests(o.Path, body, state)
@@ -177,6 +197,7 @@ func transitKeyRequests(path string, body Values, create bool) []Request {
 			delete(body, name)
 		}
 	}
+
 	var requests []Request
 	if create {
 		requests = append(requests, Request{path, body})

@@ -16,9 +16,11 @@ func CleanPath(path string) (string, error) {
 	if strings.ContainsFunc(path, func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(`?#%\`, r) }) {
 		return "", fmt.Errorf(`%q must not contain ?, #, %%, \ or a control character`, path)
 	}
+
 	for segment := range strings.SplitSeq(path, "/") {
 		if segment == "" || segment == "." || segment == ".." || segment != strings.TrimSpace(segment) {
-			return "", fmt.Errorf("%q has an invalid segment: a segment must not be empty, be \".\" or \"..\", or start or end with a space", path)
+			return "", fmt.Errorf(
+				"%q has an invalid segment: a segment must not be empty, be \".\" or \"..\", or start or end with a space", path)
 		}
 	}
 	return path, nil

@@ -48,15 +48,18 @@ func ParseHelp(body []byte) (Schema, error) {
 	if decode(body, &help) != nil || len(help.OpenAPI.Paths) == 0 {
 		return Schema{}, ErrNoSchema
 	}
+
 	for _, template := range slices.Sorted(maps.Keys(help.OpenAPI.Paths)) {
 		item := help.OpenAPI.Paths[template]
 		if item.Get == nil || item.Post == nil {
 			continue
 		}
+
 		request := item.Post.RequestBody.Content["application/json"].Schema
 		if name, ok := strings.CutPrefix(request.Ref, "#/components/schemas/"); ok {
 			request = help.OpenAPI.Components.Schemas[name]
 		}
+
 		schema := Schema{Template: template, Fields: make(Values, len(request.Properties))}
 		for name, property := range request.Properties {
 			schema.Fields[name] = property.Default
@@ -74,6 +77,7 @@ func DecodeValues(raw []byte) (Values, error) {
 			return nil, err
 		}
 	}
+
 	if values == nil {
 		values = Values{}
 	}
