@@ -14,8 +14,8 @@ const retryDelay = time.Second
 func (h *Hub) RetryRefused() {
 	var refused []target
 	h.metrics.mu.Lock()
-	for t, now := range h.metrics.states {
-		switch now.reason {
+	for t, state := range h.metrics.states {
+		switch state.reason {
 		case v1beta1.ReasonLoginFailed, v1beta1.ReasonPermissionDenied, v1beta1.ReasonMountNotFound,
 			v1beta1.ReasonNotFound, v1beta1.ReasonWriteRefused:
 			refused = append(refused, t)

@@ -22,8 +22,13 @@ func (w *walk) haltDenied(ctx context.Context, client *vault.Client, at *account
 		defer func() { _ = response.Body.Close() }()
 	}
 
+	if err != nil {
+		w.halt(atPolicy, message)
+		return
+	}
+
 	var body struct{ Data accessreport.Explanation }
-	if err == nil && response.DecodeJSON(&body) == nil {
+	if err := response.DecodeJSON(&body); err == nil {
 		role := denial.Role{Namespace: at.serverNamespace, Method: at.method, Mount: at.mount, Name: at.role}
 		message = denial.Explain(body.Data, role, request).AppendTo(message, math.MaxInt)
 	}

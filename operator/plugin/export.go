@@ -52,7 +52,8 @@ func newExporter(c *call) (*exporter, error) {
 	if c.namespace != "" && len(validation.IsDNS1123Label(c.namespace)) > 0 {
 		return nil, fmt.Errorf("-n %q is not a valid Kubernetes namespace name", c.namespace)
 	}
-	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), func(s string) bool { return len(validation.IsDNS1123Subdomain(s)) > 0 }) {
+	isInvalidName := func(name string) bool { return len(validation.IsDNS1123Subdomain(name)) > 0 }
+	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), isInvalidName) {
 		return nil, fmt.Errorf("--auth-ref %q must name a VaultAuth, as NAME or NAMESPACE/NAME", c.authRef)
 	}
 
@@ -95,12 +96,14 @@ func sanitizeLine(text string) string {
 // omitIfRefused records the server's refusal of one path. Any other error aborts the export.
 func (e *exporter) omitIfRefused(path, capability string, err error) error {
 	var refused *vault.ResponseError
-	switch {
-	case !errors.As(err, &refused) || refused.StatusCode >= 500 || refused.RawError:
+	isRefusal := errors.As(err, &refused) && refused.StatusCode < 500 && !refused.RawError
+	if !isRefusal {
 		return fmt.Errorf("%s %s: %s", capability, sanitizeLine(path), sanitizeLine(says(err)))
-	case refused.StatusCode == 403:
+	}
+
+	if refused.StatusCode == 403 {
 		e.recordOmission(path, "permission denied; the token must be valid and have %q on this path", capability)
-	default:
+	} else {
 		e.recordOmission(path, "%s", says(err))
 	}
 	return nil
@@ -197,7 +200,7 @@ func (e *exporter) forEachItem(ctx context.Context, path string, visit func(name
 }
 
 func (e *exporter) exportPolicies(ctx context.Context) error {
-	err := e.forEachItem(ctx, serverconfig.PolicyPrefix, func(name string, data object) {
+	exportPolicy := func(name string, data object) {
 		path := serverconfig.PolicyPrefix + name
 		if text(data, "policy") == "" {
 			e.recordOmission(path, "the server returned no policy text")
@@ -208,11 +211,17 @@ func (e *exporter) exportPolicies(ctx context.Context) error {
 			return
 		}
 		e.add("VaultPolicy", e.resourceName("VaultPolicy", "", name), path, object{"name": name, "hcl": text(data, "policy")})
-	}, "root", "response-wrapping", "control-group") // built in, and not writable
-	if err == nil && e.out.Len() == 0 && len(e.omitted) == 0 {
+	}
+
+	readOnly := []string{"root", "response-wrapping", "control-group"}
+	if err := e.forEachItem(ctx, serverconfig.PolicyPrefix, exportPolicy, readOnly...); err != nil {
+		return err
+	}
+
+	if e.out.Len() == 0 && len(e.omitted) == 0 {
 		return errors.New("the server listed no policies, not even the default policy: check the address and the Vault namespace")
 	}
-	return err
+	return nil
 }
 
 func (e *exporter) authMethods(ctx context.Context) error {
@@ -238,7 +247,8 @@ func (e *exporter) noteNamespaces(ctx context.Context) {
 	}
 
 	for _, name := range slices.Sorted(slices.Values(stringsOf(response.Data["keys"]))) {
-		e.notes = append(e.notes, fmt.Sprintf("To export the Vault namespace %q, run export again with --server-namespace.", strings.Trim(e.serverNamespace+"/"+name, "/")))
+		child := strings.Trim(e.serverNamespace+"/"+name, "/")
+		e.notes = append(e.notes, fmt.Sprintf("To export the Vault namespace %q, run export again with --server-namespace.", child))
 	}
 }
 

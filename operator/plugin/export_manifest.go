@@ -33,13 +33,24 @@ func (e *exporter) resourceName(kind, mount, name string) string {
 	valid := e.serverNamespace == "" && !strings.Contains(mount, ".") && len(validation.IsDNS1123Subdomain(plain)) == 0
 	for attempt := 0; !valid || e.taken[kind+"/"+chosen]; attempt++ {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d", e.serverNamespace, mount, name, attempt))
-		words := strings.FieldsFunc(strings.ToLower(e.serverNamespace+" "+plain), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
-		slug := strings.Join(words, "-")
-		slug = strings.TrimSuffix(slug[:min(len(slug), maxSlug)], "-")
-		chosen, valid = strings.TrimPrefix(fmt.Sprintf("%s-%x", slug, sum[:4]), "-"), true
+		chosen = strings.TrimPrefix(fmt.Sprintf("%s-%x", slugify(e.serverNamespace+" "+plain), sum[:4]), "-")
+		valid = true
 	}
+
 	e.taken[kind+"/"+chosen] = true
 	return chosen
+}
+
+// slugify joins the ASCII letters and digits of name with dashes, in lower case and in at most maxSlug bytes.
+func slugify(name string) string {
+	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool {
+		isLetter := 'a' <= r && r <= 'z'
+		isDigit := '0' <= r && r <= '9'
+		return !isLetter && !isDigit
+	})
+
+	slug := strings.Join(words, "-")
+	return strings.TrimSuffix(slug[:min(len(slug), maxSlug)], "-")
 }
 
 func (e *exporter) add(kind, name, path string, spec object) {
@@ -49,7 +60,8 @@ func (e *exporter) add(kind, name, path string, spec object) {
 	}
 
 	// The path predates the manifest, so deleting or renaming the manifest must not delete it.
-	spec["adopt"], spec["deletionPolicy"] = true, "Retain"
+	spec["adopt"] = true
+	spec["deletionPolicy"] = "Retain"
 	if e.authRef != "" {
 		spec["vaultAuthRef"] = e.authRef
 	}
@@ -73,13 +85,22 @@ func encodeExactly(manifest object) ([]byte, error) {
 		var out bytes.Buffer
 		encoder := yaml.NewEncoder(&out)
 		encoder.SetIndent(2)
-		if encoder.Encode(yamlNode(manifest, style)) != nil || encoder.Close() != nil {
+		if err := encoder.Encode(yamlNode(manifest, style)); err != nil {
+			continue
+		}
+		if err := encoder.Close(); err != nil {
 			continue
 		}
 
-		var back object
-		exactNumbers := func(d *json.Decoder) *json.Decoder { d.UseNumber(); return d }
-		if kubeyaml.Unmarshal(out.Bytes(), &back, exactNumbers) == nil && reflect.DeepEqual(back, manifest) {
+		exactNumbers := func(d *json.Decoder) *json.Decoder {
+			d.UseNumber()
+			return d
+		}
+		var decoded object
+		if err := kubeyaml.Unmarshal(out.Bytes(), &decoded, exactNumbers); err != nil {
+			continue
+		}
+		if reflect.DeepEqual(decoded, manifest) {
 			return out.Bytes(), nil
 		}
 	}
@@ -101,9 +122,13 @@ func yamlNode(value any, style yaml.Style) *yaml.Node {
 			node.Content = append(node.Content, yamlNode(item, style))
 		}
 	case string:
-		node.Tag, node.Value, node.Style = "!!str", value, style
+		node.Tag = "!!str"
+		node.Value = value
+		node.Style = style
+
 		// kubectl reads YAML 1.1, which has more booleans, and its document splitter recognizes only \n as a line break.
-		if slices.Contains([]string{"y", "n", "yes", "no", "on", "off"}, strings.ToLower(value)) || strings.ContainsAny(value, "\u0085\u2028\u2029") {
+		looksBoolean := slices.Contains([]string{"y", "n", "yes", "no", "on", "off"}, strings.ToLower(value))
+		if looksBoolean || strings.ContainsAny(value, "\u0085\u2028\u2029") {
 			node.Style = yaml.DoubleQuotedStyle
 		}
 	case nil:

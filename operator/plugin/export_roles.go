@@ -53,35 +53,42 @@ func (e *exporter) exportRoles(ctx context.Context, method, mount string) error 
 	collection := prefix + serverconfig.RoleCollection(method) + "/"
 	err := e.forEachItem(ctx, collection, func(name string, data object) {
 		fields, err := roleFields(method, data)
-		switch {
-		case err != nil:
+		if err != nil {
 			e.recordOmission(collection+name, "%v", err)
-		case strings.Contains(name, "/") && method != "ldap":
-			e.recordOmission(collection+name, "the operator cannot manage a role with a slash in its name")
-		default:
-			resource := e.resourceName("VaultAuthRole", mount, name)
-			e.add("VaultAuthRole", resource, collection+name, roleSpec(method, mount, name, resource, fields))
+			return
 		}
+		if strings.Contains(name, "/") && method != "ldap" {
+			e.recordOmission(collection+name, "the operator cannot manage a role with a slash in its name")
+			return
+		}
+
+		resource := e.resourceName("VaultAuthRole", mount, name)
+		e.add("VaultAuthRole", resource, collection+name, roleSpec(method, mount, name, resource, fields))
 	})
-	if err != nil || method != "ldap" {
+	if err != nil {
 		return err
+	}
+	if method != "ldap" {
+		return nil
 	}
 
 	// For LDAP, a VaultAuthRole is a group, but users can have policies too.
 	return e.forEachItem(ctx, prefix+"users/", func(name string, data object) {
 		path := prefix + "users/" + name
-		if fields, err := roleFields(method, data); err != nil {
+		fields, err := roleFields(method, data)
+		if err != nil {
 			e.recordOmission(path, "%v", err)
-		} else {
-			e.add("VaultConfig", e.resourceName("VaultConfig", mount, name), path, object{"path": path, "data": fields})
+			return
 		}
+		e.add("VaultConfig", e.resourceName("VaultConfig", mount, name), path, object{"path": path, "data": fields})
 	})
 }
 
 // roleFields returns the parameters that recreate the role. It refuses a role with an unknown field: printing the field might leak a
 // secret, and omitting it might widen access.
 func roleFields(method string, data object) (object, error) {
-	known, fields := exportableFields(method), object{}
+	known := exportableFields(method)
+	fields := object{}
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(data)) {
 		value := data[name]
@@ -92,8 +99,12 @@ func roleFields(method string, data object) (object, error) {
 			name = current
 		}
 
+		repeatsRoleName := name == "name" && method == "token"
+		if isDefault(name, value) || repeatsRoleName {
+			continue
+		}
+
 		switch {
-		case isDefault(name, value), name == "name" && method == "token":
 		case !slices.Contains(known, name):
 			unknown = append(unknown, name)
 		case strings.Contains(fmt.Sprint(value), "PRIVATE KEY"):
@@ -133,11 +144,18 @@ func isEmpty(value any) bool {
 
 // readableDuration formats a TTL or period in seconds as, for example, 24h. Other values are unchanged.
 func readableDuration(field string, value any) any {
+	isDuration := strings.HasSuffix(field, "_ttl") || field == "token_period"
+	if !isDuration {
+		return value
+	}
+
 	number, _ := value.(json.Number)
 	seconds, err := number.Int64()
-	switch {
-	case err != nil || seconds <= 0 || !strings.HasSuffix(field, "_ttl") && field != "token_period":
+	if err != nil || seconds <= 0 {
 		return value
+	}
+
+	switch {
 	case seconds%3600 == 0:
 		return fmt.Sprintf("%dh", seconds/3600)
 	case seconds%60 == 0:
@@ -153,10 +171,13 @@ func roleSpec(method, mount, name, resource string, fields object) object {
 		spec["mount"] = "auth/" + mount // the operator removes this prefix once
 	}
 
-	for parameter, field := range map[string]string{
-		serverconfig.PoliciesField(method): "policies", "token_ttl": "ttl",
-		"bound_service_account_names": "serviceAccounts", "bound_service_account_namespaces": "serviceAccountNamespaces",
-	} {
+	dedicatedFields := map[string]string{
+		serverconfig.PoliciesField(method): "policies",
+		"token_ttl":                        "ttl",
+		"bound_service_account_names":      "serviceAccounts",
+		"bound_service_account_namespaces": "serviceAccountNamespaces",
+	}
+	for parameter, field := range dedicatedFields {
 		if value, ok := fields[parameter]; ok {
 			spec[field] = value
 			delete(fields, parameter)

@@ -57,19 +57,27 @@ func (w *walk) tryGenerate(ctx context.Context, client *vault.Client, at *accoun
 		return // the read check reports it
 	}
 
-	for _, missing := range missingKeys(w.object, source, data) {
-		write := "update"
-		if data == nil {
-			write = "create"
-		}
-		for _, need := range [][2]string{{missing.policyPath, "read"}, {path, write}} {
-			able, err := client.Sys().CapabilitiesSelfWithContext(ctx, need[0])
-			if err != nil {
-				w.note(fmt.Sprintf("cannot check the token's capabilities on %s: %s", need[0], says(err)))
-			} else if !slices.Contains(able, need[1]) && !slices.Contains(able, "root") {
-				w.haltDenied(ctx, client, at, need[0], need[1],
-					fmt.Sprintf("to generate key %s, role %s needs a policy with path %q { capabilities = [%q] }", missing.key, at.role, need[0], need[1]))
-			}
-		}
+	write := "update"
+	if data == nil {
+		write = "create"
 	}
+	for _, missing := range missingKeys(w.object, source, data) {
+		w.checkGenerateCapability(ctx, client, at, missing.key, missing.policyPath, "read")
+		w.checkGenerateCapability(ctx, client, at, missing.key, path, write)
+	}
+}
+
+// checkGenerateCapability halts the walk if the token lacks a capability that it needs to generate key.
+func (w *walk) checkGenerateCapability(ctx context.Context, client *vault.Client, at *account, key, path, capability string) {
+	granted, err := client.Sys().CapabilitiesSelfWithContext(ctx, path)
+	if err != nil {
+		w.note(fmt.Sprintf("cannot check the token's capabilities on %s: %s", path, says(err)))
+		return
+	}
+	if slices.Contains(granted, capability) || slices.Contains(granted, "root") {
+		return
+	}
+
+	w.haltDenied(ctx, client, at, path, capability,
+		fmt.Sprintf("to generate key %s, role %s needs a policy with path %q { capabilities = [%q] }", key, at.role, path, capability))
 }

@@ -23,7 +23,9 @@ func (o *Object) Baseline(state Values) Baseline {
 	baseline := Baseline{Fields: slices.Sorted(maps.Keys(o.Values))}
 	for _, field := range baseline.Fields {
 		_, secret := o.Secret[field]
-		if _, returned := state[field]; (secret || !returned) && !o.matches(field, state) {
+		_, returned := state[field]
+		mayBeHidden := secret || !returned
+		if mayBeHidden && !o.matches(field, state) {
 			baseline.WriteOnly = append(baseline.WriteOnly, field)
 		}
 	}
@@ -45,7 +47,8 @@ func (o *Object) Drift(state Values, baseline Baseline) []string {
 	for field := range o.Values {
 		createOnly, secret := o.Secret[field]
 		_, returned := state[field]
-		hidden := slices.Contains(baseline.WriteOnly, field) && (secret || !returned)
+		mayBeHidden := secret || !returned
+		hidden := mayBeHidden && slices.Contains(baseline.WriteOnly, field)
 		if !createOnly && !hidden && !o.matches(field, state) {
 			fields = append(fields, field)
 		}
@@ -78,12 +81,14 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 		}
 
 		zero := zeroLike(state[field])
-		switch known, kept := baseline.ServerFields[field]; {
-		case known == hashValue(zero):
+		baselineHash, inBaseline := baseline.ServerFields[field]
+		switch {
+		case baselineHash == hashValue(zero):
 			resets[field] = zero
-		case known == hashValue(true):
+		case baselineHash == hashValue(true):
 			resets[field] = true
-		case kept && !o.Complete:
+		case inBaseline && !o.Complete:
+			// The earlier value cannot be recovered from its hash, so the field stays as it is.
 		case o.schema.Fields[field] != nil:
 			resets[field] = o.schema.Fields[field]
 		default:
@@ -97,9 +102,14 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 func (o *Object) omittedFields(state Values, baseline Baseline) []string {
 	var fields []string
 	for field := range state {
-		_, named := o.Values[field]
-		if !named && o.schema.hasField(field) && o.currentName(field) == field &&
-			(o.watchesOmittedFields() || slices.Contains(baseline.Fields, field) && o.canReset(field)) {
+		_, inSpec := o.Values[field]
+		isCurrentParameter := o.schema.hasField(field) && o.currentName(field) == field
+		if inSpec || !isCurrentParameter {
+			continue
+		}
+
+		resetsAfterRemoval := slices.Contains(baseline.Fields, field) && o.canReset(field)
+		if o.watchesOmittedFields() || resetsAfterRemoval {
 			fields = append(fields, field)
 		}
 	}

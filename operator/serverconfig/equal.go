@@ -20,8 +20,11 @@ func equal(want, got any, ordered bool) bool {
 	case map[string]any:
 		return equalMap(want, got)
 	case bool:
+		if !got && isZero(want) {
+			return true
+		}
 		parsed, err := strconv.ParseBool(formatScalar(want))
-		return err == nil && parsed == got || !got && isZero(want)
+		return err == nil && parsed == got
 	case string:
 		switch want := want.(type) {
 		case []any:
@@ -38,10 +41,13 @@ func equal(want, got any, ordered bool) bool {
 
 func equalScalar(want, got string, isNumber bool) bool {
 	want, got = strings.TrimSpace(want), strings.TrimSpace(got)
-	if want == got || strings.ToLower(want) == got || want == got+"/32" || want == got+"/128" {
+	isHostCIDR := want == got+"/32" || want == got+"/128"
+	if want == got || strings.ToLower(want) == got || isHostCIDR {
 		return true
 	}
-	if !isNumber && strings.TrimRight(got, "smh") == got {
+
+	hasUnit := strings.TrimRight(got, "smh") != got
+	if !isNumber && !hasUnit {
 		return false // the server returns a duration as seconds or with a unit, and "007" is not "7"
 	}
 
@@ -56,7 +62,8 @@ func equalList(want any, got []any, ordered bool) bool {
 		if len(got) == 1 && equal(want, got[0], ordered) {
 			return true
 		}
-		if text := formatScalar(want); decode([]byte(text), &items) != nil {
+		text := formatScalar(want)
+		if err := decode([]byte(text), &items); err != nil {
 			items = splitList(text)
 		}
 	}
@@ -117,7 +124,8 @@ func parsePairs(value any) Values {
 func splitList(text string) []any {
 	var items []any
 	for item := range strings.SplitSeq(text, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

@@ -38,7 +38,8 @@ func flattenMount(values Values) Values {
 	flat := Values{}
 	for name, value := range values {
 		nested, isMap := value.(map[string]any)
-		if !isMap || name != "config" && name != "options" {
+		isGroup := name == "config" || name == "options"
+		if !isMap || !isGroup {
 			flat[name] = value
 			continue
 		}
@@ -55,14 +56,21 @@ func flattenMount(values Values) Values {
 	}
 
 	if version, ok := strings.CutPrefix(formatScalar(flat["type"]), "kv-v"); ok {
-		flat["type"], flat["options.version"] = "kv", version
+		flat["type"] = "kv"
+		flat["options.version"] = version
 	}
 	return flat
 }
 
 // mountRequests creates a mount or tunes an existing one. It never removes a mount to change it.
 func mountRequests(path string, values, current Values) ([]Request, error) {
-	create, tune, config, options, lockout := Values{}, Values{}, Values{}, Values{}, Values{}
+	create := Values{}
+	tune := Values{}
+	config := Values{}
+	options := Values{}
+	lockout := Values{}
+	currentKVVersion := cmp.Or(formatScalar(current["options.version"]), "1")
+
 	for name, value := range values {
 		group, key, _ := strings.Cut(name, ".")
 		if strings.HasSuffix(name, "_ttl") || group == "options" {
@@ -70,18 +78,20 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		}
 
 		switch {
-		case name == "options.version" && current != nil && value != cmp.Or(formatScalar(current[name]), "1"):
+		case name == "options.version" && current != nil && value != currentKVVersion:
 			// An upgrade cannot be undone, and moves every secret to a path that existing clients and policies do not name.
-			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: correct the spec, or upgrade a version 1 mount with `vault kv enable-versioning`",
-				path, cmp.Or(formatScalar(current[name]), "1"))
+			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: "+
+				"correct the spec, or upgrade a version 1 mount with `vault kv enable-versioning`", path, currentKVVersion)
 		case group == "options":
 			options[key] = value
 		case strings.HasPrefix(name, lockoutField+"."):
 			lockout[strings.TrimPrefix(name, lockoutField+".")] = value
 		case group == "config":
-			config[key], tune[key] = value, value
+			config[key] = value
+			tune[key] = value
 		case name == "description" || name == "plugin_version":
-			create[name], tune[name] = value, value
+			create[name] = value
+			tune[name] = value
 		case current != nil && !equal(value, current[name], false):
 			return nil, fmt.Errorf(
 				"the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
@@ -96,7 +106,8 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 
 	var requests []Request
 	if current == nil {
-		create["config"], create["options"] = config, options
+		create["config"] = config
+		create["options"] = options
 		requests = append(requests, Request{path, create})
 		if len(lockout) == 0 {
 			return requests, nil

@@ -38,20 +38,9 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	}
 
 	o := &Object{Spec: spec, schema: Schema{Template: schema.Template, Fields: maps.Clone(schema.Fields)}}
-	o.Values, o.Secret = Values{}, map[string]bool{}
-	if o.isTransitKey() {
-		for _, name := range transitKeySettings() {
-			o.schema.Fields[name] = nil
-		}
-	}
-	if o.schema.hasField("token_type") && !strings.HasPrefix(o.Path, "auth/token/") {
-		o.schema.Fields["token_type"] = "default" // Vault's help names a default that only token roles accept
-	}
-	for _, name := range []string{"clock_skew_leeway", "expiration_leeway", "not_before_leeway"} {
-		if o.schema.hasField(name) {
-			o.schema.Fields[name] = nil // a JWT role stores 0, but Vault's help shows the effective value, sometimes in nanoseconds
-		}
-	}
+	o.Values = Values{}
+	o.Secret = map[string]bool{}
+	o.correctSchema()
 
 	given := spec.Values
 	if isMount(o.Path) {
@@ -64,7 +53,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 		if _, twice := o.Values[field]; twice {
 			return nil, fmt.Errorf("%s is set twice, under two names for the same parameter: remove one of the two", field)
 		}
-		if !o.schema.hasField(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
+		if !o.acceptsField(field) {
 			unknown = append(unknown, field)
 		}
 
@@ -83,6 +72,30 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	return o, nil
 }
 
+// correctSchema adds the fields that the server's help omits, and replaces the defaults that it gets wrong.
+func (o *Object) correctSchema() {
+	if o.isTransitKey() {
+		for _, name := range transitKeySettings() {
+			o.schema.Fields[name] = nil
+		}
+	}
+
+	if o.schema.hasField("token_type") && !strings.HasPrefix(o.Path, "auth/token/") {
+		o.schema.Fields["token_type"] = "default" // Vault's help names a default that only token roles accept
+	}
+
+	for _, name := range []string{"clock_skew_leeway", "expiration_leeway", "not_before_leeway"} {
+		if o.schema.hasField(name) {
+			o.schema.Fields[name] = nil // a JWT role stores 0, but Vault's help shows the effective value, sometimes in nanoseconds
+		}
+	}
+}
+
+func (o *Object) acceptsField(field string) bool {
+	isMountOption := isMount(o.Path) && strings.HasPrefix(field, "options.")
+	return o.schema.hasField(field) || o.schema.acceptsAnyField() || isMountOption
+}
+
 func (o *Object) currentName(field string) string {
 	if replacement := Replacement(field); o.schema.hasField(replacement) {
 		return replacement
@@ -94,7 +107,12 @@ func (o *Object) currentName(field string) string {
 // Every Complete spec counts, even a userpass user. A database's static role does not, because it holds a password. The default policy
 // cannot be deleted.
 func (o *Object) IsAccessRule() bool {
-	return o.Complete || o.schema.isItemOf("role", "roles", "policies/acl", "policies/password") && !strings.EqualFold(o.Path, PolicyPrefix+"default")
+	if o.Complete {
+		return true
+	}
+
+	isDefaultPolicy := strings.EqualFold(o.Path, PolicyPrefix+"default")
+	return o.schema.isItemOf("role", "roles", "policies/acl", "policies/password") && !isDefaultPolicy
 }
 
 func (o *Object) isTransitKey() bool {
@@ -115,7 +133,10 @@ func transitKeySettings() []string {
 
 // isWrittenOnce reports whether a second write would fail or replace a key: TOTP keys, SSH CAs and namespaces.
 func (o *Object) isWrittenOnce() bool {
-	return o.schema.isItemOf("keys", "namespaces") && !o.isTransitKey() || o.schema.Template == "/config/ca"
+	if o.schema.Template == "/config/ca" {
+		return true
+	}
+	return o.schema.isItemOf("keys", "namespaces") && !o.isTransitKey()
 }
 
 // watchesOmittedFields reports whether only clients change the object. Elsewhere the server changes fields too, such as
@@ -148,7 +169,9 @@ func (o *Object) State(data Values) Values {
 
 // IsUnconfigured reports whether state is a configuration path that still has a new mount's defaults.
 func (o *Object) IsUnconfigured(state Values) bool {
-	if o.schema.Template != "/config" && !strings.HasPrefix(o.schema.Template, "/config/") || strings.Contains(o.schema.Template, "{") || o.isWrittenOnce() {
+	isConfig := o.schema.Template == "/config" || strings.HasPrefix(o.schema.Template, "/config/")
+	isNamedItem := strings.Contains(o.schema.Template, "{")
+	if !isConfig || isNamedItem || o.isWrittenOnce() {
 		return false
 	}
 
@@ -171,7 +194,8 @@ func (o *Object) isDefault(field string, value any) bool {
 func (o *Object) Requests(state, resets Values) ([]Request, error) {
 	body := maps.Clone(o.Values)
 	if state != nil && !o.IsUnconfigured(state) {
-		maps.DeleteFunc(body, func(field string, _ any) bool { return o.Secret[field] })
+		isCreateOnly := func(field string, _ any) bool { return o.Secret[field] }
+		maps.DeleteFunc(body, isCreateOnly)
 	}
 	if state != nil && o.matches("local_secret_ids", state) {
 		delete(body, "local_secret_ids") // Vault refuses it for an AppRole that exists, even if it is unchanged

@@ -43,7 +43,10 @@ func CheckConfigPath(path string) error {
 
 // MeansAbsent reports whether a read's error status means that the path does not exist yet.
 func MeansAbsent(path string, status int) bool {
-	return status == 404 || status == 400 && (isMount(path) || strings.HasSuffix(path, "/config/ca"))
+	if status == 400 {
+		return isMount(path) || strings.HasSuffix(path, "/config/ca")
+	}
+	return status == 404
 }
 
 // BuiltinSchema returns the schema of a policy or mount, which needs no help request.

@@ -45,7 +45,7 @@ type bodySchema struct {
 // ParseHelp reads the response to GET PATH?help=1.
 func ParseHelp(body []byte) (Schema, error) {
 	var help struct{ OpenAPI helpDocument }
-	if decode(body, &help) != nil || len(help.OpenAPI.Paths) == 0 {
+	if err := decode(body, &help); err != nil || len(help.OpenAPI.Paths) == 0 {
 		return Schema{}, ErrNoSchema
 	}
 
