@@ -30,6 +30,7 @@ func sharedKeys(pairs map[string]string) map[string]string {
 	if len(pairs) == 0 {
 		return nil
 	}
+
 	out := make(map[string]string, len(pairs))
 	for key, value := range pairs {
 		out[unique.Make(key).Value()] = value

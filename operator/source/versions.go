@@ -43,12 +43,14 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 	if number > 0 {
 		query = url.Values{"version": {strconv.FormatInt(number, 10)}}
 	}
+
 	var version *Version
 	err := r.onMount(ctx, login, kv, func(ctx context.Context, client *vaultclient.Client, at mount) error {
 		path, name, err := at.locateVersioned(kv)
 		if err != nil {
 			return err
 		}
+
 		response, body, err := client.ReadBody(ctx, path, query)
 		var refused *vaultclient.Refused
 		switch {
@@ -57,6 +59,7 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 		case err != nil && refused == nil:
 			return err
 		}
+
 		version = &Version{Secret: &Secret{Path: path, Name: name}, kv: kv}
 		if refused != nil && (response == nil || response.Data["metadata"] == nil) {
 			return nil
@@ -87,6 +90,7 @@ func (v *Version) parse(data map[string]any, body []byte) bool {
 	if err := json.Unmarshal(body, &response); err != nil {
 		return false
 	}
+
 	metadata := response.Data.Metadata
 	v.Number, v.Created, v.Destroyed = metadata.Version, metadata.Created, metadata.Destroyed
 	v.values, v.Deleted = response.Data.Data, response.Data.Data == nil
@@ -111,6 +115,7 @@ func (r *Reader) GeneratePassword(ctx context.Context, login vaultclient.Login, 
 	if err := CheckPath("generate.passwordPolicy", policy); err != nil {
 		return "", err
 	}
+
 	path := "sys/policies/password/" + policy + "/generate"
 	var password string
 	err := r.pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
@@ -118,12 +123,14 @@ func (r *Reader) GeneratePassword(ctx context.Context, login vaultclient.Login, 
 		if err = Refusal(login, "read", path, err); err != nil && !condition.Is(err, v1beta1.ReasonNotFound) {
 			return err
 		}
+
 		if response != nil {
 			password, _ = response.Data["password"].(string)
 		}
 		if password == "" {
 			return condition.Problemf(v1beta1.ReasonNotFound,
-				"there is no password policy %q on the server: write it at sys/policies/password/%s, or correct generate.passwordPolicy", policy, policy)
+				"there is no password policy %q on the server: write it at sys/policies/password/%s, or correct generate.passwordPolicy",
+				policy, policy)
 		}
 		return nil
 	})
@@ -140,15 +147,18 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 	for key, value := range latest.values {
 		data[key] = value
 	}
+
 	err := r.pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
 		if err := r.confirmMount(ctx, client, login, latest); err != nil {
 			return err
 		}
+
 		_, err := client.Write(ctx, latest.Path, map[string]any{"data": data, "options": map[string]any{"cas": latest.Number}})
 		var refused *vaultclient.Refused
 		if errors.As(err, &refused) && refused.Status == http.StatusBadRequest && strings.Contains(refused.Text, "check-and-set") {
 			return ErrChanged
 		}
+
 		if latest.Number > 0 {
 			return Refusal(login, "update", latest.Path, err)
 		}
@@ -157,10 +167,12 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 		}
 		return Refusal(login, "create", latest.Path, err)
 	})
+
 	problem, _ := condition.As(err)
 	if latest.Number > 0 || !condition.Is(err, v1beta1.ReasonPermissionDenied) {
 		return err
 	}
+
 	// If another client created the secret first, a create-only login is denied before the check-and-set.
 	if now, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && now.Number > 0 {
 		return ErrChanged
@@ -173,6 +185,7 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 // A write must not, because KV v1 ignores check-and-set.
 func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, login vaultclient.Login, latest *Version) error {
 	r.forget(login, latest.kv)
+
 	lookup := "sys/internal/ui/mounts/" + latest.kv.Path
 	response, err := client.Read(ctx, lookup)
 	var refused *vaultclient.Refused
@@ -183,10 +196,12 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	if err != nil {
 		return err
 	}
+
 	at, err := parseMount(latest.kv, response.Data)
 	if err != nil {
 		return err
 	}
+
 	path, _, err := at.locateVersioned(latest.kv)
 	if err == nil && path != latest.Path {
 		return ErrChanged

@@ -47,6 +47,7 @@ func MetadataInSecret(secret map[string][]byte) v1beta1.VaultStaticCredsMetaData
 			data[key] = string(value)
 		}
 	}
+
 	if _, ok := data[ttlField]; !ok {
 		return v1beta1.VaultStaticCredsMetaData{}
 	}
@@ -60,9 +61,11 @@ func FreezeTTL(data map[string]any, earlier v1beta1.VaultStaticCredsMetaData) bo
 	if current.LastVaultRotation == 0 && current.TTL > earlier.TTL {
 		return false // without a rotation time, a larger ttl is the only sign of a rotation
 	}
+
 	if current.TTL = earlier.TTL; current != earlier || earlier == (v1beta1.VaultStaticCredsMetaData{}) {
 		return false
 	}
+
 	data[ttlField] = json.Number(strconv.FormatInt(earlier.TTL, 10))
 	return true
 }
@@ -80,6 +83,7 @@ func parseSeconds(value any) int64 {
 	if number, ok := value.(json.Number); ok {
 		text = number.String()
 	}
+
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0

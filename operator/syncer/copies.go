@@ -24,6 +24,7 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 	if !ok || r.spec.Copies == nil && len(former) == 0 {
 		return nil
 	}
+
 	var chosen []string
 	if r.spec.Copies != nil {
 		var err error
@@ -31,6 +32,7 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if r.spec.Want.Data == nil { // the sync read only the target's metadata
 		live, err := r.liveTarget(ctx)
 		if err != nil || live == nil {
@@ -38,9 +40,11 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 		}
 		r.spec.Want.Data = live.Data
 	}
+
 	if err := r.intend(ctx, chosen...); err != nil {
 		return err
 	}
+
 	var first error
 	held := slices.Clone(chosen)
 	for _, namespace := range chosen {
@@ -56,6 +60,7 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 			}
 		}
 	}
+
 	if err := r.leave(ctx, chosen); err != nil {
 		return err
 	}
@@ -76,10 +81,12 @@ func (r *syncRun) copyToNamespace(ctx context.Context, namespace string) error {
 	if err != nil {
 		return err
 	}
+
 	step, err := target.Next(live, want, r.edited)
 	if err != nil {
 		return err
 	}
+
 	_, err = r.Targets.Do(ctx, step, live, want, r.known.key)
 	return err
 }
@@ -90,15 +97,18 @@ func (r *syncRun) acceptingNamespaces(ctx context.Context) ([]string, error) {
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
 			"target.namespaceSelector needs an operator that watches all namespaces, but this operator watches only some: remove the selector or unset watchNamespaces")
 	}
+
 	selector, err := metav1.LabelSelectorAsSelector(r.spec.Copies)
 	if err != nil {
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "target.namespaceSelector: %v", err)
 	}
+
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NamespaceList"))
 	if err := r.Targets.Client.List(ctx, list, client.MatchingLabelsSelector{Selector: selector}); err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for i := range list.Items {
 		namespace := &list.Items[i]

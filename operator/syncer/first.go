@@ -20,16 +20,19 @@ func (r *syncRun) syncOrCreate(ctx context.Context) error {
 	if !firstSync(r) {
 		return r.sync(ctx)
 	}
+
 	start := *r
 	r.known.asked = true
 	failure := r.sync(ctx)
 	if failure == nil || r.outcome.written {
 		return failure
 	}
+
 	live, err := start.liveTarget(ctx)
 	if live == nil {
 		return cmp.Or(err, failure)
 	}
+
 	*r = start
 	r.before.SyncStatus().DeepCopyInto(r.resource.SyncStatus())
 	return r.sync(ctx)

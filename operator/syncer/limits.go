@@ -37,6 +37,7 @@ func (l *syncLimits) issue(request func() error) error {
 		return condition.Problemf(v1beta1.ReasonThrottled,
 			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. Check the credentials' TTL, compare the operator's clock with the server's, and check whether something else edits the Secret")
 	}
+
 	err := request()
 	if err == nil {
 		l.issues.Record(l.revision)

@@ -17,6 +17,7 @@ func (r *syncRun) reportRepair(step target.Step) {
 	if step == target.Keep || r.edited || last == "" {
 		return
 	}
+
 	what := ""
 	switch {
 	case r.known.live == nil:
@@ -37,6 +38,7 @@ func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 		(status.NextSyncTime != nil) == (next > time.Minute) {
 		return
 	}
+
 	status.LastSyncTime = &metav1.Time{Time: now}
 	status.NextSyncTime = nil
 	if next > time.Minute {
@@ -51,6 +53,7 @@ func (r *syncRun) recordContent(content *Content, resourceVersion string, step t
 	if r.outcome.lacking == nil {
 		status.SyncedGeneration = r.resource.GetGeneration()
 	}
+
 	status.SecretVersion, status.SourcePath, status.TargetResourceVersion = content.Version, content.Path, resourceVersion
 	switch {
 	case r.spec.NoMAC:
@@ -65,6 +68,7 @@ func (r *syncRun) describeTargetState() string {
 	status := r.resource.SyncStatus()
 	want := r.spec.Want
 	live := r.known.live
+
 	var version string
 	switch {
 	case status.TargetResourceVersion == "" || want.DataOnly:
@@ -81,6 +85,7 @@ func (r *syncRun) describeTargetState() string {
 	default:
 		return ""
 	}
+
 	switch {
 	case version != status.TargetResourceVersion:
 		return fmt.Sprintf("; %s was edited and will be restored when this problem is fixed", want.Called())

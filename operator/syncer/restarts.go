@@ -21,6 +21,7 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = "", "", ""
 		return nil
 	}
+
 	data := content.Data
 	if data == nil {
 		live, err := r.writableTarget(ctx)
@@ -30,12 +31,14 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 		data = live.Data
 	}
 	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
+
 	// Watching different keys does not count as a change of data.
 	former, _, _ := strings.Cut(status.RestartedMAC, ":")
 	if chosen, _, _ := strings.Cut(mark.MAC, ":"); former != chosen || !restart.Due(status, mark, !r.known.drawn) {
 		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = mark.MAC, mark.Version, ""
 		return nil
 	}
+
 	now := time.Now()
 	wait, err := restart.Wait(status, r.spec.Restart, now)
 	if err != nil {
@@ -48,6 +51,7 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 			return nil
 		}
 	}
+
 	workloads := r.Workloads
 	at, again := restart.Begin(status, mark, now)
 	workloads.Again = again
@@ -55,6 +59,7 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	if err != nil {
 		return err
 	}
+
 	status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = mark.MAC, mark.Version, ""
 	r.Reporter.Events.Eventf(r.resource, nil, corev1.EventTypeNormal, "RolloutRestartTriggered", "Restart",
 		"%s changed: %s", r.spec.Want.Called(), restart.Describe(n))
@@ -68,6 +73,7 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 		keys = r.spec.Restart.Keys
 	}
 	chosen := strings.Join(slices.Sorted(slices.Values(keys)), "\n")
+
 	if len(keys) == 0 && len(r.spec.Transient) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
 			if !slices.Contains(r.spec.Transient, key) {
@@ -75,6 +81,7 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 			}
 		}
 	}
+
 	sum := sha256.Sum256([]byte(chosen))
 	return hex.EncodeToString(sum[:4]) + ":" + r.known.key.MAC(data, keys...)
 }

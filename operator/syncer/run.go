@@ -58,9 +58,11 @@ type syncOutcome struct {
 func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, resting bool, err error) {
 	r.edited = specChanged(r.resource)
 	r.outcome.next = r.spec.interval(false)
+
 	if r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want); err != nil || r.isDryRun() {
 		return 0, false, err
 	}
+
 	wait, resting = r.memory.rest(r.resource, r.spec, r.known.held)
 	return wait, resting, nil
 }
@@ -80,6 +82,7 @@ func (r *syncRun) liveTarget(ctx context.Context) (*target.Live, error) {
 	if r.known.asked {
 		return r.known.live, nil
 	}
+
 	live, err := r.Targets.Get(ctx, r.spec.Want)
 	if err != nil {
 		return nil, err
@@ -95,20 +98,29 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if err := r.checkPreconditions(ctx); err != nil {
 		return err
 	}
+
 	intact, err := r.targetUnchanged(ctx)
 	if err != nil {
 		return err
 	}
 	if r.isDryRun() && r.spec.Costly {
-		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: no credential is requested, because that would generate a new one; Secret %s is not changed", r.spec.Want.Name)
+		return condition.Problemf(v1beta1.ReasonDryRun,
+			"dry run: no credential is requested, because that would generate a new one; Secret %s is not changed", r.spec.Want.Name)
 	}
+
 	content, err := r.Kind.Read(ctx, r.resource, Held{
-		Intact: intact, Live: r.writableTarget, Existing: r.liveTarget, Store: r.store, Issue: r.limits.issue, SaltKey: r.known.saltKey(r.spec.Want.Owner),
+		Intact:   intact,
+		Live:     r.writableTarget,
+		Existing: r.liveTarget,
+		Store:    r.store,
+		Issue:    r.limits.issue,
+		SaltKey:  r.known.saltKey(r.spec.Want.Owner),
 	})
 	r.outcome.use = content.use()
 	if err != nil {
 		return err
 	}
+
 	r.subscribeToEvents(content)
 	if content.Next > 0 {
 		r.outcome.next, r.outcome.exact = content.Next, true
@@ -116,6 +128,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if content.Rotation > 0 && content.Rotation < r.outcome.next {
 		r.outcome.next, r.outcome.exact = content.Rotation, true
 	}
+
 	version, step, err := r.write(ctx, content)
 	if err != nil {
 		return err
@@ -124,18 +137,22 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if content.Commit != nil {
 		content.Commit()
 	}
+
 	// Other namespaces can refuse a copy, which must not block the remaining steps.
 	lacking := r.syncCopies(ctx)
 	if _, known := condition.As(lacking); lacking != nil && !known {
 		return lacking
 	}
 	r.outcome.lacking = lacking
+
 	if err := r.dropFormer(ctx); err != nil {
 		return err
 	}
+
 	r.reportRepair(step)
 	r.recordContent(content, version, step)
 	r.outcome.says = r.spec.Want.Called() + " holds " + content.Says
+
 	if err := r.restartWorkloads(ctx, content); err != nil {
 		return err
 	}
@@ -152,12 +169,14 @@ func (r *syncRun) subscribeToEvents(content *Content) {
 		status.Updates = ""
 		return
 	}
+
 	live := r.Watcher.FollowRead(r.request, content.Login, content.Namespace, r.started, content.Paths...) && !content.Untold &&
 		(content.Rotation == 0 || r.Watcher.ReportsRotations(r.request))
 	if live && !r.woken && !r.edited && status.Updates == v1beta1.UpdatesEvents && status.SourcePath == content.Path &&
 		status.SecretVersion != "" && status.SecretVersion != content.Version {
 		r.Watcher.Missed(r.request, r.started)
 	}
+
 	if len(content.Paths) == 0 {
 		return // only the login's expiry is watched
 	}
@@ -179,6 +198,7 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 	if err := r.alone(ctx); err != nil {
 		return err
 	}
+
 	if r.known.held != nil {
 		if err := target.Conflict(r.known.held, r.spec.Want); err != nil {
 			r.known.live, r.known.asked = nil, true // keep another owner's object out of the status message
@@ -201,12 +221,14 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 			r.known.key = target.KeyOf(live)
 		}
 	}
+
 	if len(r.known.key) == 0 {
 		r.known.key = r.memory.key(client.ObjectKeyFromObject(r.resource))
 	}
 	if len(r.known.key) == 0 {
 		r.known.key, r.known.drawn = target.NewKey(), true
 	}
+
 	if r.spec.Finalize && !r.isDryRun() {
 		return r.addFinalizer(ctx)
 	}
@@ -222,6 +244,7 @@ func (r *syncRun) targetUnchanged(ctx context.Context) (bool, error) {
 	if r.known.held != nil && r.known.held.ResourceVersion == status.TargetResourceVersion {
 		return true, nil
 	}
+
 	live, err := r.liveTarget(ctx)
 	if err != nil || live == nil || status.SecretMAC == "" {
 		return false, err
@@ -236,6 +259,7 @@ func (r *syncRun) store(ctx context.Context) error {
 	if !ok || !ok2 {
 		return fmt.Errorf("the deep copy of %s has a different type", r.Name)
 	}
+
 	if err := r.Targets.Client.Status().Patch(ctx, sent, client.MergeFrom(r.before)); err != nil {
 		return fmt.Errorf("store status: %w", err)
 	}
@@ -267,10 +291,12 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	if same && (content.Data == nil || status.SecretMAC != "" && r.known.key.MAC(content.Data) == status.SecretMAC) {
 		return r.known.held.ResourceVersion, target.Keep, nil
 	}
+
 	live, err := r.liveTarget(ctx)
 	if err != nil {
 		return "", "", err
 	}
+
 	want := r.spec.Want
 	if want.Data = content.Data; want.Data == nil {
 		if live == nil {
@@ -279,6 +305,7 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 		want.Data = live.Data
 	}
 	r.spec.Want.Data = want.Data
+
 	step, err := target.Next(live, want, r.edited)
 	if err != nil {
 		return "", "", err
@@ -287,9 +314,11 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 		return "", "", condition.Problemf(v1beta1.ReasonDryRun, "dry run: would %s %s with the keys %s, from %s; nothing is written",
 			step, want.Called(), strings.Join(slices.Sorted(maps.Keys(want.Data)), ", "), content.Says)
 	}
+
 	if err := r.intend(ctx); err != nil {
 		return "", "", err
 	}
+
 	key := r.known.key
 	switch {
 	case !r.known.salted && (r.spec.NoMAC || want.DataOnly):

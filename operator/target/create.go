@@ -24,6 +24,7 @@ func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
 		owner := &metav1.ObjectMeta{Name: want.Owner.Name, UID: want.Owner.UID}
 		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(owner, v1beta1.GroupVersion().WithKind(want.Owner.Kind))})
 	}
+
 	if err := s.Client.Create(ctx, object, client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
 		return "", refused(want, err)
 	}
@@ -42,14 +43,17 @@ func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*L
 	if live == nil || !slices.ContainsFunc(live.ManagedFields, isCreateEntry) || !hasSurplusFields(live, want, key) {
 		return live, nil
 	}
+
 	patch, err := csaupgrade.UpgradeManagedFieldsPatch(&metav1.PartialObjectMetadata{ObjectMeta: live.ObjectMeta}, sets.New(ManagedBy), ManagedBy)
 	if err != nil {
 		return nil, fmt.Errorf("read the managed fields of %s: %w", want.Called(), err)
 	}
+
 	object := want.object()
 	if err := s.Client.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
 		return nil, refused(want, err)
 	}
+
 	after := *live
 	after.ResourceVersion = object.GetResourceVersion()
 	return &after, nil

@@ -104,6 +104,7 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	if nesting > maxNesting {
 		return errTooDeep
 	}
+
 	guarded := make([]parse.Node, 0, 2*len(list.Nodes))
 	for _, node := range list.Nodes {
 		var branch parse.BranchNode
@@ -122,16 +123,19 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 		case *parse.WithNode:
 			branch = n.BranchNode
 		}
+
 		for _, body := range []*parse.ListNode{branch.List, branch.ElseList} {
 			if err := guardList(body, inner, tick, step); err != nil {
 				return err
 			}
 		}
+
 		if node.Type() == parse.NodeRange {
 			branch.List.Nodes = append([]parse.Node{tick}, branch.List.Nodes...)
 		}
 		guarded = append(guarded, step, node)
 	}
+
 	list.Nodes = guarded
 	return nil
 }

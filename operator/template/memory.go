@@ -133,6 +133,7 @@ func (m *memoryAccount) check() error {
 	if m.used > maxRetained {
 		m.refund()
 	}
+
 	if m.used > maxRetained {
 		if m.collectionTime > maxCollectionTime {
 			return fmt.Errorf("freeing the templates' memory takes longer than %s: create fewer large strings in loops", maxCollectionTime)
@@ -140,6 +141,7 @@ func (m *memoryAccount) check() error {
 		m.collectionTime += templatelimit.CollectGarbage()
 		m.refund()
 	}
+
 	if m.used > maxRetained {
 		return fmt.Errorf("the strings, lists and maps that the templates hold exceed %d MiB in total: use fewer variables, and call fromJson outside of loops", maxRetained>>20)
 	}

@@ -38,6 +38,7 @@ func (h *hasher) htpasswd(user, password string) (string, error) {
 	if user == "" || strings.ContainsAny(user, ":\r\n\x00") {
 		return "", errors.New("the user name is empty, or contains a colon, a line break or a NUL byte: correct the name in the source secret")
 	}
+
 	hash, err := h.hash(user, password)
 	if err != nil {
 		return "", err
@@ -54,6 +55,7 @@ func (h *hasher) hash(user, password string) (string, error) {
 	case h.saltKey == nil:
 		return "", errors.New("password hashes are not available in this template")
 	}
+
 	label := fmt.Sprintf("%q %q", h.key, user)
 	h.calls[label]++
 	mac := hmac.New(sha256.New, h.saltKey())
@@ -72,12 +74,14 @@ func bcryptWithSalt(password string, salt []byte) (string, error) {
 		blowfish.ExpandKey(key, state)
 		blowfish.ExpandKey(salt, state)
 	}
+
 	sum := []byte("OrpheanBeholderScryDoubt")
 	for at := 0; at < len(sum); at += blowfish.BlockSize {
 		for range 64 {
 			state.Encrypt(sum[at:], sum[at:])
 		}
 	}
+
 	encoding := base64.NewEncoding("./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789").WithPadding(base64.NoPadding)
 	return fmt.Sprintf("$2a$%02d$%s%s", bcryptCost, encoding.EncodeToString(salt), encoding.EncodeToString(sum[:len(sum)-1])), nil
 }

@@ -43,6 +43,7 @@ func (l *Limiter) Delay() time.Duration {
 	if l.asked.IsZero() {
 		l.asked = now
 	}
+
 	if !l.inQuietPeriod() || l.strikes < l.Burst {
 		return 0
 	}
@@ -68,6 +69,7 @@ func (l *Limiter) Record() {
 	if l.asked.IsZero() {
 		l.asked = now
 	}
+
 	switch {
 	case l.idle():
 		l.strikes = 0
@@ -76,6 +78,7 @@ func (l *Limiter) Record() {
 	case l.strikes < l.Burst || l.minInterval() < l.Max:
 		l.strikes++
 	}
+
 	l.last, l.asked = now, time.Time{}
 }
 
@@ -123,6 +126,7 @@ func (g *Group[K]) Reset(key K) {
 func (g *Group[K]) Record(key K) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if time.Since(g.pruned) > g.policy.Max {
 		g.pruned = time.Now()
 		for other, l := range g.limiters {
@@ -131,6 +135,7 @@ func (g *Group[K]) Record(key K) {
 			}
 		}
 	}
+
 	if g.limiters[key] == nil {
 		g.limiters[key] = &Limiter{Policy: g.policy}
 	}

@@ -16,7 +16,8 @@ func Patterns(texts []string) ([]*regexp.Regexp, error) {
 	for _, text := range texts {
 		pattern, err := regexp.Compile(text)
 		if err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "%q in includes or excludes is not a valid regular expression: %v", text, err)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"%q in includes or excludes is not a valid regular expression: %v", text, err)
 		}
 		patterns = append(patterns, pattern)
 	}

@@ -51,12 +51,15 @@ type KeyMapper struct {
 func (b *Budget) Compile(includes, excludes []string, rewrite []v1beta1.KeyRewrite) (m KeyMapper, err error) {
 	m.budget = b
 	distinct := func(patterns []string) []string { return slices.Compact(slices.Sorted(slices.Values(patterns))) }
+
 	if m.includes, err = b.compileList("includes", distinct(includes)); err != nil {
 		return m, err
 	}
+
 	if m.excludes, err = b.compileList("excludes", distinct(excludes)); err != nil {
 		return m, err
 	}
+
 	var patterns []string
 	for _, rule := range rewrite {
 		patterns, m.replacements = append(patterns, rule.Pattern), append(m.replacements, rule.Replacement)
@@ -70,7 +73,8 @@ func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp,
 	for i, pattern := range patterns {
 		err := b.run(func(func() error) (err error) {
 			if compiled[i], err = b.regexps.Compile(pattern); err != nil {
-				return condition.Problemf(v1beta1.ReasonInvalidSpec, "%.200q in %s is not a valid regular expression, or is too large: %.300v", pattern, field, err)
+				return condition.Problemf(v1beta1.ReasonInvalidSpec,
+					"%.200q in %s is not a valid regular expression, or is too large: %.300v", pattern, field, err)
 			}
 			return nil
 		})
@@ -103,11 +107,13 @@ func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool
 	if len(patterns) == 0 {
 		return false, nil
 	}
+
 	err = m.budget.run(func(checkTime func() error) error {
 		for _, pattern := range patterns {
 			if len(key) > maxQuickKey {
 				if err := templatelimit.CheckSearch(pattern, key, false, checkTime); err != nil {
-					return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot match %.200q against the key %.253q: %v", pattern, key, err)
+					return condition.Problemf(v1beta1.ReasonInvalidSpec,
+						"cannot match %.200q against the key %.253q: %v", pattern, key, err)
 				}
 			}
 			if matched = pattern.MatchString(key); matched {
@@ -125,7 +131,8 @@ func (m KeyMapper) Rename(key string, check func(name string) error) (string, er
 	for i, pattern := range m.rewrites {
 		err := m.budget.run(func(checkTime func() error) (err error) {
 			if name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], checkTime); err != nil {
-				return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot apply rewrite.pattern %.200q to the key %.253q: %v", pattern, key, err)
+				return condition.Problemf(v1beta1.ReasonInvalidSpec,
+					"cannot apply rewrite.pattern %.200q to the key %.253q: %v", pattern, key, err)
 			}
 			return check(name)
 		})

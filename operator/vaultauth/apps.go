@@ -24,7 +24,8 @@ func (r Resolver) LoginToReadKV(ctx context.Context, namespace, ref, account str
 	if !r.AppsRole {
 		login, err := r.Login(ctx, namespace, ref, account)
 		if problem, ok := condition.As(err); ok && condition.Is(err, v1beta1.ReasonNamespaceNotAllowed, v1beta1.ReasonAuthNotFound) {
-			err = condition.Problemf(problem.Reason, "%s. To use the role apps without a VaultAuth, set recommended=true in the operator's chart", problem.Message)
+			err = condition.Problemf(problem.Reason,
+				"%s. To use the role apps without a VaultAuth, set recommended=true in the operator's chart", problem.Message)
 		}
 		return login, err
 	}
