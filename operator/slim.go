@@ -7,20 +7,23 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
-// trimForCache shrinks an object for the cache: it drops unused metadata and interns common strings. The API server loses nothing, because patches
-// contain only differences and status updates ignore metadata.
+// trimForCache shrinks an object for the cache: it drops unused metadata and interns common strings.
+// The API server loses nothing, because patches contain only differences and status updates ignore metadata.
 func trimForCache(object any) (any, error) {
-	held, err := meta.Accessor(object)
+	metadata, err := meta.Accessor(object)
 	if err != nil {
 		return object, nil //nolint:nilerr // a tombstone
 	}
-	held.SetManagedFields(nil)
-	delete(held.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
-	held.SetLabels(sharedKeys(held.GetLabels()))
-	held.SetAnnotations(sharedKeys(held.GetAnnotations()))
-	owners := held.GetOwnerReferences()
+
+	metadata.SetManagedFields(nil)
+	delete(metadata.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
+
+	metadata.SetLabels(sharedKeys(metadata.GetLabels()))
+	metadata.SetAnnotations(sharedKeys(metadata.GetAnnotations()))
+	owners := metadata.GetOwnerReferences()
 	for i := range owners {
-		owners[i].APIVersion, owners[i].Kind = unique.Make(owners[i].APIVersion).Value(), unique.Make(owners[i].Kind).Value()
+		owners[i].APIVersion = unique.Make(owners[i].APIVersion).Value()
+		owners[i].Kind = unique.Make(owners[i].Kind).Value()
 	}
 	return object, nil
 }

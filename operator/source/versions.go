@@ -53,21 +53,28 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 
 		response, body, err := client.ReadBody(ctx, path, query)
 		var refused *vaultclient.Refused
-		switch {
-		case errors.As(err, &refused) && (refused.Status != http.StatusNotFound || refused.NoRoute()):
-			return refusal(login, at, path, name, response, refused)
-		case err != nil && refused == nil:
+		if errors.As(err, &refused) {
+			isAbsentOrDeleted := refused.Status == http.StatusNotFound && !refused.NoRoute()
+			if !isAbsentOrDeleted {
+				return refusal(login, at, path, name, response, refused)
+			}
+		} else if err != nil {
 			return err
 		}
 
 		version = &Version{Secret: &Secret{Path: path, Name: name}, kv: kv}
-		if refused != nil && (response == nil || response.Data["metadata"] == nil) {
-			return nil
+		hasMetadata := response != nil && response.Data["metadata"] != nil
+		if refused != nil && !hasMetadata {
+			return nil // the version does not exist
 		}
-		if response == nil || !version.parse(response.Data, body) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the response from %s has no version: the generate field needs a KV version 2 engine", path)
+
+		if response != nil {
+			if ok := version.parse(response.Data, body); ok {
+				return nil
+			}
 		}
-		return nil
+		return condition.Problemf(v1beta1.ReasonInvalidSpec,
+			"the response from %s has no version: the generate field needs a KV version 2 engine", path)
 	})
 	if err != nil {
 		return nil, err
@@ -92,9 +99,14 @@ func (v *Version) parse(data map[string]any, body []byte) bool {
 	}
 
 	metadata := response.Data.Metadata
-	v.Number, v.Created, v.Destroyed = metadata.Version, metadata.Created, metadata.Destroyed
-	v.values, v.Deleted = response.Data.Data, response.Data.Data == nil
-	v.Version, v.Raw = strconv.FormatInt(v.Number, 10), data
+	v.Number = metadata.Version
+	v.Version = strconv.FormatInt(v.Number, 10)
+	v.Created = metadata.Created
+	v.Destroyed = metadata.Destroyed
+	v.Deleted = response.Data.Data == nil
+
+	v.values = response.Data.Data
+	v.Raw = data
 	v.Data, _ = data["data"].(map[string]any)
 	v.Metadata, _ = data["metadata"].(map[string]any)
 	return v.Number > 0
@@ -104,7 +116,8 @@ func (v *Version) parse(data map[string]any, body []byte) bool {
 func (m mount) locateVersioned(kv KV) (api, name string, err error) {
 	if m.version != 2 {
 		return "", "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"generate needs check-and-set, but the engine at %s is KV version 1: use a version 2 engine, or run `vault kv enable-versioning %s`", m.path, m.path)
+			"generate needs check-and-set, but the engine at %s is KV version 1: "+
+				"use a version 2 engine, or run `vault kv enable-versioning %s`", m.path, m.path)
 	}
 	return m.locate(kv)
 }
@@ -120,7 +133,8 @@ func (r *Reader) GeneratePassword(ctx context.Context, login vaultclient.Login, 
 	var password string
 	err := r.pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
 		response, err := client.Read(ctx, path)
-		if err = Refusal(login, "read", path, err); err != nil && !condition.Is(err, v1beta1.ReasonNotFound) {
+		err = Refusal(login, "read", path, err)
+		if err != nil && !condition.Is(err, v1beta1.ReasonNotFound) {
 			return err
 		}
 
@@ -168,15 +182,17 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 		return Refusal(login, "create", latest.Path, err)
 	})
 
-	problem, _ := condition.As(err)
-	if latest.Number > 0 || !condition.Is(err, v1beta1.ReasonPermissionDenied) {
+	createDenied := latest.Number <= 0 && condition.Is(err, v1beta1.ReasonPermissionDenied)
+	if !createDenied {
 		return err
 	}
 
 	// If another client created the secret first, a create-only login is denied before the check-and-set.
-	if now, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && now.Number > 0 {
+	if current, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && current.Number > 0 {
 		return ErrChanged
 	}
+
+	problem, _ := condition.As(err)
 	problem.Message += `; if the secret already has metadata, the policy needs "update" instead of "create"`
 	return problem
 }
@@ -189,9 +205,11 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	lookup := "sys/internal/ui/mounts/" + latest.kv.Path
 	response, err := client.Read(ctx, lookup)
 	var refused *vaultclient.Refused
-	if errors.As(err, &refused) || err == nil && response == nil {
-		return &condition.Problem{Reason: v1beta1.ReasonMountNotFound, Cause: err, Message: fmt.Sprintf(
-			"the request to %s did not confirm that the engine is KV version 2, so no value is generated. Check the mount path, and check that no proxy blocks the request", lookup)}
+	isEmpty := err == nil && response == nil
+	if errors.As(err, &refused) || isEmpty {
+		message := fmt.Sprintf("the request to %s did not confirm that the engine is KV version 2, so no value is generated. "+
+			"Check the mount path, and check that no proxy blocks the request", lookup)
+		return &condition.Problem{Reason: v1beta1.ReasonMountNotFound, Cause: err, Message: message}
 	}
 	if err != nil {
 		return err
@@ -203,8 +221,11 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	}
 
 	path, _, err := at.locateVersioned(latest.kv)
-	if err == nil && path != latest.Path {
+	if err != nil {
+		return err
+	}
+	if path != latest.Path {
 		return ErrChanged
 	}
-	return err
+	return nil
 }

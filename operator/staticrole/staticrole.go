@@ -41,7 +41,7 @@ func MetadataInSecret(secret map[string][]byte) v1beta1.VaultStaticCredsMetaData
 	var data map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(secret[transform.RawKey]))
 	decoder.UseNumber()
-	if decoder.Decode(&data) != nil {
+	if err := decoder.Decode(&data); err != nil {
 		data = make(map[string]any, len(secret))
 		for key, value := range secret {
 			data[key] = string(value)
@@ -62,7 +62,8 @@ func FreezeTTL(data map[string]any, earlier v1beta1.VaultStaticCredsMetaData) bo
 		return false // without a rotation time, a larger ttl is the only sign of a rotation
 	}
 
-	if current.TTL = earlier.TTL; current != earlier || earlier == (v1beta1.VaultStaticCredsMetaData{}) {
+	current.TTL = earlier.TTL // compare only the other fields
+	if current != earlier || earlier == (v1beta1.VaultStaticCredsMetaData{}) {
 		return false
 	}
 

@@ -16,27 +16,32 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
 
-// syncCopies syncs the target to each selected namespace that accepts it, and deletes the copies elsewhere. A failed copy does not block the
-// others. It stays in the status, because the write may have succeeded.
+// syncCopies syncs the target to each selected namespace that accepts it, and deletes the copies elsewhere.
+// A failed copy does not block the others. It stays in the status, because the write may have succeeded.
 func (r *syncRun) syncCopies(ctx context.Context) error {
 	former := copiedTo(r.resource)
 	copier, ok := r.resource.(Copier)
-	if !ok || r.spec.Copies == nil && len(former) == 0 {
+	usesCopies := r.spec.Copies != nil || len(former) > 0
+	if !ok || !usesCopies {
 		return nil
 	}
 
 	var chosen []string
 	if r.spec.Copies != nil {
 		var err error
-		if chosen, err = r.acceptingNamespaces(ctx); err != nil {
+		chosen, err = r.acceptingNamespaces(ctx)
+		if err != nil {
 			return err
 		}
 	}
 
 	if r.spec.Want.Data == nil { // the sync read only the target's metadata
 		live, err := r.liveTarget(ctx)
-		if err != nil || live == nil {
+		if err != nil {
 			return err
+		}
+		if live == nil {
+			return nil
 		}
 		r.spec.Want.Data = live.Data
 	}
@@ -45,27 +50,30 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 		return err
 	}
 
-	var first error
-	held := slices.Clone(chosen)
+	var firstProblem error
+	copies := slices.Clone(chosen)
 	for _, namespace := range chosen {
-		if err := r.copyToNamespace(ctx, namespace); err != nil {
-			if _, known := condition.As(err); !known {
-				return err
-			}
-			if first == nil {
-				first = condition.Problemf(errorReason(err), "in namespace %s: %v", namespace, err)
-			}
-			if condition.Is(err, v1beta1.ReasonTargetConflict) && !slices.Contains(former, namespace) {
-				held = slices.DeleteFunc(held, func(each string) bool { return each == namespace }) // not our object
-			}
+		err := r.copyToNamespace(ctx, namespace)
+		if err == nil {
+			continue
+		}
+		if _, isProblem := condition.As(err); !isProblem {
+			return err
+		}
+
+		if firstProblem == nil {
+			firstProblem = condition.Problemf(errorReason(err), "in namespace %s: %v", namespace, err)
+		}
+		if condition.Is(err, v1beta1.ReasonTargetConflict) && !slices.Contains(former, namespace) {
+			copies = slices.DeleteFunc(copies, func(each string) bool { return each == namespace }) // not our object
 		}
 	}
 
 	if err := r.leave(ctx, chosen); err != nil {
 		return err
 	}
-	*copier.CopiedTo() = held
-	return first
+	*copier.CopiedTo() = copies
+	return firstProblem
 }
 
 func errorReason(err error) string {
@@ -95,7 +103,8 @@ func (r *syncRun) copyToNamespace(ctx context.Context, namespace string) error {
 func (r *syncRun) acceptingNamespaces(ctx context.Context) ([]string, error) {
 	if len(r.Namespaces) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-			"target.namespaceSelector needs an operator that watches all namespaces, but this operator watches only some: remove the selector or unset watchNamespaces")
+			"target.namespaceSelector needs an operator that watches all namespaces, but this operator watches only some: "+
+				"remove the selector or unset watchNamespaces")
 	}
 
 	selector, err := metav1.LabelSelectorAsSelector(r.spec.Copies)
@@ -109,10 +118,11 @@ func (r *syncRun) acceptingNamespaces(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 
+	own := r.resource.GetNamespace()
 	var names []string
 	for i := range list.Items {
 		namespace := &list.Items[i]
-		if namespace.Name != r.resource.GetNamespace() && namespace.DeletionTimestamp.IsZero() && acceptsCopies(namespace, r.resource.GetNamespace()) {
+		if namespace.Name != own && namespace.DeletionTimestamp.IsZero() && acceptsCopies(namespace, own) {
 			names = append(names, namespace.Name)
 		}
 	}

@@ -1,17 +1,16 @@
 package syncer
 
-import (
-	"cmp"
-	"context"
-)
+import "context"
 
 // hasInitialSpec reports whether the resource still has its first spec, and so has no former target.
 func hasInitialSpec(resource Object) bool { return resource.GetGeneration() == 1 }
 
 // firstSync reports whether the resource is new, so its target is probably absent, and a wrong guess would cost only a read.
 func firstSync(r *syncRun) bool {
-	return hasInitialSpec(r.resource) && r.resource.CommonStatus().Status == "" && r.known.held == nil &&
-		!r.spec.Costly && !r.spec.Writes && !r.spec.Finalize && !r.spec.Want.DataOnly && !r.spec.Want.Overwrite && !r.isDryRun()
+	isNew := hasInitialSpec(r.resource) && r.resource.CommonStatus().Status == "" && r.known.held == nil
+	hasSideEffects := r.spec.Costly || r.spec.Writes || r.spec.Finalize
+	expectsTarget := r.spec.Want.DataOnly || r.spec.Want.Overwrite
+	return isNew && !hasSideEffects && !expectsTarget && !r.isDryRun()
 }
 
 // syncOrCreate is sync, but skips the existence check for a new resource's target. If the sync fails and the target exists, it starts
@@ -22,15 +21,18 @@ func (r *syncRun) syncOrCreate(ctx context.Context) error {
 	}
 
 	start := *r
-	r.known.asked = true
+	r.known.asked = true // assume that the target is absent
 	failure := r.sync(ctx)
 	if failure == nil || r.outcome.written {
 		return failure
 	}
 
 	live, err := start.liveTarget(ctx)
+	if err != nil {
+		return err
+	}
 	if live == nil {
-		return cmp.Or(err, failure)
+		return failure
 	}
 
 	*r = start

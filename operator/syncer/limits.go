@@ -33,16 +33,19 @@ func newSyncLimits(m *memory, resource Object) syncLimits {
 
 // issue implements Held.Issue. A failed request is not counted, because package pace delays its retry.
 func (l *syncLimits) issue(request func() error) error {
-	if l.retry = l.issues.Delay(l.revision); l.retry > 0 {
+	l.retry = l.issues.Delay(l.revision)
+	if l.retry > 0 {
 		return condition.Problemf(v1beta1.ReasonThrottled,
-			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. Check the credentials' TTL, compare the operator's clock with the server's, and check whether something else edits the Secret")
+			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. "+
+				"Check the credentials' TTL, compare the operator's clock with the server's, "+
+				"and check whether something else edits the Secret")
 	}
 
-	err := request()
-	if err == nil {
-		l.issues.Record(l.revision)
+	if err := request(); err != nil {
+		return err
 	}
-	return err
+	l.issues.Record(l.revision)
+	return nil
 }
 
 // hidesCause reports whether this run was throttled because earlier runs could not use their credentials. The stored status has that
@@ -50,8 +53,9 @@ func (l *syncLimits) issue(request func() error) error {
 func (l *syncLimits) hidesCause(stored Object) bool {
 	status := stored.SyncStatus()
 	causes := []string{v1beta1.ReasonTemplateError, v1beta1.ReasonTargetRefused, v1beta1.ReasonInvalidSpec, v1beta1.ReasonNotFound}
-	return l.retry > 0 && slices.Contains(causes, status.Status.Status) &&
-		status.LastSyncRequest == stored.GetAnnotations()[v1beta1.SyncNowAnnotation]
+	throttled := l.retry > 0
+	syncRequested := status.LastSyncRequest != stored.GetAnnotations()[v1beta1.SyncNowAnnotation]
+	return throttled && slices.Contains(causes, status.Status.Status) && !syncRequested
 }
 
 // admitRestart returns how long a restart must wait, at least policy. If it returns 0, it counts the restart.

@@ -34,14 +34,17 @@ func (r *syncRun) reportRepair(step target.Step) {
 // changed is true, the status was not Valid, or nextSyncTime must be added or removed.
 func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 	now := time.Now()
-	if !changed && status.Status.Status == v1beta1.ReasonValid && status.LastSyncTime != nil && now.Sub(status.LastSyncTime.Time) < syncedEvery &&
-		(status.NextSyncTime != nil) == (next > time.Minute) {
+	wasValid := status.Status.Status == v1beta1.ReasonValid
+	isRecent := status.LastSyncTime != nil && now.Sub(status.LastSyncTime.Time) < syncedEvery
+	hasNextTime := status.NextSyncTime != nil
+	needsNextTime := next > time.Minute
+	if !changed && wasValid && isRecent && hasNextTime == needsNextTime {
 		return
 	}
 
 	status.LastSyncTime = &metav1.Time{Time: now}
 	status.NextSyncTime = nil
-	if next > time.Minute {
+	if needsNextTime {
 		status.NextSyncTime = &metav1.Time{Time: now.Add(next)}
 	}
 }
@@ -49,12 +52,15 @@ func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 // recordContent records the target's content in the status.
 func (r *syncRun) recordContent(content *Content, resourceVersion string, step target.Step) {
 	status := r.resource.SyncStatus()
-	Synced(status, step != target.Keep || status.SecretVersion != content.Version, r.outcome.next)
+	changed := step != target.Keep || status.SecretVersion != content.Version
+	Synced(status, changed, r.outcome.next)
 	if r.outcome.lacking == nil {
 		status.SyncedGeneration = r.resource.GetGeneration()
 	}
 
-	status.SecretVersion, status.SourcePath, status.TargetResourceVersion = content.Version, content.Path, resourceVersion
+	status.SecretVersion = content.Version
+	status.SourcePath = content.Path
+	status.TargetResourceVersion = resourceVersion
 	switch {
 	case r.spec.NoMAC:
 		status.SecretMAC = ""

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/restart"
 )
 
@@ -18,24 +19,28 @@ import (
 func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error {
 	status := r.resource.SyncStatus()
 	if len(r.spec.Restarts) == 0 || r.spec.NoMAC {
-		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = "", "", ""
+		recordRestarted(status, restart.Mark{})
 		return nil
 	}
 
 	data := content.Data
 	if data == nil {
 		live, err := r.writableTarget(ctx)
-		if err != nil || live == nil {
+		if err != nil {
 			return err
+		}
+		if live == nil {
+			return nil
 		}
 		data = live.Data
 	}
 	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
 
 	// Watching different keys does not count as a change of data.
-	former, _, _ := strings.Cut(status.RestartedMAC, ":")
-	if chosen, _, _ := strings.Cut(mark.MAC, ":"); former != chosen || !restart.Due(status, mark, !r.known.drawn) {
-		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = mark.MAC, mark.Version, ""
+	formerSelection, _, _ := strings.Cut(status.RestartedMAC, ":")
+	selection, _, _ := strings.Cut(mark.MAC, ":")
+	if formerSelection != selection || !restart.Due(status, mark, !r.known.drawn) {
+		recordRestarted(status, mark)
 		return nil
 	}
 
@@ -45,8 +50,9 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 		return err
 	}
 	if !restart.Resumes(status, mark) {
-		if wait = r.limits.admitRestart(wait); wait > 0 {
-			r.outcome.next, r.outcome.exact = min(r.outcome.next, wait), true
+		wait = r.limits.admitRestart(wait)
+		if wait > 0 {
+			r.outcome.setDeadline(min(r.outcome.next, wait))
 			status.NextSyncTime = nil // a restarted operator must not wait for the source's next change
 			return nil
 		}
@@ -60,10 +66,17 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 		return err
 	}
 
-	status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = mark.MAC, mark.Version, ""
+	recordRestarted(status, mark)
 	r.Reporter.Events.Eventf(r.resource, nil, corev1.EventTypeNormal, "RolloutRestartTriggered", "Restart",
 		"%s changed: %s", r.spec.Want.Called(), restart.Describe(n))
 	return nil
+}
+
+// recordRestarted records that the workloads need no further restart for the data that mark identifies.
+func recordRestarted(status *v1beta1.SyncStatus, mark restart.Mark) {
+	status.RestartedMAC = mark.MAC
+	status.RestartedVersion = mark.Version
+	status.RestartingMAC = ""
 }
 
 // watchedKeysDigest returns "SELECTION:MAC": a hash of restartPolicy.keys, and the MAC of the keys whose change triggers a restart.
@@ -72,7 +85,7 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 	if r.spec.Restart != nil {
 		keys = r.spec.Restart.Keys
 	}
-	chosen := strings.Join(slices.Sorted(slices.Values(keys)), "\n")
+	selection := strings.Join(slices.Sorted(slices.Values(keys)), "\n")
 
 	if len(keys) == 0 && len(r.spec.Transient) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
@@ -82,6 +95,6 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 		}
 	}
 
-	sum := sha256.Sum256([]byte(chosen))
+	sum := sha256.Sum256([]byte(selection))
 	return hex.EncodeToString(sum[:4]) + ":" + r.known.key.MAC(data, keys...)
 }

@@ -54,17 +54,26 @@ type syncOutcome struct {
 	exact   bool          // next is a deadline, not a polling interval
 }
 
+func (o *syncOutcome) setDeadline(after time.Duration) {
+	o.next = after
+	o.exact = true
+}
+
 // canSkipSync reports whether the sync can be skipped, and for how long.
-func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, resting bool, err error) {
+func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, skip bool, err error) {
 	r.edited = specChanged(r.resource)
 	r.outcome.next = r.spec.interval(false)
 
-	if r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want); err != nil || r.isDryRun() {
+	r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want)
+	if err != nil {
 		return 0, false, err
 	}
+	if r.isDryRun() {
+		return 0, false, nil
+	}
 
-	wait, resting = r.memory.rest(r.resource, r.spec, r.known.held)
-	return wait, resting, nil
+	wait, skip = r.memory.rest(r.resource, r.spec, r.known.held)
+	return wait, skip, nil
 }
 
 // specChanged reports whether the spec changed since the last successful sync. A failed sync has not applied the change.
@@ -123,10 +132,10 @@ func (r *syncRun) sync(ctx context.Context) error {
 
 	r.subscribeToEvents(content)
 	if content.Next > 0 {
-		r.outcome.next, r.outcome.exact = content.Next, true
+		r.outcome.setDeadline(content.Next)
 	}
 	if content.Rotation > 0 && content.Rotation < r.outcome.next {
-		r.outcome.next, r.outcome.exact = content.Rotation, true
+		r.outcome.setDeadline(content.Rotation)
 	}
 
 	version, step, err := r.write(ctx, content)
@@ -139,11 +148,11 @@ func (r *syncRun) sync(ctx context.Context) error {
 	}
 
 	// Other namespaces can refuse a copy, which must not block the remaining steps.
-	lacking := r.syncCopies(ctx)
-	if _, known := condition.As(lacking); lacking != nil && !known {
-		return lacking
+	copyErr := r.syncCopies(ctx)
+	if _, isProblem := condition.As(copyErr); copyErr != nil && !isProblem {
+		return copyErr
 	}
-	r.outcome.lacking = lacking
+	r.outcome.lacking = copyErr
 
 	if err := r.dropFormer(ctx); err != nil {
 		return err
@@ -156,10 +165,13 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if err := r.restartWorkloads(ctx, content); err != nil {
 		return err
 	}
-	if lacking == nil && content.Partly != nil {
+	if copyErr != nil {
+		return copyErr
+	}
+	if content.Partly != nil {
 		return content.Partly
 	}
-	return lacking
+	return nil
 }
 
 // subscribeToEvents subscribes to the source's events, and sets the polling interval according to whether they are available.
@@ -170,18 +182,26 @@ func (r *syncRun) subscribeToEvents(content *Content) {
 		return
 	}
 
-	live := r.Watcher.FollowRead(r.request, content.Login, content.Namespace, r.started, content.Paths...) && !content.Untold &&
-		(content.Rotation == 0 || r.Watcher.ReportsRotations(r.request))
-	if live && !r.woken && !r.edited && status.Updates == v1beta1.UpdatesEvents && status.SourcePath == content.Path &&
-		status.SecretVersion != "" && status.SecretVersion != content.Version {
+	subscribed := r.Watcher.FollowRead(r.request, content.Login, content.Namespace, r.started, content.Paths...)
+	hasEvents := subscribed && !content.Untold
+	if hasEvents && content.Rotation != 0 {
+		hasEvents = r.Watcher.ReportsRotations(r.request)
+	}
+
+	// If only a poll finds a new version, its event was missed.
+	expectedEvent := hasEvents && status.Updates == v1beta1.UpdatesEvents
+	isPoll := !r.woken && !r.edited
+	isNewVersion := status.SourcePath == content.Path && status.SecretVersion != "" && status.SecretVersion != content.Version
+	if expectedEvent && isPoll && isNewVersion {
 		r.Watcher.Missed(r.request, r.started)
 	}
 
 	if len(content.Paths) == 0 {
 		return // only the login's expiry is watched
 	}
-	r.outcome.next, status.Updates = r.spec.interval(live), v1beta1.UpdatesPolling
-	if live {
+	r.outcome.next = r.spec.interval(hasEvents)
+	status.Updates = v1beta1.UpdatesPolling
+	if hasEvents {
 		status.Updates = v1beta1.UpdatesEvents
 	}
 }
@@ -199,39 +219,51 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 		return err
 	}
 
-	if r.known.held != nil {
-		if err := target.Conflict(r.known.held, r.spec.Want); err != nil {
-			r.known.live, r.known.asked = nil, true // keep another owner's object out of the status message
-			return err
-		}
-		r.known.key = target.KeyOf(r.known.held)
-	} else {
-		live, err := r.liveTarget(ctx)
-		if err != nil {
-			return err
-		}
-		if live == nil && r.spec.Want.DataOnly {
-			_, err := target.Next(nil, r.spec.Want, false)
-			return err
-		}
-		if live != nil {
-			if err := target.Conflict(live, r.spec.Want); err != nil {
-				return err
-			}
-			r.known.key = target.KeyOf(live)
-		}
+	if err := r.inspectTarget(ctx); err != nil {
+		return err
 	}
 
 	if len(r.known.key) == 0 {
 		r.known.key = r.memory.key(client.ObjectKeyFromObject(r.resource))
 	}
 	if len(r.known.key) == 0 {
-		r.known.key, r.known.drawn = target.NewKey(), true
+		r.known.key = target.NewKey()
+		r.known.drawn = true
 	}
 
 	if r.spec.Finalize && !r.isDryRun() {
 		return r.addFinalizer(ctx)
 	}
+	return nil
+}
+
+// inspectTarget checks that the resource may write its target, and loads the target's MAC key, if any.
+func (r *syncRun) inspectTarget(ctx context.Context) error {
+	if r.known.held != nil {
+		if err := target.Conflict(r.known.held, r.spec.Want); err != nil {
+			r.known.live, r.known.asked = nil, true // keep another owner's object out of the status message
+			return err
+		}
+		r.known.key = target.KeyOf(r.known.held)
+		return nil
+	}
+
+	live, err := r.liveTarget(ctx)
+	if err != nil {
+		return err
+	}
+	if live == nil && r.spec.Want.DataOnly {
+		_, err := target.Next(nil, r.spec.Want, false) // reports that the target must exist
+		return err
+	}
+	if live == nil {
+		return nil
+	}
+
+	if err := target.Conflict(live, r.spec.Want); err != nil {
+		return err
+	}
+	r.known.key = target.KeyOf(live)
 	return nil
 }
 
@@ -246,17 +278,20 @@ func (r *syncRun) targetUnchanged(ctx context.Context) (bool, error) {
 	}
 
 	live, err := r.liveTarget(ctx)
-	if err != nil || live == nil || status.SecretMAC == "" {
+	if err != nil {
 		return false, err
+	}
+	if live == nil || status.SecretMAC == "" {
+		return false, nil
 	}
 	return r.known.key.MAC(live.Data) == status.SecretMAC, nil
 }
 
 // store writes the status in the middle of a sync. It patches a copy, because the response may have a newer spec.
 func (r *syncRun) store(ctx context.Context) error {
-	sent, ok := r.resource.DeepCopyObject().(Object)
-	before, ok2 := r.resource.DeepCopyObject().(Object)
-	if !ok || !ok2 {
+	sent, sentOK := r.resource.DeepCopyObject().(Object)
+	before, beforeOK := r.resource.DeepCopyObject().(Object)
+	if !sentOK || !beforeOK {
 		return fmt.Errorf("the deep copy of %s has a different type", r.Name)
 	}
 
@@ -278,17 +313,38 @@ func (k *knownTarget) saltKey(owner target.Owner) func() []byte {
 // writableTarget returns the live target, or nil if it is absent or this resource may not write it.
 func (r *syncRun) writableTarget(ctx context.Context) (*target.Live, error) {
 	live, err := r.liveTarget(ctx)
-	if err != nil || live == nil || !r.spec.Want.DataOnly && !target.Owned(live, r.resource.GetUID()) {
+	if err != nil {
 		return nil, err
 	}
-	return live, nil
+	if live == nil {
+		return nil, nil
+	}
+
+	if r.spec.Want.DataOnly || target.Owned(live, r.resource.GetUID()) {
+		return live, nil
+	}
+	return nil, nil
+}
+
+// cachedTargetIsCurrent reports whether the cache and the status prove that the target already has the content.
+func (r *syncRun) cachedTargetIsCurrent(content *Content) bool {
+	status := r.resource.SyncStatus()
+	if r.edited || status.TargetResourceVersion == "" {
+		return false
+	}
+	if r.known.held == nil || r.known.held.ResourceVersion != status.TargetResourceVersion {
+		return false
+	}
+
+	if content.Data == nil {
+		return true // the target keeps its data
+	}
+	return status.SecretMAC != "" && r.known.key.MAC(content.Data) == status.SecretMAC
 }
 
 // write updates the target, and returns its resourceVersion and the step taken.
 func (r *syncRun) write(ctx context.Context, content *Content) (string, target.Step, error) {
-	status := r.resource.SyncStatus()
-	same := r.known.held != nil && !r.edited && status.TargetResourceVersion != "" && r.known.held.ResourceVersion == status.TargetResourceVersion
-	if same && (content.Data == nil || status.SecretMAC != "" && r.known.key.MAC(content.Data) == status.SecretMAC) {
+	if r.cachedTargetIsCurrent(content) {
 		return r.known.held.ResourceVersion, target.Keep, nil
 	}
 
@@ -298,7 +354,8 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	}
 
 	want := r.spec.Want
-	if want.Data = content.Data; want.Data == nil {
+	want.Data = content.Data
+	if want.Data == nil {
 		if live == nil {
 			return "", "", fmt.Errorf("%s %s was deleted during the sync", want.Kind, want.Name)
 		}
@@ -320,8 +377,9 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	}
 
 	key := r.known.key
+	omitsMACKey := r.spec.NoMAC || want.DataOnly
 	switch {
-	case !r.known.salted && (r.spec.NoMAC || want.DataOnly):
+	case !r.known.salted && omitsMACKey:
 		key = nil
 	case r.known.salted && step == target.Keep && target.KeyOf(live) == nil:
 		step = target.Apply // store the key, or a restarted operator would generate different hashes

@@ -14,11 +14,19 @@ import (
 // Waiting for that server is a deadlock: it cannot be installed again until the namespace is gone.
 func ServerDeletedWith(ctx context.Context, live client.Reader, resource client.Object, operatorNamespace string, err error) bool {
 	outage, ok := errors.AsType[*vaultclient.Outage](err)
-	return ok && vaultclient.ServiceNamespace(outage.Address, operatorNamespace) == resource.GetNamespace() && isTerminating(ctx, live, resource.GetNamespace())
+	if !ok {
+		return false
+	}
+
+	namespace := resource.GetNamespace()
+	return vaultclient.ServiceNamespace(outage.Address, operatorNamespace) == namespace && isTerminating(ctx, live, namespace)
 }
 
 // isTerminating reports whether a namespace is known to be terminating.
 func isTerminating(ctx context.Context, live client.Reader, name string) bool {
 	var namespace corev1.Namespace
-	return live.Get(ctx, client.ObjectKey{Name: name}, &namespace) == nil && !namespace.DeletionTimestamp.IsZero()
+	if err := live.Get(ctx, client.ObjectKey{Name: name}, &namespace); err != nil {
+		return false
+	}
+	return !namespace.DeletionTimestamp.IsZero()
 }

@@ -22,7 +22,8 @@ func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
 	object.SetAnnotations(want.annotations(key))
 	if !want.Retain {
 		owner := &metav1.ObjectMeta{Name: want.Owner.Name, UID: want.Owner.UID}
-		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(owner, v1beta1.GroupVersion().WithKind(want.Owner.Kind))})
+		reference := metav1.NewControllerRef(owner, v1beta1.GroupVersion().WithKind(want.Owner.Kind))
+		object.SetOwnerReferences([]metav1.OwnerReference{*reference})
 	}
 
 	if err := s.Client.Create(ctx, object, client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
@@ -33,8 +34,8 @@ func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
 
 // isCreateEntry reports whether entry lists the fields that create set. The operator's patches set no labels.
 func isCreateEntry(entry metav1.ManagedFieldsEntry) bool {
-	return entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationUpdate &&
-		entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:labels"`))
+	isOwnUpdate := entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationUpdate
+	return isOwnUpdate && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:labels"`))
 }
 
 // handOver transfers the fields that create set to server-side apply, which removes only fields that it owns. This costs a write, so it
@@ -44,13 +45,16 @@ func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*L
 		return live, nil
 	}
 
-	patch, err := csaupgrade.UpgradeManagedFieldsPatch(&metav1.PartialObjectMetadata{ObjectMeta: live.ObjectMeta}, sets.New(ManagedBy), ManagedBy)
+	metadata := &metav1.PartialObjectMetadata{ObjectMeta: live.ObjectMeta}
+	patch, err := csaupgrade.UpgradeManagedFieldsPatch(metadata, sets.New(ManagedBy), ManagedBy)
 	if err != nil {
 		return nil, fmt.Errorf("read the managed fields of %s: %w", want.Called(), err)
 	}
 
 	object := want.object()
-	if err := s.Client.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
+	err = s.Client.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch),
+		client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency)
+	if err != nil {
 		return nil, refused(want, err)
 	}
 
@@ -59,9 +63,15 @@ func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*L
 	return &after, nil
 }
 
-// hasSurplusFields reports whether live may have a field that applying want should remove. A ConfigMap always may, because a key can move between
-// data and binaryData.
+// hasSurplusFields reports whether live may have a field that applying want should remove.
 func hasSurplusFields(live *Live, want Want, key Key) bool {
-	return live.Kind == ConfigMap || !contains(want.labels(), live.Labels) || !contains(want.annotations(key), live.Annotations) ||
-		slices.ContainsFunc(live.OwnerReferences, func(owner metav1.OwnerReference) bool { return want.Retain || owner.UID != want.Owner.UID })
+	if live.Kind == ConfigMap {
+		return true // a key can move between data and binaryData
+	}
+	if !contains(want.labels(), live.Labels) || !contains(want.annotations(key), live.Annotations) {
+		return true
+	}
+
+	isUnwanted := func(owner metav1.OwnerReference) bool { return want.Retain || owner.UID != want.Owner.UID }
+	return slices.ContainsFunc(live.OwnerReferences, isUnwanted)
 }

@@ -70,21 +70,24 @@ func (b *budget) chargeTime() error {
 func (b *budget) chargeStep() (string, error) { return "", b.chargeTime() }
 
 func (b *budget) chargeIteration() (string, error) {
-	if b.turns++; b.turns > maxTurns {
+	b.turns++
+	if b.turns > maxTurns {
 		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
 	}
 	return b.chargeStep()
 }
 
 func (b *budget) chargeCall() (string, error) {
-	if b.calls++; b.calls > maxCalls {
+	b.calls++
+	if b.calls > maxCalls {
 		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
 	}
 	return b.chargeStep()
 }
 
 func (b *budget) chargeNesting(levels int) (string, error) {
-	if b.nesting += levels; b.nesting > maxNesting {
+	b.nesting += levels
+	if b.nesting > maxNesting {
 		return "", errTooDeep
 	}
 	return "", nil
@@ -97,6 +100,7 @@ func instrumentTemplate(root *parse.ListNode) error {
 	return err
 }
 
+// guardList inserts step before each action of list, and tick at the start of each loop body, recursively.
 func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	if list == nil {
 		return nil
@@ -114,10 +118,13 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 			guarded = append(guarded, node)
 			continue
 		case *parse.TemplateNode:
-			guarded = append(guarded, parseBudgetCall(fmt.Sprint(nestName, " ", nesting)), node, parseBudgetCall(fmt.Sprint(nestName, " ", -nesting)))
+			enter := parseBudgetCall(fmt.Sprint(nestName, " ", nesting))
+			leave := parseBudgetCall(fmt.Sprint(nestName, " ", -nesting))
+			guarded = append(guarded, enter, node, leave)
 			continue
 		case *parse.RangeNode:
-			branch, inner = n.BranchNode, nesting+rangeNesting
+			branch = n.BranchNode
+			inner = nesting + rangeNesting
 		case *parse.IfNode:
 			branch = n.BranchNode
 		case *parse.WithNode:

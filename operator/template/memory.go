@@ -77,7 +77,8 @@ func joinCopy(list []string, separator string) string {
 	return strings.Join(list, separator)
 }
 
-// memoryAccount accounts for function results. Variables can retain every result, but a loop that appends to a string retains only the last.
+// memoryAccount accounts for function results.
+// Variables can retain every result, but a loop that appends to a string retains only the last.
 // text/template does not expose which are live, so weak pointers ask the garbage collector.
 type memoryAccount struct {
 	used           int
@@ -124,7 +125,8 @@ func (m *memoryAccount) copyElements(list []string) {
 	joined := joinCopy(list, "")
 	m.track(joined, len(joined))
 	for i, element := range list {
-		list[i], joined = joined[:len(element)], joined[len(element):]
+		list[i] = joined[:len(element)]
+		joined = joined[len(element):]
 	}
 }
 
@@ -143,7 +145,8 @@ func (m *memoryAccount) check() error {
 	}
 
 	if m.used > maxRetained {
-		return fmt.Errorf("the strings, lists and maps that the templates hold exceed %d MiB in total: use fewer variables, and call fromJson outside of loops", maxRetained>>20)
+		return fmt.Errorf("the strings, lists and maps that the templates hold exceed %d MiB in total: "+
+			"use fewer variables, and call fromJson outside of loops", maxRetained>>20)
 	}
 	return nil
 }
@@ -152,7 +155,8 @@ func (m *memoryAccount) check() error {
 func (m *memoryAccount) track(value any, bytes int) {
 	m.used += bytes + stringBytes
 	if bytes >= minTracked {
-		m.tracked = append(m.tracked, allocation{weak.Make((*byte)(reflect.ValueOf(value).UnsafePointer())), bytes})
+		start := (*byte)(reflect.ValueOf(value).UnsafePointer())
+		m.tracked = append(m.tracked, allocation{pointer: weak.Make(start), bytes: bytes})
 	}
 }
 

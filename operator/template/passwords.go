@@ -36,7 +36,8 @@ func (h *hasher) functions() texttemplate.FuncMap {
 
 func (h *hasher) htpasswd(user, password string) (string, error) {
 	if user == "" || strings.ContainsAny(user, ":\r\n\x00") {
-		return "", errors.New("the user name is empty, or contains a colon, a line break or a NUL byte: correct the name in the source secret")
+		return "", errors.New("the user name is empty, or contains a colon, a line break or a NUL byte: " +
+			"correct the name in the source secret")
 	}
 
 	hash, err := h.hash(user, password)
@@ -51,7 +52,8 @@ func (h *hasher) hash(user, password string) (string, error) {
 	case password == "": // get returns this for a missing key, and its hash would let anybody log in
 		return "", errors.New("the password is empty: check that the source has the key that the template reads")
 	case len(password) > bcryptMaxBytes || strings.Contains(password, "\x00"):
-		return "", fmt.Errorf("the password is longer than %d bytes or contains a NUL byte, so bcrypt cannot hash it: choose another password", bcryptMaxBytes)
+		return "", fmt.Errorf("the password is longer than %d bytes or contains a NUL byte, so bcrypt cannot hash it: "+
+			"choose another password", bcryptMaxBytes)
 	case h.saltKey == nil:
 		return "", errors.New("password hashes are not available in this template")
 	}

@@ -11,7 +11,8 @@ import (
 // maxTime does not bound that wait, because a tenant's other resources can slow its own Render down.
 const maxBlockingTime = 10 * time.Second
 
-var errBlocksOthers = fmt.Errorf("rendering delays other namespaces for longer than %s: simplify the templates, or give the operator more CPU", maxBlockingTime)
+var errBlocksOthers = fmt.Errorf("rendering delays other namespaces for longer than %s: "+
+	"simplify the templates, or give the operator more CPU", maxBlockingTime)
 
 // largeRender is a semaphore that lets one Render at a time exceed maxShared. All workers share the process's memory.
 var largeRender = make(chan struct{}, 1)

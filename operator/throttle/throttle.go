@@ -74,12 +74,14 @@ func (l *Limiter) Record() {
 	case l.idle():
 		l.strikes = 0
 	case !l.inQuietPeriod():
-		l.strikes = max(0, l.strikes-int(l.asked.Sub(l.last)/l.Quiet))
+		quietPeriods := int(l.asked.Sub(l.last) / l.Quiet)
+		l.strikes = max(0, l.strikes-quietPeriods)
 	case l.strikes < l.Burst || l.minInterval() < l.Max:
 		l.strikes++
 	}
 
-	l.last, l.asked = now, time.Time{}
+	l.last = now
+	l.asked = time.Time{}
 }
 
 func (l *Limiter) inQuietPeriod() bool { return !l.last.IsZero() && l.asked.Sub(l.last) < l.Quiet }

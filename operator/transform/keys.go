@@ -52,17 +52,20 @@ func (b *Budget) Compile(includes, excludes []string, rewrite []v1beta1.KeyRewri
 	m.budget = b
 	distinct := func(patterns []string) []string { return slices.Compact(slices.Sorted(slices.Values(patterns))) }
 
-	if m.includes, err = b.compileList("includes", distinct(includes)); err != nil {
+	m.includes, err = b.compileList("includes", distinct(includes))
+	if err != nil {
 		return m, err
 	}
 
-	if m.excludes, err = b.compileList("excludes", distinct(excludes)); err != nil {
+	m.excludes, err = b.compileList("excludes", distinct(excludes))
+	if err != nil {
 		return m, err
 	}
 
 	var patterns []string
 	for _, rule := range rewrite {
-		patterns, m.replacements = append(patterns, rule.Pattern), append(m.replacements, rule.Replacement)
+		patterns = append(patterns, rule.Pattern)
+		m.replacements = append(m.replacements, rule.Replacement)
 	}
 	m.rewrites, err = b.compileList("rewrite", patterns)
 	return m, err
@@ -72,7 +75,8 @@ func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp,
 	compiled := make([]*regexp.Regexp, len(patterns))
 	for i, pattern := range patterns {
 		err := b.run(func(func() error) (err error) {
-			if compiled[i], err = b.regexps.Compile(pattern); err != nil {
+			compiled[i], err = b.regexps.Compile(pattern)
+			if err != nil {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec,
 					"%.200q in %s is not a valid regular expression, or is too large: %.300v", pattern, field, err)
 			}
@@ -88,19 +92,30 @@ func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp,
 // Filter returns the keys that match no exclude, and an include if there are any. Its error is the problem InvalidSpec.
 func (m KeyMapper) Filter(keys []string) (selected []string, err error) {
 	for _, key := range keys {
-		excluded, err := m.matchAny(m.excludes, key)
-		included := len(m.includes) == 0
-		if err == nil && !excluded && !included {
-			included, err = m.matchAny(m.includes, key)
-		}
+		ok, err := m.selects(key)
 		if err != nil {
 			return nil, err
 		}
-		if included && !excluded {
+		if ok {
 			selected = append(selected, key)
 		}
 	}
 	return selected, nil
+}
+
+func (m KeyMapper) selects(key string) (bool, error) {
+	excluded, err := m.matchAny(m.excludes, key)
+	if err != nil {
+		return false, err
+	}
+	if excluded {
+		return false, nil
+	}
+
+	if len(m.includes) == 0 {
+		return true, nil
+	}
+	return m.matchAny(m.includes, key)
 }
 
 func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool, err error) {
@@ -116,7 +131,8 @@ func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool
 						"cannot match %.200q against the key %.253q: %v", pattern, key, err)
 				}
 			}
-			if matched = pattern.MatchString(key); matched {
+			matched = pattern.MatchString(key)
+			if matched {
 				break
 			}
 		}
@@ -130,7 +146,8 @@ func (m KeyMapper) Rename(key string, check func(name string) error) (string, er
 	name := key
 	for i, pattern := range m.rewrites {
 		err := m.budget.run(func(checkTime func() error) (err error) {
-			if name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], checkTime); err != nil {
+			name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], checkTime)
+			if err != nil {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec,
 					"cannot apply rewrite.pattern %.200q to the key %.253q: %v", pattern, key, err)
 			}

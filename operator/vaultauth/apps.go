@@ -88,7 +88,8 @@ func (r Resolver) checkAppsAudience(ctx context.Context, login vaultclient.Login
 	isAppsMount := login.Namespace == "" && strings.Trim(login.Mount, "/") == v1beta1.MethodKubernetes
 	if !isAppsMount && authOwner != r.OperatorNamespace {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the audience %s is only for auth/kubernetes in the root namespace: remove the login's mount and namespace, or use another audience",
+			"the audience %s is only for auth/kubernetes in the root namespace: "+
+				"remove the login's mount and namespace, or use another audience",
 			vaultclient.AppsAudience)
 	}
 
@@ -106,6 +107,7 @@ func (r Resolver) checkAppsAudience(ctx context.Context, login vaultclient.Login
 	}
 
 	return condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"the audience %s is only for Services in namespace %s, verified with the operator's CA: correct the address and TLS settings, or use another audience",
+		"the audience %s is only for Services in namespace %s, verified with the operator's CA: "+
+			"correct the address and TLS settings, or use another audience",
 		vaultclient.AppsAudience, r.Connections.ServerTLS.Namespace)
 }
