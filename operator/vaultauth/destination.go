@@ -53,7 +53,8 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 
 	trusted, err := r.Connections.Server(ctx, intended)
 	if problem, ok := condition.As(err); ok {
-		return condition.Problemf(problem.Reason, "the headers and params of VaultAuthGlobal %s need a valid VaultConnection %s: %s", all.global, name, problem.Message)
+		return condition.Problemf(problem.Reason, "the headers and params of VaultAuthGlobal %s need a valid VaultConnection %s: %s",
+			all.global, name, problem.Message)
 	}
 	if err != nil {
 		return err

@@ -36,14 +36,17 @@ func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, er
 	if f == nil {
 		return
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if condition.Is(err, v1beta1.ReasonNamespaceNotAllowed) {
 		delete(f.logins, of)
 	}
 	if err != nil {
 		return
 	}
+
 	if f.logins == nil {
 		f.logins, f.swept = map[loginRequester]formerEntry{}, time.Now()
 	}
@@ -55,6 +58,7 @@ func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, er
 			}
 		}
 	}
+
 	f.logins[of] = formerEntry{login, time.Now()}
 }
 
@@ -72,10 +76,12 @@ func (r Resolver) LoginToRelease(ctx context.Context, namespace, ref, account st
 	if err == nil || r.Former == nil {
 		return login, err
 	}
+
 	dangling := condition.Is(err, v1beta1.ReasonConnectionNotFound, v1beta1.ReasonAuthGlobalNotFound)
 	if found, failed := r.get(ctx, r.AuthName(namespace, ref), &v1beta1.VaultAuth{}); found && !dangling || failed != nil {
 		return login, err // the current VaultAuth takes precedence
 	}
+
 	before, ok := r.Former.get(loginRequester{namespace, ref, account})
 	if tenant, failed := r.tenant(ctx, namespace); !ok || failed != nil || tenant != before.Tenant {
 		return login, err // a recreated namespace may belong to another tenant
@@ -91,10 +97,12 @@ func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object c
 	if err != nil || !found {
 		return false
 	}
+
 	all, err := r.settle(ctx, auth)
 	if err != nil {
 		return false
 	}
+
 	switch key := client.ObjectKeyFromObject(object); object.(type) {
 	case *v1beta1.VaultAuth:
 		return key == name

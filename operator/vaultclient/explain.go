@@ -57,6 +57,7 @@ func (e *explainer) explain(ctx context.Context, c *Client, err error, refresh b
 	if c.limitedUses { // the request would spend a use, and the last use revokes the token's leases
 		return
 	}
+
 	key := explanationKey{c.login.Key(), refused.Request}
 	scope := explainScope{key.login, key.request.Namespace}
 	e.mu.Lock()
@@ -76,6 +77,7 @@ func (e *explainer) explain(ctx context.Context, c *Client, err error, refresh b
 		}
 	}
 	refused.explanation, cached.used = cached.Explanation, time.Now()
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.last[key] = cached
@@ -100,14 +102,17 @@ func (e *explainer) removeExpired() {
 func (c *Client) fetchExplanation(ctx context.Context, request denial.Request) (denial.Explanation, error) {
 	ctx, cancel := context.WithTimeout(WithSmallResponses(ctx), explainTimeout)
 	defer cancel()
+
 	body, err := c.In(request.Namespace).raw(ctx, denial.ExplainPath, request.Query())
 	if err != nil {
 		return denial.Explanation{}, err
 	}
+
 	var response struct{ Data accessreport.Explanation }
 	if err := json.Unmarshal(body, &response); err != nil {
 		return denial.Explanation{}, err
 	}
+
 	role := denial.Role{Namespace: c.login.Namespace, Method: c.login.Method, Mount: c.login.Mount, Name: c.login.Role}
 	return denial.Explain(response.Data, role, request), nil
 }

@@ -11,6 +11,7 @@ func ServiceNamespace(address, operatorNamespace string) string {
 	if err != nil || strings.Contains(parsed.Hostname(), ":") {
 		return ""
 	}
+
 	name, _, qualified := strings.Cut(strings.ToLower(parsed.Hostname())+".", ".svc.")
 	switch labels := strings.Split(strings.TrimSuffix(name, "."), "."); {
 	case len(labels) == 1:

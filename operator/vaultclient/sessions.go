@@ -77,6 +77,7 @@ func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, err
 			defer cancel()
 			return nil, ss.refresh(ctx, key, login)
 		})
+
 		select {
 		case result := <-flight:
 			if result.Err != nil {
@@ -112,10 +113,12 @@ func (ss *sessionCache) current(key LoginKey) (*session, error) {
 	if ss.closed {
 		return nil, context.Canceled
 	}
+
 	s := ss.held[key]
 	if s == nil || time.Since(s.renewed) >= s.ttl*2/3 {
 		return nil, nil
 	}
+
 	s.users++
 	ss.uses.Add(1)
 	s.used = time.Now()
@@ -127,9 +130,11 @@ func (ss *sessionCache) refresh(ctx context.Context, key LoginKey, login Login) 
 	ss.mu.Lock()
 	old := ss.held[key]
 	ss.mu.Unlock()
+
 	if old != nil && ss.renew(ctx, old) {
 		return nil
 	}
+
 	fresh, err := ss.open(ctx, login)
 	if err != nil {
 		return err
@@ -146,11 +151,13 @@ func (ss *sessionCache) open(ctx context.Context, login Login) (*session, error)
 			"logins with role %q at auth/%s are postponed, because the role's tokens expire or are rejected within seconds: check the role's token_ttl and token_num_uses",
 			login.Role, login.Mount)
 	}
+
 	fresh, err := ss.authenticator.login(ctx, login)
 	if err != nil {
 		return nil, err
 	}
 	ss.limits.Record(key)
+
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	ss.logins++
@@ -168,6 +175,7 @@ func (ss *sessionCache) replace(fresh *session) {
 		ss.held[key] = fresh
 	}
 	ss.mu.Unlock()
+
 	if former == nil {
 		return
 	}
@@ -199,6 +207,7 @@ func (ss *sessionCache) dropEnded(s *session) {
 		delete(ss.held, key)
 	}
 	ss.mu.Unlock()
+
 	if ended && ss.replaced != nil {
 		ss.replaced(key)
 	}
@@ -212,10 +221,12 @@ func (ss *sessionCache) renew(ctx context.Context, s *session) bool {
 	if !try {
 		return false
 	}
+
 	secret, err := s.client.Auth().Token().RenewSelfWithContext(WithSmallResponses(ctx), 0)
 	if err != nil || secret == nil || secret.Auth == nil {
 		return false
 	}
+
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	s.renewed = time.Now()
@@ -234,6 +245,7 @@ func (ss *sessionCache) markWorked(s *session) {
 func (ss *sessionCache) release(s *session, denied bool) {
 	defer ss.uses.Done()
 	key := s.login.Key()
+
 	ss.mu.Lock()
 	s.users--
 	if denied && ss.held[key] == s {
@@ -246,6 +258,7 @@ func (ss *sessionCache) release(s *session, denied bool) {
 	}
 	out := s.retired && s.users == 0
 	ss.mu.Unlock()
+
 	if out {
 		logout(s)
 	}
@@ -270,6 +283,7 @@ func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 		if !all && (s.users > 0 || s.login.Leases || time.Since(s.used) < idleSession) {
 			return false
 		}
+
 		s.retired = true
 		if s.users == 0 {
 			unused = append(unused, s)

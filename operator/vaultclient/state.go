@@ -31,6 +31,7 @@ func (s *seenState) recordIndex(index string) *string {
 	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil
 	}
+
 	s.index.Store(&index)
 	return &index
 }

@@ -40,7 +40,8 @@ func (s *syncRun) resolveAccessors(ctx context.Context) error {
 		accessor, _ := mount["accessor"].(string)
 		if accessor == "" || len(accessor) > maxAccessorLength {
 			return condition.Problemf(v1beta1.ReasonMountNotFound,
-				"the policy was not written, because there is no auth method at auth/%s: enable it, or correct {{accessor:%s}}", path, reference[2])
+				"the policy was not written, because there is no auth method at auth/%s: enable it, or correct {{accessor:%s}}",
+				path, reference[2])
 		}
 		accessors[reference[0]] = reference[1] + accessor
 	}

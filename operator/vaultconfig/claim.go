@@ -33,7 +33,8 @@ func claimKey(claim *v1beta1.PathClaim) string { return strings.ToLower(fullPath
 
 // foldedName matches paths that end in a case-insensitive name: a policy, an identity, or an auth method's role or user. Token roles
 // (auth/token/roles/) are case-sensitive. An LDAP mount can be too, but its paths do not show that.
-var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+/(?:role|users|groups|certs)|identity/(?:entity|group)/name)/([^/]+))$`)
+var foldedName = regexp.MustCompile(
+	`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+/(?:role|users|groups|certs)|identity/(?:entity|group)/name)/([^/]+))$`)
 
 // samePath reports whether two claims certainly name the same object. Namespaces, mounts and many names in a
 // mount are case-sensitive, so the right to write one spelling says nothing about another.
@@ -56,6 +57,7 @@ func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string
 	if _, err := serverconfig.CleanPath(login.Mount); err != nil {
 		return "", invalidSpec(fmt.Errorf("the mount of the VaultAuth: %w", err))
 	}
+
 	namespace := strings.TrimSuffix(vaultclient.NamespacePrefix(cmp.Or(strings.Trim(spec.Namespace, "/"), login.Namespace)), "/")
 	if _, err := serverconfig.CleanPath(namespace); namespace != "" && err != nil {
 		return "", invalidSpec(fmt.Errorf("the Vault namespace %w", err))
@@ -86,6 +88,7 @@ func sameAddress(a, b string) bool {
 		if err != nil {
 			return address
 		}
+
 		host := serviceHost.ReplaceAllString(strings.ToLower(u.Hostname()), "$1")
 		port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 		return u.Scheme + "://" + net.JoinHostPort(host, port) + strings.TrimRight(u.Path, "/")
@@ -118,6 +121,7 @@ func (r *Reconciler) list(ctx context.Context, of kind, options ...client.ListOp
 	if err := r.Client.List(ctx, list, options...); err != nil {
 		return nil, fmt.Errorf("list %s: %w", of.name, err)
 	}
+
 	var resources []resource
 	err := meta.EachListItem(list, func(item runtime.Object) error {
 		resources = append(resources, item.(resource))
@@ -135,6 +139,7 @@ func (r *Reconciler) otherClaimants(ctx context.Context, object resource) ([]cla
 		if err != nil {
 			return nil, err
 		}
+
 		for _, other := range claimants {
 			switch theirs := claimOf(other); {
 			case other.GetUID() == object.GetUID() || !sameServer(claim, theirs):
@@ -145,6 +150,7 @@ func (r *Reconciler) otherClaimants(ctx context.Context, object resource) ([]cla
 			}
 		}
 	}
+
 	slices.SortFunc(rivals, func(a, b claimant) int { return compareAge(a, b) })
 	return rivals, nil
 }
@@ -161,15 +167,19 @@ func resolveConflict(object resource, rivals []claimant, exists bool) (mayWrite 
 	for _, other := range rivals {
 		ownsInstead := claimOf(other).Owned && (other.verified && (!claim.Owned || compareAge(other, object) < 0) || !claim.Owned && exists)
 		if ownsInstead {
-			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s already manages %s, so this resource writes nothing: delete one of the two resources", other, claim.Path)
+			return false, condition.Problemf(v1beta1.ReasonPathConflict,
+				"%s already manages %s, so this resource writes nothing: delete one of the two resources", other, claim.Path)
 		}
 	}
+
 	for _, other := range rivals {
 		switch {
 		case other.verified && claim.Owned:
-			return true, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, but this resource continues to manage that path: delete one of the two resources", other, claim.Path)
+			return true, condition.Problemf(v1beta1.ReasonPathConflict,
+				"%s also claims %s, but this resource continues to manage that path: delete one of the two resources", other, claim.Path)
 		case other.verified:
-			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, so neither resource writes to the path: delete one of the two resources", other, claim.Path)
+			return false, condition.Problemf(v1beta1.ReasonPathConflict,
+				"%s also claims %s, so neither resource writes to the path: delete one of the two resources", other, claim.Path)
 		}
 	}
 	return true, nil

@@ -105,15 +105,20 @@ func (c *controller) register(ctx context.Context, mgr ctrl.Manager, concurrency
 	if err != nil {
 		return err
 	}
+
 	// The start of a deletion also changes the generation.
 	edited := predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	claimChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, after := e.ObjectOld.(resource), e.ObjectNew.(resource)
-		return !reflect.DeepEqual(claimOf(before), claimOf(after)) || hasWritten(before) != hasWritten(after) || isDeleted(before) != isDeleted(after)
+		return !reflect.DeepEqual(claimOf(before), claimOf(after)) ||
+			hasWritten(before) != hasWritten(after) ||
+			isDeleted(before) != isDeleted(after)
 	}}
+
 	b := ctrl.NewControllerManagedBy(mgr).Named(strings.ToLower(c.kind.name)).
 		For(c.kind.newObject(), builder.WithPredicates(edited)).
-		Watches(&v1beta1.VaultAuth{}, handler.EnqueueRequestsFromMapFunc(c.usersOf), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		Watches(&v1beta1.VaultAuth{}, handler.EnqueueRequestsFromMapFunc(c.usersOf),
+			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(c.watcher.Source()).
 		WithOptions(fairqueue.Options(concurrency))
 	for _, other := range kinds() {
@@ -144,6 +149,7 @@ func (c *controller) reconcileRequests(ctx context.Context, wanted func(resource
 	if err != nil {
 		log.FromContext(ctx).Error(err, "cannot list the resources affected by a change")
 	}
+
 	var requests []reconcile.Request
 	for _, object := range resources {
 		if wanted(object) {
@@ -169,11 +175,13 @@ func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !object.GetDeletionTimestamp().IsZero() {
 		return c.finalize(ctx, request)
 	}
+
 	if stored := clone(object); controllerutil.AddFinalizer(object, syncer.Finalizer) {
 		if err := c.Client.Patch(ctx, object, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{})); err != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
 	}
+
 	_, _ = c.watcher.Woken(request) // every run reads the server
 	run, started, message := c.newRun(object), time.Now(), ""
 	interval, err := syncer.Duration("refreshAfter", run.spec.RefreshAfter, defaultInterval)
@@ -189,6 +197,7 @@ func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (
 	default:
 		problem = run.handleProblem(problem)
 	}
+
 	run.status.LastSyncRequest = object.GetAnnotations()[v1beta1.SyncNowAnnotation]
 	if err := c.Reporter.Report(ctx, run.stored, object, action, problem, message); err != nil {
 		return reconcile.Result{}, err

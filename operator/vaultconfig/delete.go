@@ -33,6 +33,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 	if object.GetDeletionTimestamp().IsZero() || !controllerutil.ContainsFinalizer(object, syncer.Finalizer) {
 		return reconcile.Result{}, nil
 	}
+
 	run := c.newRun(object)
 	err := run.deletePath(ctx)
 	problem, known := condition.As(err)
@@ -48,10 +49,13 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 			}
 			return reconcile.Result{RequeueAfter: c.watcher.Next(request, waiting, defaultInterval)}, nil
 		}
+
 		// Log it too, because a terminating namespace accepts no events.
 		log.FromContext(ctx).Error(problem, "cannot delete the path on the server: delete it manually", "path", run.status.Claim.Path)
-		run.recordEvent(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
+		run.recordEvent(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s",
+			run.status.Claim.Path, problem.Message)
 	}
+
 	c.handovers.Delete(object.GetUID())
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
 	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
@@ -66,9 +70,11 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 	if syncer.ServerDeletedWith(ctx, s.Live, s.object, s.Auths.OperatorNamespace, problem) {
 		return false
 	}
+
 	if _, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, ""); err == nil && problem.Reason != v1beta1.ReasonServiceAccountNotFound {
 		return true
 	}
+
 	return condition.Is(problem, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable, v1beta1.ReasonThrottled) &&
 		time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
 }
@@ -85,12 +91,14 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if !deletesPath(s.object) {
 		return nil
 	}
+
 	if err := s.checkPendingAdoption(ctx); err != nil {
 		return err
 	}
 	if adopted, err := s.handOver(ctx); adopted || err != nil {
 		return err
 	}
+
 	login, err := s.Auths.LoginToRelease(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, "")
 	if err != nil {
 		return err
@@ -100,8 +108,10 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 		return err
 	}
 	if !sameServer(claim, now) || !samePath(claim, now) {
-		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
+		return condition.Problemf(v1beta1.ReasonInvalidSpec,
+			"the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 	}
+
 	auth, err := s.dependentAuth(ctx, login, func(ctx context.Context) (values serverconfig.Values, err error) {
 		err = s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) (err error) {
 			values, err = server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.read(ctx)
@@ -119,6 +129,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 		s.recordEvent(corev1.EventTypeWarning, "Retained", "%s", message)
 		return nil
 	}
+
 	return s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})
@@ -132,12 +143,14 @@ func (s *syncRun) checkPendingAdoption(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		for _, other := range others {
 			if spec, status := other.Managed(); !spec.Adopt || status.Claim != nil || !other.GetDeletionTimestamp().IsZero() {
 				continue
 			}
 			if want, err := desiredBy(other); err == nil && strings.EqualFold(want.Path, s.status.Claim.Path) {
-				return condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt the path, but has not done so yet: see the status of that resource",
+				return condition.Problemf(v1beta1.ReasonPathConflict,
+					"%s is set to adopt the path, but has not done so yet: see the status of that resource",
 					claimant{resource: other, kind: each.name})
 			}
 		}

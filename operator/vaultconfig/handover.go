@@ -34,13 +34,16 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	adopters := slices.DeleteFunc(rivals, func(other claimant) bool {
 		spec, status := other.Managed()
 		return !other.verified || isDeleted(other) || !spec.Adopt && !status.Claim.Owned
 	})
+
 	for _, other := range adopters {
 		if other.GetNamespace() == s.object.GetNamespace() || hasWritten(other) {
-			s.recordEvent(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", s.status.Claim.Path, other)
+			s.recordEvent(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path",
+				s.status.Claim.Path, other)
 			return true, nil
 		}
 	}
@@ -48,14 +51,18 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 		return false, nil
 	}
 	if !s.status.Claim.AccessRule {
-		s.recordEvent(corev1.EventTypeWarning, "Retained", "%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
+		s.recordEvent(corev1.EventTypeWarning, "Retained",
+			"%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
 		return true, nil
 	}
+
 	// The deletion timestamp would include the operator's downtime.
 	if since, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now()); time.Since(since.(time.Time)) > handoverTimeout {
 		return false, nil
 	}
-	problem := condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt the path, and has %s to write it: see the status of that resource", adopters[0], handoverTimeout)
+
+	problem := condition.Problemf(v1beta1.ReasonPathConflict,
+		"%s is set to adopt the path, and has %s to write it: see the status of that resource", adopters[0], handoverTimeout)
 	problem.Cause = errHandoverPending
 	return false, problem
 }
@@ -71,12 +78,14 @@ func (s *syncRun) acceptHandover(ctx context.Context, rivals []claimant) ([]clai
 	if i < 0 || !s.spec.Adopt && !s.status.Claim.Owned {
 		return rivals, nil
 	}
+
 	has, err := s.server.capabilities(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if !has("delete") {
-		return nil, condition.Problemf(v1beta1.ReasonPermissionDenied, `%s is deleting %s. To adopt the path instead, role %q needs the capability "delete" on it`,
+		return nil, condition.Problemf(v1beta1.ReasonPermissionDenied,
+			`%s is deleting %s. To adopt the path instead, role %q needs the capability "delete" on it`,
 			rivals[i], s.want.Path, s.server.login.Role)
 	}
 	return slices.DeleteFunc(rivals, waits), nil

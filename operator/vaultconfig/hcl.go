@@ -27,6 +27,7 @@ func writeParameters(b *strings.Builder, name string, parameters []v1beta1.Polic
 	if len(parameters) == 0 {
 		return
 	}
+
 	fmt.Fprintf(b, "  %s = {\n", name)
 	for _, parameter := range parameters {
 		fmt.Fprintf(b, "    %s = %s\n", quoteHCL(parameter.Name), quoteList(parameter.Values))

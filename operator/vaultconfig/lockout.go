@@ -25,6 +25,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 	if needed, err := (loginProbe{s.Pool, own, readTarget}).dependsOn(ctx, key); needed || err != nil {
 		return name, checkFailed(err, name, "")
 	}
+
 	refs, err := s.otherAuthRefs(ctx)
 	if err != nil {
 		return "", err
@@ -36,6 +37,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 		} else if err != nil {
 			return "", err
 		}
+
 		name := s.Auths.AuthName(namespace, ref).String()
 		if needed, err := (loginProbe{s.Pool, login, readTarget}).dependsOn(ctx, key); needed || err != nil {
 			// Replace the reason, or canRetry would attribute it to the resource's own login.
@@ -51,8 +53,11 @@ func checkFailed(err error, auth, reason string) error {
 	if !ok {
 		return err
 	}
-	return &condition.Problem{Reason: cmp.Or(reason, problem.Reason), Cause: problem.Cause,
-		Message: "cannot check whether the login of VaultAuth " + auth + " needs that path: " + problem.Message}
+	return &condition.Problem{
+		Reason:  cmp.Or(reason, problem.Reason),
+		Cause:   problem.Cause,
+		Message: "cannot check whether the login of VaultAuth " + auth + " needs that path: " + problem.Message,
+	}
 }
 
 // otherAuthRefs lists the other VaultAuths with which resources of this namespace manage the same server.
@@ -63,12 +68,14 @@ func (s *syncRun) otherAuthRefs(ctx context.Context) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		for _, other := range others {
 			if spec, status := other.Managed(); spec.VaultAuthRef != s.spec.VaultAuthRef && status.Claim != nil && sameServer(s.status.Claim, status.Claim) {
 				refs = append(refs, spec.VaultAuthRef)
 			}
 		}
 	}
+
 	slices.Sort(refs)
 	return slices.Compact(refs), nil
 }
@@ -89,6 +96,7 @@ func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
 	if parent, child, ok := strings.Cut(key, "sys/namespaces/"); ok && strings.HasPrefix(home, parent+child+"/") {
 		return true, nil
 	}
+
 	path, inHome := strings.CutPrefix(key, home)
 	mount := strings.ToLower(p.mount())
 	switch {
@@ -120,6 +128,7 @@ func (p loginProbe) rolePath(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
+
 		metadata, _ := token["meta"].(map[string]any)
 		field := "role"
 		if p.login.Method == v1beta1.MethodAppRole {
@@ -142,6 +151,7 @@ func (p loginProbe) policies(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// Prefer reading the role: a new login spends a use of a secret ID, and fails in a terminating namespace.
 	next, err := p.read(ctx, p.pool.Do, path)
 	if condition.Is(err, v1beta1.ReasonPermissionDenied) {
@@ -157,10 +167,12 @@ func (p loginProbe) hasIdentity(ctx context.Context) (bool, error) {
 	if err != nil || entityID == "" {
 		return false, err
 	}
+
 	entity, err := p.read(ctx, p.pool.Do, "identity/entity/id/"+entityID)
 	if err != nil {
 		return false, err
 	}
+
 	target, err := p.readTarget(ctx)
 	own := append(stringsIn(entity["group_ids"]), entityID) // group_ids includes inherited groups
 	return slices.ContainsFunc(own, func(id string) bool { return target["id"] == id || target["canonical_id"] == id }), err

@@ -25,21 +25,27 @@ func (s *syncRun) readSecrets(ctx context.Context, exists bool) (map[string]stri
 		if field.CreateOnly && exists {
 			continue
 		}
+
 		ref, secret := field.SecretKeyRef, &corev1.Secret{}
 		err := s.Live.Get(ctx, types.NamespacedName{Namespace: s.object.GetNamespace(), Name: ref.Name}, secret)
 		if err != nil && !apierrors.IsNotFound(err) {
 			return nil, fmt.Errorf("read Secret %s: %w", ref.Name, err)
 		}
+
 		value := secret.Data[ref.Key]
 		switch {
 		case len(value) == 0:
 			return nil, condition.Problemf(v1beta1.ReasonSourceNotFound,
 				"the value of %s comes from key %s of Secret %s in namespace %s. The Secret is missing, or the key is missing or empty: create the Secret or set the key", field.Field, ref.Key, ref.Name, s.object.GetNamespace())
 		case !utf8.Valid(value):
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %s of Secret %s is not UTF-8, so its value cannot be sent in the field %s: store the value as text", ref.Key, ref.Name, field.Field)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"key %s of Secret %s is not UTF-8, so its value cannot be sent in the field %s: store the value as text",
+				ref.Key, ref.Name, field.Field)
 		}
+
 		s.want.Values[field.Field] = string(value)
 		s.secrets = append(s.secrets, string(value))
+
 		if field.CreateOnly {
 			continue
 		}
@@ -66,6 +72,7 @@ func redact(message string, secrets []string) string {
 			}
 		}
 	}
+
 	var b strings.Builder
 	for i := range len(message) {
 		if !hidden[i] {

@@ -44,11 +44,13 @@ func (s server) capabilities(ctx context.Context) (has func(capability any) bool
 			"role %q logs in to the Vault namespace %q, so it has no access to the namespace %q: correct spec.namespace, or use a VaultAuth of that namespace",
 			s.login.Role, s.login.Namespace, cmp.Or(s.namespace, "root"))
 	}
+
 	// The default policy allows this request only in the login's own namespace.
 	response, err := s.client.Write(ctx, "sys/capabilities-self", map[string]any{"paths": []string{relative}})
 	if err != nil {
 		return nil, s.explainRefusal(err, "sys/capabilities-self", `"update"`)
 	}
+
 	var granted []any
 	if response != nil {
 		granted, _ = response.Data["capabilities"].([]any)
@@ -65,6 +67,7 @@ func (s server) checkAccess(ctx context.Context, owned bool) error {
 	if err != nil {
 		return err
 	}
+
 	if has("read") && has("update") {
 		return nil
 	}
@@ -73,6 +76,7 @@ func (s server) checkAccess(ctx context.Context, owned bool) error {
 			return err
 		}
 	}
+
 	request := denial.Request{Namespace: s.namespace, Path: s.path, Capability: "read"}
 	if has("read") {
 		request.Capability = "update"
@@ -84,10 +88,12 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	if schema, ok := serverconfig.BuiltinSchema(s.path); ok {
 		return schema, nil
 	}
+
 	help, err := s.inNamespace().Help(ctx, s.path)
 	if err != nil {
 		return serverconfig.Schema{}, s.explainRefusal(err, s.path, `"read"`)
 	}
+
 	schema, err := serverconfig.ParseHelp(help)
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
@@ -95,7 +101,8 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 			"the operator cannot manage %s: the path must support both writes and reads. Send the request once, either manually or from an initialize block in the server's configuration", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the server at %s returned no parameter schema for %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)
+			"the server at %s returned no parameter schema for %s: correct the path, or upgrade the server to the operator's version",
+			s.login.Address, s.path)
 	}
 	return schema, nil
 }
@@ -135,16 +142,20 @@ func (s server) explainRefusal(err error, path, capabilities string) error {
 	if !errors.As(err, &refused) {
 		return err
 	}
+
 	if strings.HasPrefix(path, "sys/auth/") {
 		capabilities += `, "sudo"`
 	}
+
 	var problem *condition.Problem
 	switch {
 	case refused.Status == http.StatusForbidden:
-		problem = condition.Problemf(v1beta1.ReasonPermissionDenied, "role %q has no permission for %s: give the role a policy with path %q { capabilities = [%s] }",
+		problem = condition.Problemf(v1beta1.ReasonPermissionDenied,
+			"role %q has no permission for %s: give the role a policy with path %q { capabilities = [%s] }",
 			s.login.Role, path, path, capabilities)
 	case refused.NoRoute():
-		problem = condition.Problemf(v1beta1.ReasonMountNotFound, "nothing is mounted at %s on %s: create the mount, for example with a VaultConfig, or correct the spec",
+		problem = condition.Problemf(v1beta1.ReasonMountNotFound,
+			"nothing is mounted at %s on %s: create the mount, for example with a VaultConfig, or correct the spec",
 			path, s.login.Address)
 	default:
 		problem = condition.Problemf(v1beta1.ReasonWriteRefused, "the server rejected the request for %s: %s", path, refused)

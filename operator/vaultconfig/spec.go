@@ -59,6 +59,7 @@ func desiredPolicy(policy *v1beta1.VaultPolicy) (desiredState, error) {
 	if (policy.Spec.HCL == "") == (len(policy.Spec.Rules) == 0) {
 		return desiredState{}, errors.New("set either spec.rules or spec.hcl")
 	}
+
 	name, err := serverconfig.CleanPath(cmp.Or(policy.Spec.Name, policy.Name))
 	return desiredState{Spec: serverconfig.Spec{
 		Path:   serverconfig.PolicyPrefix + strings.ToLower(name),
@@ -74,6 +75,7 @@ func desiredConfig(config *v1beta1.VaultConfig) (desiredState, error) {
 	if err := serverconfig.CheckConfigPath(path); err != nil {
 		return desiredState{}, fmt.Errorf("spec.path %s: %w", path, err)
 	}
+
 	values, err := decodeData(config.Spec.Data)
 	return desiredState{serverconfig.Spec{Path: path, Values: values}, config.Spec.SecretData}, err
 }
@@ -84,10 +86,12 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desiredState, error) {
 	if strings.Contains(name, "/") && method != "ldap" {
 		return desiredState{}, fmt.Errorf("spec.name %q must not contain a slash", name)
 	}
+
 	values, err := decodeData(spec.Data)
 	if err != nil {
 		return desiredState{}, err
 	}
+
 	shorthands := serverconfig.Values{
 		serverconfig.PoliciesField(method): stringList(spec.Policies),
 		"bound_service_account_names":      stringList(spec.ServiceAccounts),
@@ -101,13 +105,16 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desiredState, error) {
 			continue
 		}
 		if _, twice := values[field]; twice {
-			return desiredState{}, fmt.Errorf("spec.data.%s sets the same parameter as another field of the spec: remove one of the two", field)
+			return desiredState{}, fmt.Errorf(
+				"spec.data.%s sets the same parameter as another field of the spec: remove one of the two", field)
 		}
 		values[field] = value
 	}
+
 	if len(spec.ServiceAccounts) > 0 && values["bound_service_account_namespaces"] == nil && values["bound_service_account_namespace_selector"] == nil {
 		values["bound_service_account_namespaces"] = []any{role.Namespace}
 	}
+
 	mount := strings.TrimPrefix(strings.Trim(cmp.Or(spec.Mount, method), "/"), "auth/")
 	path := "auth/" + mount + "/" + serverconfig.RoleCollection(method) + "/" + name
 	return desiredState{serverconfig.Spec{Path: path, Values: values, Complete: true}, spec.SecretData}, nil
@@ -117,6 +124,7 @@ func decodeData(data *runtime.RawExtension) (serverconfig.Values, error) {
 	if data == nil {
 		return serverconfig.Values{}, nil
 	}
+
 	values, err := serverconfig.DecodeValues(data.Raw)
 	if err != nil {
 		return nil, errors.New("spec.data must be a map of parameters")
@@ -129,6 +137,7 @@ func stringList(items []string) any {
 	if len(items) == 0 {
 		return nil
 	}
+
 	list := make([]any, len(items))
 	for i, item := range items {
 		list[i] = item

@@ -43,19 +43,23 @@ func (s *syncRun) sync(ctx context.Context) (message string, err error) {
 	if s.want, err = desiredBy(s.object); err != nil {
 		return "", err
 	}
+
 	login, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, "")
 	if err != nil {
 		return "", err
 	}
+
 	err = s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
 		claim, err := s.claimFor(ctx, login, s.want.Path)
 		if err != nil {
 			return err
 		}
+
 		s.server = server{client: client, login: login, namespace: claim.Namespace, path: claim.Path}
 		if err := s.storeClaim(ctx, claim); err != nil {
 			return err
 		}
+
 		message, err = s.compareAndApply(ctx)
 		return err
 	})
@@ -83,6 +87,7 @@ func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path st
 	if lacksNamespace(s.object) {
 		s.status.Claim.Namespace = namespace
 	}
+
 	health, err := s.Pool.Probe(ctx, login.Server)
 	return &v1beta1.PathClaim{Address: login.Address, ClusterID: health.ClusterID, Namespace: namespace, Path: path}, err
 }
@@ -102,6 +107,7 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		}
 	}
 	claim.Authorized = true
+
 	switch {
 	case unmoved:
 		claim.Owned, claim.AccessRule = old.Owned, old.AccessRule
@@ -109,9 +115,12 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		if isDryRun(s.object) {
 			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
 		}
-		s.recordEvent(corev1.EventTypeWarning, "ReleaseFailed", "%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
+		s.recordEvent(corev1.EventTypeWarning, "ReleaseFailed",
+			"%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace",
+			old.Path, old.Address)
 		s.status.Applied = nil
 	}
+
 	s.status.Claim = claim
 	if isDryRun(s.object) {
 		return nil
@@ -132,12 +141,14 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", invalidSpec(err)
 	}
+
 	data, err := s.server.read(ctx)
 	if err != nil {
 		return "", err
 	}
 	state := object.State(data)
 	exists := state != nil && !object.IsUnconfigured(state)
+
 	rivals, err := s.otherClaimants(ctx, s.object)
 	if err != nil {
 		return "", err
@@ -145,6 +156,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	if rivals, err = s.acceptHandover(ctx, rivals); err != nil {
 		return "", err
 	}
+
 	mayWrite, conflict := resolveConflict(s.object, rivals, exists)
 	switch {
 	case !mayWrite:
@@ -152,11 +164,14 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	case exists && !s.status.Claim.Owned && !s.spec.Adopt:
 		return "", condition.Problemf(v1beta1.ReasonAlreadyExists,
-			"%s already exists on the server, and this resource did not create it: set spec.adopt: true to overwrite the path with the spec", s.want.Path)
+			"%s already exists on the server, and this resource did not create it: set spec.adopt: true to overwrite the path with the spec",
+			s.want.Path)
 	}
+
 	if err := s.apply(ctx, schema, state, exists); err != nil {
 		return "", err
 	}
+
 	if conflict != nil {
 		return "", conflict
 	}
@@ -176,9 +191,11 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	if err != nil {
 		return invalidSpec(err)
 	}
+
 	applied, baseline := s.status.Applied, baselineOf(s.status.Applied)
 	edited := applied == nil || applied.Generation != s.object.GetGeneration() || !maps.Equal(applied.SecretVersions, versions)
 	forced := s.object.GetAnnotations()[v1beta1.SyncNowAnnotation] != s.status.LastSyncRequest
+
 	var drift []string
 	if !edited && state != nil {
 		drift = object.Drift(state, *baseline)
@@ -190,6 +207,7 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 			return s.driftProblem(drift)
 		}
 	}
+
 	requests, err := object.Requests(state, object.Resets(state, baseline))
 	if err != nil {
 		return condition.Problemf(v1beta1.ReasonWriteRefused, "%v", err)
@@ -200,6 +218,7 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	case isDryRun(s.object):
 		return s.dryRun("create " + s.want.Path)
 	}
+
 	adopted := exists && !s.status.Claim.Owned
 	if err := s.write(ctx, object, requests); err != nil {
 		return err
@@ -207,13 +226,15 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	if err := s.verify(ctx, object, versions, edited || state == nil); err != nil {
 		return err
 	}
+
 	switch {
 	case adopted:
 		s.recordEvent(corev1.EventTypeNormal, "Adopted", "%s already existed on the server, and now matches the spec", s.want.Path)
 	case applied != nil && state == nil:
 		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and has been recreated", s.want.Path)
 	case len(drift) > 0:
-		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s", s.want.Path, strings.Join(drift, ", "))
+		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s",
+			s.want.Path, strings.Join(drift, ", "))
 	}
 	if edited || state == nil {
 		s.Hub.RetryRefused()
@@ -229,6 +250,7 @@ func (s *syncRun) write(ctx context.Context, object *serverconfig.Object, reques
 	if err := s.storeStatus(ctx); err != nil {
 		return err
 	}
+
 	for i, request := range requests {
 		if err := s.server.write(ctx, request); err != nil {
 			var refused *vaultclient.Refused
@@ -249,19 +271,26 @@ func (s *syncRun) verify(ctx context.Context, object *serverconfig.Object, versi
 	}
 	state := object.State(data)
 	if state == nil {
-		return condition.Problemf(v1beta1.ReasonDrift, "the server accepted the write to %s, but reading that path returns nothing: check the path", s.want.Path)
+		return condition.Problemf(v1beta1.ReasonDrift,
+			"the server accepted the write to %s, but reading that path returns nothing: check the path", s.want.Path)
 	}
+
 	if newBaseline {
 		baseline := object.Baseline(state)
 		s.status.Applied = &v1beta1.AppliedWrite{
-			Generation: s.object.GetGeneration(), SecretVersions: versions,
-			Fields: baseline.Fields, WriteOnlyFields: baseline.WriteOnly, ServerFields: baseline.ServerFields,
+			Generation:      s.object.GetGeneration(),
+			SecretVersions:  versions,
+			Fields:          baseline.Fields,
+			WriteOnlyFields: baseline.WriteOnly,
+			ServerFields:    baseline.ServerFields,
 		}
 	}
+
 	if drift := object.Drift(state, *baselineOf(s.status.Applied)); len(drift) > 0 {
 		s.failedRepairs.Store(client.ObjectKeyFromObject(s.object), fingerprint(object, state, drift))
 		return s.driftProblem(drift)
 	}
+
 	s.failedRepairs.Delete(client.ObjectKeyFromObject(s.object))
 	s.markSynced(true)
 	return nil
@@ -290,7 +319,8 @@ func (s *syncRun) driftProblem(fields []string) error {
 }
 
 func (s *syncRun) dryRun(change string) error {
-	return condition.Problemf(v1beta1.ReasonDryRun, "the operator would %s: remove the annotation %s to apply the change", change, v1beta1.DryRunAnnotation)
+	return condition.Problemf(v1beta1.ReasonDryRun, "the operator would %s: remove the annotation %s to apply the change",
+		change, v1beta1.DryRunAnnotation)
 }
 
 func (s *syncRun) markSynced(written bool) {
@@ -304,6 +334,7 @@ func (s *syncRun) storeStatus(ctx context.Context) error {
 	if reflect.DeepEqual(s.stored, s.object) {
 		return nil
 	}
+
 	if err := s.Client.Status().Patch(ctx, clone(s.object), client.MergeFrom(s.stored)); err != nil {
 		return fmt.Errorf("store status: %w", err)
 	}
