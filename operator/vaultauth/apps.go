@@ -96,7 +96,10 @@ func (r Resolver) checkAppsAudience(ctx context.Context, login vaultclient.Login
 	if connectionOwner == r.OperatorNamespace {
 		return nil
 	}
-	if address, err := url.Parse(login.Address); err == nil && r.Connections.IsServerHost(address.Hostname()) {
+
+	address, err := url.Parse(login.Address)
+	isOwnServer := err == nil && r.Connections.IsServerHost(address.Hostname())
+	if isOwnServer {
 		trusted, err := r.Connections.WithServerTLS(ctx, vaultclient.Server{Address: "https://" + address.Host})
 		if err != nil {
 			return err

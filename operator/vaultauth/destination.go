@@ -48,7 +48,8 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	}
 	if !found {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the headers and params of VaultAuthGlobal %s are only for VaultConnection %s: create it in a namespace that the operator watches", all.global, name)
+			"the headers and params of VaultAuthGlobal %s are only for VaultConnection %s: "+
+				"create it in a namespace that the operator watches", all.global, name)
 	}
 
 	trusted, err := r.Connections.Server(ctx, intended)
@@ -65,7 +66,8 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 		return nil
 	}
 	return condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"the headers and params of VaultAuthGlobal %s are only for the server of VaultConnection %s, but VaultConnection %s differs in %s: "+
+		"the headers and params of VaultAuthGlobal %s are only for the server of VaultConnection %s, "+
+			"but VaultConnection %s differs in %s: "+
 			"make them match, or remove vaultConnectionRef or mergeStrategy from VaultAuth %s/%s",
 		all.global, name, all.connection, field, auth.Namespace, auth.Name)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// formerFor is the minimum time for which an unused login is remembered. A later note sweeps it.
+// formerFor is the minimum time for which an unused login is remembered. A later recordResolution removes it.
 const formerFor = 24 * time.Hour
 
 // Former remembers logins, so that resources can still revoke their credentials after helm uninstall has deleted their VaultAuth. It is
@@ -48,7 +48,8 @@ func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, er
 	}
 
 	if f.logins == nil {
-		f.logins, f.swept = map[loginRequester]formerEntry{}, time.Now()
+		f.logins = map[loginRequester]formerEntry{}
+		f.swept = time.Now()
 	}
 	if time.Since(f.swept) > formerFor {
 		f.swept = time.Now()
@@ -77,22 +78,29 @@ func (r Resolver) LoginToRelease(ctx context.Context, namespace, ref, account st
 		return login, err
 	}
 
+	found, getErr := r.get(ctx, r.AuthName(namespace, ref), &v1beta1.VaultAuth{})
+	if getErr != nil {
+		return login, err
+	}
 	dangling := condition.Is(err, v1beta1.ReasonConnectionNotFound, v1beta1.ReasonAuthGlobalNotFound)
-	if found, failed := r.get(ctx, r.AuthName(namespace, ref), &v1beta1.VaultAuth{}); found && !dangling || failed != nil {
+	if found && !dangling {
 		return login, err // the current VaultAuth takes precedence
 	}
 
-	before, ok := r.Former.get(loginRequester{namespace, ref, account})
-	if tenant, failed := r.tenant(ctx, namespace); !ok || failed != nil || tenant != before.Tenant {
-		return login, err // a recreated namespace may belong to another tenant
+	former, remembered := r.Former.get(loginRequester{namespace, ref, account})
+	tenant, tenantErr := r.tenant(ctx, namespace)
+	sameTenant := tenantErr == nil && tenant == former.Tenant // a recreated namespace may belong to another tenant
+	if !remembered || !sameTenant {
+		return login, err
 	}
-	return before, nil
+	return former, nil
 }
 
 // DependsOn reports whether object is the VaultAuth, VaultAuthGlobal or VaultConnection of the login that ref names in namespace. It is
 // false if the login cannot be resolved.
 func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object client.Object) bool {
-	name, auth := r.AuthName(namespace, ref), &v1beta1.VaultAuth{}
+	name := r.AuthName(namespace, ref)
+	auth := &v1beta1.VaultAuth{}
 	found, err := r.get(ctx, name, auth)
 	if err != nil || !found {
 		return false
@@ -103,7 +111,8 @@ func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object c
 		return false
 	}
 
-	switch key := client.ObjectKeyFromObject(object); object.(type) {
+	key := client.ObjectKeyFromObject(object)
+	switch object.(type) {
 	case *v1beta1.VaultAuth:
 		return key == name
 	case *v1beta1.VaultAuthGlobal:

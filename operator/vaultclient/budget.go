@@ -94,9 +94,13 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 
 // countLarge changes the number of large accounts in n.
 func (b *budgets) countLarge(n *namespaceBudget, delta int) {
-	b.large -= min(n.large, 1)
+	if n.large > 0 {
+		b.large--
+	}
 	n.large += delta
-	b.large += min(n.large, 1)
+	if n.large > 0 {
+		b.large++
+	}
 }
 
 // WithSmallResponses limits the responses of a request that returns no secret. Such a request never waits for a budget.
@@ -113,9 +117,13 @@ func charge(ctx context.Context, cost int) error {
 
 	for {
 		freed, err := a.tryCharge(cost)
-		if freed == nil {
+		if err != nil {
 			return err
 		}
+		if freed == nil {
+			return nil
+		}
+
 		select {
 		case <-freed:
 		case <-ctx.Done():
@@ -129,15 +137,22 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 	a.budgets.mu.Lock()
 	defer a.budgets.mu.Unlock()
 
-	n := a.namespace
-	becomesLarge := n != nil && a.cost <= largeCost && a.cost+cost > largeCost
-	switch {
-	case a.cost+cost > a.limit:
+	total := a.cost + cost
+	if total > a.limit {
 		return nil, errTooLarge
-	case becomesLarge && n.large == 0 && a.budgets.large >= maxLargeNamespaces:
+	}
+
+	n := a.namespace
+	becomesLarge := n != nil && a.cost <= largeCost && total > largeCost
+	addsLargeNamespace := becomesLarge && n.large == 0
+	if addsLargeNamespace && a.budgets.large >= maxLargeNamespaces {
 		return a.budgets.freed, nil
+	}
+
+	switch {
 	case n == nil || n.exempt == a:
-	case a.cost+cost <= smallCost || n.cost+cost <= maxNamespaceCost:
+	// Only the account's own limit applies.
+	case total <= smallCost || n.cost+cost <= maxNamespaceCost:
 		n.cost += cost
 		a.shared += cost
 	case n.exempt == nil:

@@ -51,7 +51,11 @@ func newExplainer() *explainer {
 // one.
 func (e *explainer) explain(ctx context.Context, c *Client, err error, refresh bool) {
 	var refused *Refused
-	if !errors.As(err, &refused) || refused.Status != http.StatusForbidden || refused.BadToken() || refused.Request.Path == "" {
+	if !errors.As(err, &refused) {
+		return
+	}
+	deniedByPolicy := refused.Status == http.StatusForbidden && !refused.BadToken()
+	if !deniedByPolicy || refused.Request.Path == "" {
 		return
 	}
 	if c.limitedUses { // the request would spend a use, and the last use revokes the token's leases
@@ -66,17 +70,21 @@ func (e *explainer) explain(ctx context.Context, c *Client, err error, refresh b
 	e.mu.Unlock()
 
 	var backoff time.Duration
-	if !paused && (refresh || !found) {
-		switch fresh, err := c.fetchExplanation(ctx, key.request); {
+	needsFetch := refresh || !found
+	if needsFetch && !paused {
+		fresh, err := c.fetchExplanation(ctx, key.request)
+		switch {
 		case err == nil:
 			cached.Explanation = fresh
 		case isUnsupported(err):
-			cached.Explanation, backoff = denial.Explanation{}, unsupportedBackoff
+			cached.Explanation = denial.Explanation{}
+			backoff = unsupportedBackoff
 		default:
 			backoff = explainBackoff
 		}
 	}
-	refused.explanation, cached.used = cached.Explanation, time.Now()
+	refused.explanation = cached.Explanation
+	cached.used = time.Now()
 
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -13,7 +13,8 @@ func ServiceNamespace(address, operatorNamespace string) string {
 	}
 
 	name, _, qualified := strings.Cut(strings.ToLower(parsed.Hostname())+".", ".svc.")
-	switch labels := strings.Split(strings.TrimSuffix(name, "."), "."); {
+	labels := strings.Split(strings.TrimSuffix(name, "."), ".")
+	switch {
 	case len(labels) == 1:
 		return operatorNamespace
 	case qualified || len(labels) == 2:

@@ -33,12 +33,15 @@ type session struct {
 	renewable bool
 	used      time.Time
 	users     int
-	tried     time.Time // when Pool.beside last tried a second login
+	tried     time.Time // when allowExtraLogin last allowed a second login
 	worked    bool      // a request with its token has succeeded
 	retired   bool      // removed from held; logged out when its last user releases it
 
 	limitedUses bool // the token has num_uses
 }
+
+// needsRenewal reports whether two thirds of the TTL have passed. The caller holds sessionCache.mu.
+func (s *session) needsRenewal() bool { return time.Since(s.renewed) >= s.ttl*2/3 }
 
 // sessionCache caches at most one session for each LoginKey.
 type sessionCache struct {
@@ -64,15 +67,21 @@ func newSessionCache(with authenticator) *sessionCache {
 func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	for {
-		if s, err := ss.current(key); s != nil || err != nil {
-			return s, err
+		s, err := ss.current(key)
+		if err != nil {
+			return nil, err
 		}
+		if s != nil {
+			return s, nil
+		}
+
 		flight := ss.flights.DoChan(string(key[:]), func() (any, error) {
-			// Detach from the first caller's context, so that its cancellation does not fail the other callers.
-			if !ss.registerFlight() {
+			if registered := ss.registerFlight(); !registered {
 				return nil, context.Canceled
 			}
 			defer ss.flying.Done()
+
+			// Detach from the first caller's context, so that its cancellation does not fail the other callers.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*login.timeout())
 			defer cancel()
 			return nil, ss.refresh(ctx, key, login)
@@ -115,7 +124,7 @@ func (ss *sessionCache) current(key LoginKey) (*session, error) {
 	}
 
 	s := ss.held[key]
-	if s == nil || time.Since(s.renewed) >= s.ttl*2/3 {
+	if s == nil || s.needsRenewal() {
 		return nil, nil
 	}
 
@@ -131,8 +140,10 @@ func (ss *sessionCache) refresh(ctx context.Context, key LoginKey, login Login) 
 	old := ss.held[key]
 	ss.mu.Unlock()
 
-	if old != nil && ss.renew(ctx, old) {
-		return nil
+	if old != nil {
+		if renewed := ss.renew(ctx, old); renewed {
+			return nil
+		}
 	}
 
 	fresh, err := ss.open(ctx, login)
@@ -148,7 +159,8 @@ func (ss *sessionCache) open(ctx context.Context, login Login) (*session, error)
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonThrottled,
-			"logins with role %q at auth/%s are postponed, because the role's tokens expire or are rejected within seconds: check the role's token_ttl and token_num_uses",
+			"logins with role %q at auth/%s are postponed, because the role's tokens expire or are rejected within seconds: "+
+				"check the role's token_ttl and token_num_uses",
 			login.Role, login.Mount)
 	}
 
@@ -190,7 +202,8 @@ func (ss *sessionCache) dueForRenewal() (due []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	for _, s := range ss.held {
-		if (s.users > 0 || s.login.Leases) && time.Since(s.renewed) >= s.ttl*2/3 {
+		isNeeded := s.users > 0 || s.login.Leases
+		if isNeeded && s.needsRenewal() {
 			due = append(due, s)
 		}
 	}
@@ -216,9 +229,9 @@ func (ss *sessionCache) dropEnded(s *session) {
 // renew renews the token, and reports whether the new TTL is at least half the original.
 func (ss *sessionCache) renew(ctx context.Context, s *session) bool {
 	ss.mu.Lock()
-	try := s.renewable && time.Since(s.renewed) < s.ttl
+	canRenew := s.renewable && time.Since(s.renewed) < s.ttl
 	ss.mu.Unlock()
-	if !try {
+	if !canRenew {
 		return false
 	}
 
@@ -256,10 +269,10 @@ func (ss *sessionCache) release(s *session, denied bool) {
 		s.worked = false
 		ss.limits.Reset(key)
 	}
-	out := s.retired && s.users == 0
+	mustLogOut := s.retired && s.users == 0
 	ss.mu.Unlock()
 
-	if out {
+	if mustLogOut {
 		logout(s)
 	}
 }
@@ -268,9 +281,10 @@ func (ss *sessionCache) release(s *session, denied bool) {
 func (ss *sessionCache) retire(s *session) {
 	ss.mu.Lock()
 	s.retired = true
-	out := s.users == 0
+	unused := s.users == 0
 	ss.mu.Unlock()
-	if out {
+
+	if unused {
 		logout(s)
 	}
 }
@@ -280,7 +294,8 @@ func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	maps.DeleteFunc(ss.held, func(_ LoginKey, s *session) bool {
-		if !all && (s.users > 0 || s.login.Leases || time.Since(s.used) < idleSession) {
+		isIdle := s.users <= 0 && !s.login.Leases && time.Since(s.used) >= idleSession
+		if !all && !isIdle {
 			return false
 		}
 

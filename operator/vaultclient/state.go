@@ -28,7 +28,8 @@ type seenState struct{ index atomic.Pointer[string] }
 
 // recordIndex stores an event's index, and returns it for expireIndex. It returns nil if index is not a valid header value.
 func (s *seenState) recordIndex(index string) *string {
-	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' }
+	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, isInvalid) {
 		return nil
 	}
 
@@ -36,8 +37,8 @@ func (s *seenState) recordIndex(index string) *string {
 	return &index
 }
 
-// expireIndex drops the last index of a closed stream, unless a later event replaces it. A server that was restored from a snapshot has a lower
-// index, and would refuse every request with the old one.
+// expireIndex drops the last index of a closed stream, unless a later event replaces it.
+// A server that was restored from a snapshot has a lower index, and would refuse every request with the old one.
 func (s *seenState) expireIndex(last *string) {
 	if last != nil {
 		time.AfterFunc(stateGrace, func() { s.index.CompareAndSwap(last, nil) })

@@ -58,8 +58,12 @@ func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string
 		return "", invalidSpec(fmt.Errorf("the mount of the VaultAuth: %w", err))
 	}
 
-	namespace := strings.TrimSuffix(vaultclient.NamespacePrefix(cmp.Or(strings.Trim(spec.Namespace, "/"), login.Namespace)), "/")
-	if _, err := serverconfig.CleanPath(namespace); namespace != "" && err != nil {
+	requested := cmp.Or(strings.Trim(spec.Namespace, "/"), login.Namespace)
+	namespace := strings.TrimSuffix(vaultclient.NamespacePrefix(requested), "/")
+	if namespace == "" {
+		return "", nil
+	}
+	if _, err := serverconfig.CleanPath(namespace); err != nil {
 		return "", invalidSpec(fmt.Errorf("the Vault namespace %w", err))
 	}
 	return namespace, nil
@@ -69,8 +73,9 @@ func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string
 // namespace, but the resource wrote to the namespace of its login.
 func lacksNamespace(object resource) bool {
 	spec, status := object.Managed()
-	return status.Claim != nil && !status.Claim.Authorized && status.Claim.Namespace == "" &&
-		spec.Namespace != "" && strings.Trim(spec.Namespace, "/") == ""
+	isOldRootClaim := status.Claim != nil && !status.Claim.Authorized && status.Claim.Namespace == ""
+	isOnlySlashes := spec.Namespace != "" && strings.Trim(spec.Namespace, "/") == ""
+	return isOldRootClaim && isOnlySlashes
 }
 
 func claimOf(object resource) *v1beta1.PathClaim {
@@ -97,7 +102,8 @@ func sameAddress(a, b string) bool {
 }
 
 func sameServer(a, b *v1beta1.PathClaim) bool {
-	return sameAddress(a.Address, b.Address) || a.ClusterID != "" && a.ClusterID == b.ClusterID
+	sameCluster := a.ClusterID != "" && a.ClusterID == b.ClusterID
+	return sameAddress(a.Address, b.Address) || sameCluster
 }
 
 // claimant is another resource that claims the same path.
@@ -141,12 +147,17 @@ func (r *Reconciler) otherClaimants(ctx context.Context, object resource) ([]cla
 		}
 
 		for _, other := range claimants {
-			switch theirs := claimOf(other); {
-			case other.GetUID() == object.GetUID() || !sameServer(claim, theirs):
+			theirs := claimOf(other)
+			if other.GetUID() == object.GetUID() || !sameServer(claim, theirs) {
+				continue
+			}
+
+			switch {
 			case other.GetNamespace() == object.GetNamespace(): // one tenant, so a possible conflict is worth reporting
-				rivals = append(rivals, claimant{other, each.name, true})
+				rivals = append(rivals, claimant{resource: other, kind: each.name, verified: true})
 			case samePath(claim, theirs) && !lacksNamespace(other):
-				rivals = append(rivals, claimant{other, each.name, theirs.Authorized && sameAddress(claim.Address, theirs.Address)})
+				verified := theirs.Authorized && sameAddress(claim.Address, theirs.Address)
+				rivals = append(rivals, claimant{resource: other, kind: each.name, verified: verified})
 			}
 		}
 	}
@@ -159,14 +170,24 @@ func compareAge(a, b client.Object) int {
 	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetUID(), b.GetUID()))
 }
 
-// resolveConflict decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second resource
-// cannot disable drift correction. If verified rivals claim a path without an owner, none writes. Sharding or a change of address can
-// produce two owners, and then the older one wins.
+// ownsInsteadOf reports whether the rival owns the path, and object must yield to it. exists is true if the server has the path.
+func (r claimant) ownsInsteadOf(object resource, exists bool) bool {
+	if !claimOf(r).Owned {
+		return false
+	}
+	if claimOf(object).Owned {
+		return r.verified && compareAge(r, object) < 0
+	}
+	return r.verified || exists
+}
+
+// resolveConflict decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second
+// resource cannot disable drift correction. If verified rivals claim a path without an owner, none writes. Sharding or a change of
+// address can produce two owners, and then the older one wins.
 func resolveConflict(object resource, rivals []claimant, exists bool) (mayWrite bool, conflict *condition.Problem) {
 	claim := claimOf(object)
 	for _, other := range rivals {
-		ownsInstead := claimOf(other).Owned && (other.verified && (!claim.Owned || compareAge(other, object) < 0) || !claim.Owned && exists)
-		if ownsInstead {
+		if other.ownsInsteadOf(object, exists) {
 			return false, condition.Problemf(v1beta1.ReasonPathConflict,
 				"%s already manages %s, so this resource writes nothing: delete one of the two resources", other, claim.Path)
 		}

@@ -55,9 +55,21 @@ type kind struct {
 
 func kinds() []kind {
 	return []kind{
-		{"VaultPolicy", func() resource { return &v1beta1.VaultPolicy{} }, func() client.ObjectList { return &v1beta1.VaultPolicyList{} }},
-		{"VaultAuthRole", func() resource { return &v1beta1.VaultAuthRole{} }, func() client.ObjectList { return &v1beta1.VaultAuthRoleList{} }},
-		{"VaultConfig", func() resource { return &v1beta1.VaultConfig{} }, func() client.ObjectList { return &v1beta1.VaultConfigList{} }},
+		{
+			name:      "VaultPolicy",
+			newObject: func() resource { return &v1beta1.VaultPolicy{} },
+			newList:   func() client.ObjectList { return &v1beta1.VaultPolicyList{} },
+		},
+		{
+			name:      "VaultAuthRole",
+			newObject: func() resource { return &v1beta1.VaultAuthRole{} },
+			newList:   func() client.ObjectList { return &v1beta1.VaultAuthRoleList{} },
+		},
+		{
+			name:      "VaultConfig",
+			newObject: func() resource { return &v1beta1.VaultConfig{} },
+			newList:   func() client.ObjectList { return &v1beta1.VaultConfigList{} },
+		},
 	}
 }
 
@@ -176,23 +188,23 @@ func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (
 		return c.finalize(ctx, request)
 	}
 
-	if stored := clone(object); controllerutil.AddFinalizer(object, syncer.Finalizer) {
+	stored := clone(object)
+	if added := controllerutil.AddFinalizer(object, syncer.Finalizer); added {
 		if err := c.Client.Patch(ctx, object, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{})); err != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
 	}
 
 	_, _ = c.watcher.Woken(request) // every run reads the server
-	run, started, message := c.newRun(object), time.Now(), ""
-	interval, err := syncer.Duration("refreshAfter", run.spec.RefreshAfter, defaultInterval)
-	if err == nil {
-		message, err = run.sync(ctx)
-	}
-	problem, known := condition.As(err)
+	run := c.newRun(object)
+	started := time.Now()
+	interval, message, err := run.syncWithInterval(ctx)
+
+	problem, isProblem := condition.As(err)
 	switch {
 	case err == nil:
 		c.watcher.Took(time.Since(started))
-	case !known:
+	case !isProblem:
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	default:
 		problem = run.handleProblem(problem)
@@ -203,4 +215,15 @@ func (c *controller) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{RequeueAfter: c.watcher.Next(request, problem, interval)}, nil
+}
+
+// syncWithInterval is sync, but first parses spec.refreshAfter. It returns that interval even if the sync fails.
+func (s *syncRun) syncWithInterval(ctx context.Context) (interval time.Duration, message string, err error) {
+	interval, err = syncer.Duration("refreshAfter", s.spec.RefreshAfter, defaultInterval)
+	if err != nil {
+		return interval, "", err
+	}
+
+	message, err = s.sync(ctx)
+	return interval, message, err
 }

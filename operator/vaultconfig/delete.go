@@ -36,14 +36,16 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 
 	run := c.newRun(object)
 	err := run.deletePath(ctx)
-	problem, known := condition.As(err)
-	if err != nil && !known {
+	problem, isProblem := condition.As(err)
+	if err != nil && !isProblem {
 		return reconcile.Result{}, err
 	}
-	if known {
+
+	if isProblem {
 		if run.canRetry(ctx, problem) {
-			waiting := &condition.Problem{Reason: problem.Reason, Cause: problem.Cause,
-				Message: "deletion of this resource is waiting until " + run.status.Claim.Path + " is deleted on the server (to keep that path instead, set spec.deletionPolicy: Retain): " + problem.Message}
+			message := "deletion of this resource is waiting until " + run.status.Claim.Path +
+				" is deleted on the server (to keep that path instead, set spec.deletionPolicy: Retain): " + problem.Message
+			waiting := &condition.Problem{Reason: problem.Reason, Cause: problem.Cause, Message: message}
 			if err := c.Reporter.Report(ctx, run.stored, object, action, waiting, ""); err != nil {
 				return reconcile.Result{}, err
 			}
@@ -58,7 +60,8 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 
 	c.handovers.Delete(object.GetUID())
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
-	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
+	err = c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{}))
+	return reconcile.Result{}, client.IgnoreNotFound(err)
 }
 
 // canRetry reports whether a failed deletion should be retried. Giving up leaves access in place, so it retries while the VaultAuth
@@ -71,18 +74,27 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 		return false
 	}
 
-	if _, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, ""); err == nil && problem.Reason != v1beta1.ReasonServiceAccountNotFound {
+	_, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, "")
+	hasLogin := err == nil && problem.Reason != v1beta1.ReasonServiceAccountNotFound
+	if hasLogin {
 		return true
 	}
 
-	return condition.Is(problem, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable, v1beta1.ReasonThrottled) &&
-		time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
+	isOutage := condition.Is(problem, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable, v1beta1.ReasonThrottled)
+	return isOutage && time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
 }
 
 func deletesPath(object resource) bool {
 	spec, status := object.Managed()
-	claim, policy := status.Claim, spec.DeletionPolicy
-	return claim != nil && claim.Owned && !isDryRun(object) && policy != v1beta1.DeletionRetain && (policy != "" || claim.AccessRule)
+	ownsPath := status.Claim != nil && status.Claim.Owned
+	if !ownsPath || isDryRun(object) {
+		return false
+	}
+
+	if spec.DeletionPolicy == "" {
+		return status.Claim.AccessRule
+	}
+	return spec.DeletionPolicy != v1beta1.DeletionRetain
 }
 
 // deletePath deletes only what the resource created or adopted, and never what the operator needs to log in.
@@ -95,43 +107,49 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if err := s.checkPendingAdoption(ctx); err != nil {
 		return err
 	}
-	if adopted, err := s.handOver(ctx); adopted || err != nil {
+	adopted, err := s.handOver(ctx)
+	if err != nil {
 		return err
+	}
+	if adopted {
+		return nil
 	}
 
 	login, err := s.Auths.LoginToRelease(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, "")
 	if err != nil {
 		return err
 	}
-	now, err := s.claimFor(ctx, login, claim.Path)
+	current, err := s.claimFor(ctx, login, claim.Path)
 	if err != nil {
 		return err
 	}
-	if !sameServer(claim, now) || !samePath(claim, now) {
+	if !sameServer(claim, current) || !samePath(claim, current) {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 	}
 
-	auth, err := s.dependentAuth(ctx, login, func(ctx context.Context) (values serverconfig.Values, err error) {
+	readTarget := func(ctx context.Context) (values serverconfig.Values, err error) {
 		err = s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) (err error) {
-			values, err = server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.read(ctx)
+			values, err = server{client: client, login: login, namespace: current.Namespace, path: claim.Path}.read(ctx)
 			return err
 		})
 		return values, err
-	})
+	}
+	auth, err := s.dependentAuth(ctx, login, readTarget)
 	if err != nil {
 		return err
 	}
 	if auth != "" {
 		// The resource is released, because waiting would block kubectl, a prune or a namespace's deletion forever.
-		message := fmt.Sprintf("%s stays on the server, because the login of VaultAuth %s needs it. To remove it, make sure that an administrator can log in without it, then delete it with the vault CLI", claim.Path, auth)
+		message := fmt.Sprintf("%s stays on the server, because the login of VaultAuth %s needs it. "+
+			"To remove it, make sure that an administrator can log in without it, then delete it with the vault CLI", claim.Path, auth)
 		log.FromContext(ctx).Info(message) // a terminating namespace accepts no events
 		s.recordEvent(corev1.EventTypeWarning, "Retained", "%s", message)
 		return nil
 	}
 
 	return s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
-		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
+		return server{client: client, login: login, namespace: current.Namespace, path: claim.Path}.delete(ctx)
 	})
 }
 
@@ -145,7 +163,9 @@ func (s *syncRun) checkPendingAdoption(ctx context.Context) error {
 		}
 
 		for _, other := range others {
-			if spec, status := other.Managed(); !spec.Adopt || status.Claim != nil || !other.GetDeletionTimestamp().IsZero() {
+			spec, status := other.Managed()
+			awaitsAdoption := spec.Adopt && status.Claim == nil && !isDeleted(other)
+			if !awaitsAdoption {
 				continue
 			}
 			if want, err := desiredBy(other); err == nil && strings.EqualFold(want.Path, s.status.Claim.Path) {

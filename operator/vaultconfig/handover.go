@@ -37,7 +37,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 
 	adopters := slices.DeleteFunc(rivals, func(other claimant) bool {
 		spec, status := other.Managed()
-		return !other.verified || isDeleted(other) || !spec.Adopt && !status.Claim.Owned
+		wantsPath := spec.Adopt || status.Claim.Owned
+		return !other.verified || isDeleted(other) || !wantsPath
 	})
 
 	for _, other := range adopters {
@@ -57,7 +58,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	}
 
 	// The deletion timestamp would include the operator's downtime.
-	if since, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now()); time.Since(since.(time.Time)) > handoverTimeout {
+	waitingSince, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now())
+	if time.Since(waitingSince.(time.Time)) > handoverTimeout {
 		return false, nil
 	}
 
@@ -71,11 +73,15 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 // may prevent its deletion.
 func (s *syncRun) acceptHandover(ctx context.Context, rivals []claimant) ([]claimant, error) {
 	waits := func(other claimant) bool {
-		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule &&
-			sameAddress(s.status.Claim.Address, claimOf(other).Address)
+		isOtherTenant := other.GetNamespace() != s.object.GetNamespace()
+		isDeletingRule := isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule
+		return isOtherTenant && isDeletingRule && sameAddress(s.status.Claim.Address, claimOf(other).Address)
 	}
 	i := slices.IndexFunc(rivals, waits)
-	if i < 0 || !s.spec.Adopt && !s.status.Claim.Owned {
+	if i < 0 {
+		return rivals, nil
+	}
+	if !s.spec.Adopt && !s.status.Claim.Owned {
 		return rivals, nil
 	}
 

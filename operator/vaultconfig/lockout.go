@@ -20,10 +20,16 @@ const lookupSelf = "auth/token/lookup-self"
 // the resource's own login, and those of the other resources in its Kubernetes namespace. Other namespaces are not
 // checked, because a tenant could then prevent the removal of its own access.
 func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, readTarget readFunc) (string, error) {
-	namespace, key := s.object.GetNamespace(), claimKey(s.status.Claim)
+	namespace := s.object.GetNamespace()
+	key := claimKey(s.status.Claim)
+
 	name := s.Auths.AuthName(namespace, s.spec.VaultAuthRef).String()
-	if needed, err := (loginProbe{s.Pool, own, readTarget}).dependsOn(ctx, key); needed || err != nil {
+	needed, err := loginProbe{s.Pool, own, readTarget}.dependsOn(ctx, key)
+	if err != nil {
 		return name, checkFailed(err, name, "")
+	}
+	if needed {
+		return name, nil
 	}
 
 	refs, err := s.otherAuthRefs(ctx)
@@ -34,14 +40,19 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 		login, err := s.Auths.LoginToRelease(ctx, namespace, ref, "")
 		if _, unresolvable := condition.As(err); unresolvable {
 			continue // there is no login to protect
-		} else if err != nil {
+		}
+		if err != nil {
 			return "", err
 		}
 
 		name := s.Auths.AuthName(namespace, ref).String()
-		if needed, err := (loginProbe{s.Pool, login, readTarget}).dependsOn(ctx, key); needed || err != nil {
+		needed, err := loginProbe{s.Pool, login, readTarget}.dependsOn(ctx, key)
+		if err != nil {
 			// Replace the reason, or canRetry would attribute it to the resource's own login.
 			return name, checkFailed(err, name, v1beta1.ReasonLoginFailed)
+		}
+		if needed {
+			return name, nil
 		}
 	}
 	return "", nil
@@ -70,7 +81,11 @@ func (s *syncRun) otherAuthRefs(ctx context.Context) ([]string, error) {
 		}
 
 		for _, other := range others {
-			if spec, status := other.Managed(); spec.VaultAuthRef != s.spec.VaultAuthRef && status.Claim != nil && sameServer(s.status.Claim, status.Claim) {
+			spec, status := other.Managed()
+			if spec.VaultAuthRef == s.spec.VaultAuthRef {
+				continue
+			}
+			if status.Claim != nil && sameServer(s.status.Claim, status.Claim) {
 				refs = append(refs, spec.VaultAuthRef)
 			}
 		}
@@ -93,8 +108,9 @@ type readFunc func(context.Context) (serverconfig.Values, error)
 // dependsOn reports whether deleting the path with this claim key could break the login, or reduce its permissions.
 func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
 	home := claimKey(&v1beta1.PathClaim{Namespace: p.login.Namespace})
-	if parent, child, ok := strings.Cut(key, "sys/namespaces/"); ok && strings.HasPrefix(home, parent+child+"/") {
-		return true, nil
+	parent, child, isNamespace := strings.Cut(key, "sys/namespaces/")
+	if isNamespace && strings.HasPrefix(home, parent+child+"/") {
+		return true, nil // the login's namespace, or one above it
 	}
 
 	path, inHome := strings.CutPrefix(key, home)
@@ -109,7 +125,8 @@ func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
 		return isAtOrBelow(path, strings.ToLower(role)), err
 	case strings.HasPrefix(path, serverconfig.PolicyPrefix):
 		policies, err := p.policies(ctx)
-		return slices.ContainsFunc(policies, func(name string) bool { return strings.EqualFold(serverconfig.PolicyPrefix+name, path) }), err
+		isTarget := func(name string) bool { return strings.EqualFold(serverconfig.PolicyPrefix+name, path) }
+		return slices.ContainsFunc(policies, isTarget), err
 	case strings.HasPrefix(path, "identity/entity"), strings.HasPrefix(path, "identity/group"):
 		return p.hasIdentity(ctx)
 	}
@@ -134,7 +151,8 @@ func (p loginProbe) rolePath(ctx context.Context) (string, error) {
 		if p.login.Method == v1beta1.MethodAppRole {
 			field = "role_name"
 		}
-		if name, _ = metadata[field].(string); name == "" {
+		name, _ = metadata[field].(string)
+		if name == "" {
 			return "", condition.Problemf(v1beta1.ReasonLoginFailed, "the token from %s does not name its role", p.mount())
 		}
 	}
@@ -163,9 +181,12 @@ func (p loginProbe) policies(ctx context.Context) ([]string, error) {
 // hasIdentity reports whether the target is the login's entity, one of its groups, or an alias of either.
 func (p loginProbe) hasIdentity(ctx context.Context) (bool, error) {
 	token, err := p.token(ctx, p.pool.Do)
-	entityID, _ := token["entity_id"].(string)
-	if err != nil || entityID == "" {
+	if err != nil {
 		return false, err
+	}
+	entityID, _ := token["entity_id"].(string)
+	if entityID == "" {
+		return false, nil
 	}
 
 	entity, err := p.read(ctx, p.pool.Do, "identity/entity/id/"+entityID)
@@ -183,10 +204,13 @@ type doFunc func(context.Context, vaultclient.Login, func(context.Context, *vaul
 
 func (p loginProbe) token(ctx context.Context, do doFunc) (serverconfig.Values, error) {
 	token, err := p.read(ctx, do, lookupSelf)
-	if err == nil && token == nil {
-		err = condition.Problemf(v1beta1.ReasonLoginFailed, "the server at %s returned no data for %s", p.login.Address, lookupSelf)
+	if err != nil {
+		return token, err
 	}
-	return token, err
+	if token == nil {
+		return nil, condition.Problemf(v1beta1.ReasonLoginFailed, "the server at %s returned no data for %s", p.login.Address, lookupSelf)
+	}
+	return token, nil
 }
 
 func (p loginProbe) read(ctx context.Context, do doFunc, path string) (data serverconfig.Values, err error) {

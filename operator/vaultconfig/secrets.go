@@ -26,7 +26,8 @@ func (s *syncRun) readSecrets(ctx context.Context, exists bool) (map[string]stri
 			continue
 		}
 
-		ref, secret := field.SecretKeyRef, &corev1.Secret{}
+		ref := field.SecretKeyRef
+		secret := &corev1.Secret{}
 		err := s.Live.Get(ctx, types.NamespacedName{Namespace: s.object.GetNamespace(), Name: ref.Name}, secret)
 		if err != nil && !apierrors.IsNotFound(err) {
 			return nil, fmt.Errorf("read Secret %s: %w", ref.Name, err)
@@ -36,7 +37,9 @@ func (s *syncRun) readSecrets(ctx context.Context, exists bool) (map[string]stri
 		switch {
 		case len(value) == 0:
 			return nil, condition.Problemf(v1beta1.ReasonSourceNotFound,
-				"the value of %s comes from key %s of Secret %s in namespace %s. The Secret is missing, or the key is missing or empty: create the Secret or set the key", field.Field, ref.Key, ref.Name, s.object.GetNamespace())
+				"the value of %s comes from key %s of Secret %s in namespace %s. "+
+					"The Secret is missing, or the key is missing or empty: create the Secret or set the key",
+				field.Field, ref.Key, ref.Name, s.object.GetNamespace())
 		case !utf8.Valid(value):
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
 				"key %s of Secret %s is not UTF-8, so its value cannot be sent in the field %s: store the value as text",
@@ -63,8 +66,12 @@ func redact(message string, secrets []string) string {
 	folded := asciiLower(message)
 	for _, secret := range secrets {
 		secret = asciiLower(strings.Join(strings.Fields(secret), " "))
+		if secret == "" {
+			continue
+		}
+
 		window := min(redactWindow, len(secret))
-		for start := 0; window > 0 && start+window <= len(folded); start++ {
+		for start := 0; start+window <= len(folded); start++ {
 			if strings.Contains(secret, folded[start:start+window]) {
 				for i := range window {
 					hidden[start+i] = true

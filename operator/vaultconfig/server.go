@@ -41,7 +41,8 @@ func (s server) capabilities(ctx context.Context) (has func(capability any) bool
 	relative, inside := s.relativePath()
 	if !inside {
 		return nil, condition.Problemf(v1beta1.ReasonPermissionDenied,
-			"role %q logs in to the Vault namespace %q, so it has no access to the namespace %q: correct spec.namespace, or use a VaultAuth of that namespace",
+			"role %q logs in to the Vault namespace %q, so it has no access to the namespace %q: "+
+				"correct spec.namespace, or use a VaultAuth of that namespace",
 			s.login.Role, s.login.Namespace, cmp.Or(s.namespace, "root"))
 	}
 
@@ -72,8 +73,12 @@ func (s server) checkAccess(ctx context.Context, owned bool) error {
 		return nil
 	}
 	if has("read") && has("create") {
-		if existing, err := s.read(ctx); err != nil || existing == nil || owned {
+		existing, err := s.read(ctx)
+		if err != nil {
 			return err
+		}
+		if existing == nil || owned {
+			return nil
 		}
 	}
 
@@ -81,7 +86,8 @@ func (s server) checkAccess(ctx context.Context, owned bool) error {
 	if has("read") {
 		request.Capability = "update"
 	}
-	return s.explainRefusal(&vaultclient.Refused{Status: http.StatusForbidden, Request: request}, s.path, `"create", "read", "update", "delete"`)
+	refused := &vaultclient.Refused{Status: http.StatusForbidden, Request: request}
+	return s.explainRefusal(refused, s.path, `"create", "read", "update", "delete"`)
 }
 
 func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
@@ -98,7 +104,8 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the operator cannot manage %s: the path must support both writes and reads. Send the request once, either manually or from an initialize block in the server's configuration", s.path)
+			"the operator cannot manage %s: the path must support both writes and reads. "+
+				"Send the request once, either manually or from an initialize block in the server's configuration", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"the server at %s returned no parameter schema for %s: correct the path, or upgrade the server to the operator's version",
@@ -111,12 +118,15 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 func (s server) read(ctx context.Context) (serverconfig.Values, error) {
 	response, err := s.inNamespace().Read(ctx, s.path)
 	var refused *vaultclient.Refused
-	switch {
-	case errors.As(err, &refused) && !refused.NoRoute() && serverconfig.MeansAbsent(s.path, refused.Status):
+	isAbsent := errors.As(err, &refused) && !refused.NoRoute() && serverconfig.MeansAbsent(s.path, refused.Status)
+	if isAbsent {
 		return nil, nil
-	case err != nil:
+	}
+	if err != nil {
 		return nil, s.explainRefusal(err, s.path, `"read"`)
-	case response == nil:
+	}
+
+	if response == nil {
 		return nil, nil
 	}
 	return response.Data, nil

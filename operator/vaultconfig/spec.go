@@ -29,13 +29,16 @@ func desiredBy(object resource) (want desiredState, err error) {
 	case *v1beta1.VaultConfig:
 		want, err = desiredConfig(object)
 	}
-	if err == nil {
-		want.Path, err = serverconfig.CleanPath(want.Path)
-	}
-	if err == nil {
-		err = want.declareSecrets()
-	}
 	if err != nil {
+		return desiredState{}, invalidSpec(err)
+	}
+
+	want.Path, err = serverconfig.CleanPath(want.Path)
+	if err != nil {
+		return desiredState{}, invalidSpec(err)
+	}
+
+	if err := want.declareSecrets(); err != nil {
 		return desiredState{}, invalidSpec(err)
 	}
 	return want, nil
@@ -50,13 +53,16 @@ func (d *desiredState) declareSecrets() error {
 		if _, twice := d.Values[secret.Field]; twice {
 			return fmt.Errorf("%s is set in secretData, and is also set elsewhere in the spec: set it only once", secret.Field)
 		}
-		d.Values[secret.Field], d.Secret[secret.Field] = "", secret.CreateOnly
+		d.Values[secret.Field] = ""
+		d.Secret[secret.Field] = secret.CreateOnly
 	}
 	return nil
 }
 
 func desiredPolicy(policy *v1beta1.VaultPolicy) (desiredState, error) {
-	if (policy.Spec.HCL == "") == (len(policy.Spec.Rules) == 0) {
+	hasHCL := policy.Spec.HCL != ""
+	hasRules := len(policy.Spec.Rules) > 0
+	if hasHCL == hasRules {
 		return desiredState{}, errors.New("set either spec.rules or spec.hcl")
 	}
 
@@ -82,7 +88,8 @@ func desiredConfig(config *v1beta1.VaultConfig) (desiredState, error) {
 
 func desiredRole(role *v1beta1.VaultAuthRole) (desiredState, error) {
 	spec := &role.Spec
-	method, name := cmp.Or(spec.Method, v1beta1.MethodKubernetes), cmp.Or(spec.Name, role.Name)
+	method := cmp.Or(spec.Method, v1beta1.MethodKubernetes)
+	name := cmp.Or(spec.Name, role.Name)
 	if strings.Contains(name, "/") && method != "ldap" {
 		return desiredState{}, fmt.Errorf("spec.name %q must not contain a slash", name)
 	}
@@ -111,7 +118,8 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desiredState, error) {
 		values[field] = value
 	}
 
-	if len(spec.ServiceAccounts) > 0 && values["bound_service_account_namespaces"] == nil && values["bound_service_account_namespace_selector"] == nil {
+	bindsNamespaces := values["bound_service_account_namespaces"] != nil || values["bound_service_account_namespace_selector"] != nil
+	if len(spec.ServiceAccounts) > 0 && !bindsNamespaces {
 		values["bound_service_account_namespaces"] = []any{role.Namespace}
 	}
 

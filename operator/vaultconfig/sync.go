@@ -40,7 +40,8 @@ type syncRun struct {
 // sync applies the resource to the server, and returns the message for the status Valid. It stores the claim before it writes, so that
 // rivals can see it.
 func (s *syncRun) sync(ctx context.Context) (message string, err error) {
-	if s.want, err = desiredBy(s.object); err != nil {
+	s.want, err = desiredBy(s.object)
+	if err != nil {
 		return "", err
 	}
 
@@ -70,9 +71,15 @@ func (s *syncRun) sync(ctx context.Context) (message string, err error) {
 // working one. Outside a dry run, a conflict keeps the claim. So does an adopter's outage or late secretData, because the old
 // owner deletes a path that nobody claims.
 func (s *syncRun) handleProblem(problem *condition.Problem) *condition.Problem {
-	keep := condition.Is(problem, v1beta1.ReasonPathConflict, v1beta1.ReasonAlreadyExists) || s.spec.Adopt &&
-		condition.Is(problem, v1beta1.ReasonServerUnreachable, v1beta1.ReasonServerSealed, v1beta1.ReasonThrottled, v1beta1.ReasonSourceNotFound)
-	if claim := s.status.Claim; claim != nil && !claim.Owned && (isDryRun(s.object) || !keep) {
+	isConflict := condition.Is(problem, v1beta1.ReasonPathConflict, v1beta1.ReasonAlreadyExists)
+	isDelayedAdoption := s.spec.Adopt && condition.Is(problem,
+		v1beta1.ReasonServerUnreachable, v1beta1.ReasonServerSealed, v1beta1.ReasonThrottled, v1beta1.ReasonSourceNotFound)
+	keepsClaim := isConflict || isDelayedAdoption
+	if isDryRun(s.object) {
+		keepsClaim = false
+	}
+
+	if claim := s.status.Claim; claim != nil && !claim.Owned && !keepsClaim {
 		s.status.Claim = nil
 	}
 	return &condition.Problem{Reason: problem.Reason, Message: redact(problem.Message, s.secrets), Cause: problem.Cause}
@@ -99,10 +106,15 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 	unmoved := old != nil && samePath(old, claim) && sameServer(old, claim)
 	if _, inside := s.server.relativePath(); unmoved && !old.Authorized && !inside {
 		// An earlier release stored this claim, although the login cannot reach the namespace.
-		s.status.Claim, s.status.Applied = nil, nil
+		s.status.Claim = nil
+		s.status.Applied = nil
 	}
-	if !unmoved || !old.Owned || !old.Authorized || old.Address != claim.Address {
-		if err := s.server.checkAccess(ctx, unmoved && old.Owned && sameAddress(old.Address, claim.Address)); err != nil {
+
+	owned := unmoved && old.Owned
+	alreadyChecked := owned && old.Authorized && old.Address == claim.Address
+	if !alreadyChecked {
+		ownedAtAddress := owned && sameAddress(old.Address, claim.Address)
+		if err := s.server.checkAccess(ctx, ownedAtAddress); err != nil {
 			return err
 		}
 	}
@@ -110,7 +122,8 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 
 	switch {
 	case unmoved:
-		claim.Owned, claim.AccessRule = old.Owned, old.AccessRule
+		claim.Owned = old.Owned
+		claim.AccessRule = old.AccessRule
 	case old != nil && old.Owned:
 		if isDryRun(s.object) {
 			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
@@ -153,14 +166,16 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if rivals, err = s.acceptHandover(ctx, rivals); err != nil {
+	rivals, err = s.acceptHandover(ctx, rivals)
+	if err != nil {
 		return "", err
 	}
 
 	mayWrite, conflict := resolveConflict(s.object, rivals, exists)
 	switch {
 	case !mayWrite:
-		s.status.Claim.Owned, s.status.Applied = false, nil
+		s.status.Claim.Owned = false
+		s.status.Applied = nil
 		return "", conflict
 	case exists && !s.status.Claim.Owned && !s.spec.Adopt:
 		return "", condition.Problemf(v1beta1.ReasonAlreadyExists,
@@ -176,7 +191,8 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted: its Kubernetes namespace differs, and its login is not known to have access at this server address", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted: "+
+			"its Kubernetes namespace differs, and its login is not known to have access at this server address", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }
@@ -192,7 +208,8 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 		return invalidSpec(err)
 	}
 
-	applied, baseline := s.status.Applied, baselineOf(s.status.Applied)
+	applied := s.status.Applied
+	baseline := baselineOf(applied)
 	edited := applied == nil || applied.Generation != s.object.GetGeneration() || !maps.Equal(applied.SecretVersions, versions)
 	forced := s.object.GetAnnotations()[v1beta1.SyncNowAnnotation] != s.status.LastSyncRequest
 
@@ -203,7 +220,10 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 			s.markSynced(false)
 			return nil
 		}
-		if failed, ok := s.failedRepairs.Load(client.ObjectKeyFromObject(s.object)); ok && failed == fingerprint(object, state, drift) && !forced {
+
+		failed, ok := s.failedRepairs.Load(client.ObjectKeyFromObject(s.object))
+		repairFailedBefore := ok && failed == fingerprint(object, state, drift)
+		if repairFailedBefore && !forced {
 			return s.driftProblem(drift)
 		}
 	}
@@ -223,7 +243,8 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	if err := s.write(ctx, object, requests); err != nil {
 		return err
 	}
-	if err := s.verify(ctx, object, versions, edited || state == nil); err != nil {
+	newBaseline := edited || state == nil
+	if err := s.verify(ctx, object, versions, newBaseline); err != nil {
 		return err
 	}
 
@@ -236,7 +257,7 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 		s.recordEvent(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s",
 			s.want.Path, strings.Join(drift, ", "))
 	}
-	if edited || state == nil {
+	if newBaseline {
 		s.Hub.RetryRefused()
 	}
 	return nil
@@ -246,7 +267,8 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 func (s *syncRun) write(ctx context.Context, object *serverconfig.Object, requests []serverconfig.Request) error {
 	claim := s.status.Claim
 	wasOwned := claim.Owned
-	claim.Owned, claim.AccessRule = true, object.IsAccessRule()
+	claim.Owned = true
+	claim.AccessRule = object.IsAccessRule()
 	if err := s.storeStatus(ctx); err != nil {
 		return err
 	}
@@ -314,7 +336,8 @@ func fingerprint(object *serverconfig.Object, state serverconfig.Values, fields 
 }
 
 func (s *syncRun) driftProblem(fields []string) error {
-	return condition.Problemf(v1beta1.ReasonDrift, "the operator wrote to %s, but that write did not restore the value of %s: copy the value from `vault read %s` into the spec, or correct the value on the server",
+	return condition.Problemf(v1beta1.ReasonDrift, "the operator wrote to %s, but that write did not restore the value of %s: "+
+		"copy the value from `vault read %s` into the spec, or correct the value on the server",
 		s.want.Path, strings.Join(fields, ", "), s.want.Path)
 }
 
@@ -324,7 +347,9 @@ func (s *syncRun) dryRun(change string) error {
 }
 
 func (s *syncRun) markSynced(written bool) {
-	if last := s.status.LastSyncTime; written || last == nil || time.Since(last.Time) >= lastSyncInterval {
+	last := s.status.LastSyncTime
+	isStale := last == nil || time.Since(last.Time) >= lastSyncInterval
+	if written || isStale {
 		s.status.LastSyncTime = &metav1.Time{Time: time.Now()}
 	}
 }
