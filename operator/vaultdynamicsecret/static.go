@@ -32,7 +32,8 @@ func isStaticRole(vds *v1beta1.VaultDynamicSecret, leaseID string, meta v1beta1.
 
 // holdsStaticRole reports whether the last sync read a static role at the path of the current spec.
 func holdsStaticRole(vds *v1beta1.VaultDynamicSecret) bool {
-	return vds.Status.SourcePath == join(vds.Spec.Mount, vds.Spec.Path) && isStaticRole(vds, vds.Status.SecretLease.ID, vds.Status.StaticCredsMetaData)
+	return vds.Status.SourcePath == join(vds.Spec.Mount, vds.Spec.Path) &&
+		isStaticRole(vds, vds.Status.SecretLease.ID, vds.Status.StaticCredsMetaData)
 }
 
 // mustReread reports whether this sync reads the credentials although they are not due. Static credentials whose status has
@@ -43,12 +44,14 @@ func mustReread(vds *v1beta1.VaultDynamicSecret) bool {
 	return holdsStaticRole(vds) || requested && static && vds.Status.SecretLease.ID == ""
 }
 
-func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.VaultDynamicSecret, rules *transform.Rules, path string, response *vault.Secret, held syncer.Held) (*syncer.Content, error) {
+func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.VaultDynamicSecret, rules *transform.Rules,
+	path string, response *vault.Secret, held syncer.Held) (*syncer.Content, error) {
 	meta, readAt := rotation(true, response.Data), time.Now()
 	next := overdueInterval
 	if meta.TTL > 0 {
 		next = throttle.Seconds(meta.TTL) + time.Second // the server counts whole seconds
 	}
+
 	earlier, err := deliveredRotation(ctx, vds, path, held)
 	if err != nil {
 		return nil, err
@@ -56,12 +59,20 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 	if staticrole.FreezeTTL(response.Data, earlier) {
 		meta, readAt = earlier, time.Unix(vds.Status.LastRenewalTime, 0)
 	}
+
 	data, err := rules.Apply(vds, transform.Input{Secrets: response.Data, Raw: response.Data, SaltKey: held.SaltKey})
 	if err != nil {
 		return nil, err
 	}
+
 	content := &syncer.Content{
-		Data: data, Path: path, Says: "the credentials of " + path, Rotation: next, Login: login, Namespace: vds.Spec.Namespace, Paths: []string{path},
+		Data:      data,
+		Path:      path,
+		Says:      "the credentials of " + path,
+		Rotation:  next,
+		Login:     login,
+		Namespace: vds.Spec.Namespace,
+		Paths:     []string{path},
 		Commit: func() {
 			replace(&vds.Status, v1beta1.VaultSecretLease{}, readAt, maxFormer)
 			vds.Status.StaticCredsMetaData = meta
@@ -74,13 +85,16 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 }
 
 // deliveredRotation returns the rotation fields of the response that the Secret holds, or the zero value.
-func deliveredRotation(ctx context.Context, vds *v1beta1.VaultDynamicSecret, path string, held syncer.Held) (none v1beta1.VaultStaticCredsMetaData, err error) {
+func deliveredRotation(
+	ctx context.Context, vds *v1beta1.VaultDynamicSecret, path string, held syncer.Held,
+) (none v1beta1.VaultStaticCredsMetaData, err error) {
 	if holdsStaticRole(vds) {
 		return vds.Status.StaticCredsMetaData, nil
 	}
 	if vds.Status.SourcePath != path {
 		return none, nil
 	}
+
 	// Without allowStaticCreds, earlier releases did not record them.
 	live, err := held.Live(ctx)
 	if err != nil || live == nil {

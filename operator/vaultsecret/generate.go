@@ -62,25 +62,32 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 	var secrets []*generatedSecret
 	for _, part := range generatingParts(vs) {
 		if part.KV == nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "generate works only with a kv source, not with a find or path source")
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"generate works only with a kv source, not with a find or path source")
 		}
+
 		kv, err := source.ParseKV(*part.KV)
 		switch {
 		case err != nil:
 			return nil, err
 		case kv.Version == 1:
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "generate needs check-and-set, which KV version 1 lacks: use a version 2 engine for %s", kv.Path)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"generate needs check-and-set, which KV version 1 lacks: use a version 2 engine for %s", kv.Path)
 		case strings.Contains(kv.Path, "?version="):
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "generate works only on the latest version: remove ?version= from kv.path %q", kv.Path)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
+				"generate works only on the latest version: remove ?version= from kv.path %q", kv.Path)
 		}
+
 		i := slices.IndexFunc(secrets, func(s *generatedSecret) bool { return s.kv.Path == kv.Path })
 		if i < 0 {
 			i, secrets = len(secrets), append(secrets, &generatedSecret{kv: kv, policies: map[string]string{}})
 		}
+
 		for _, each := range part.Generate {
 			if other, ok := secrets[i].policies[each.Key]; ok && other != each.PasswordPolicy {
 				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-					"the generate list has two different password policies, %q and %q, for key %q of %s: use only one", other, each.PasswordPolicy, each.Key, kv.Path)
+					"the generate list has two different password policies, %q and %q, for key %q of %s: use only one",
+					other, each.PasswordPolicy, each.Key, kv.Path)
 			}
 			secrets[i].policies[each.Key] = each.PasswordPolicy
 		}
@@ -94,6 +101,7 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 	if g.secrets, err = parseGenerate(g.vs); err != nil {
 		return nil, err
 	}
+
 	for round := 0; ; round++ {
 		incomplete, err := g.readLatest(ctx)
 		switch {
@@ -108,6 +116,7 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 			return nil, condition.Problemf(v1beta1.ReasonThrottled,
 				"another writer changed %s each time the operator tried to add generated keys; retrying shortly", incomplete[0].latest.Name)
 		}
+
 		if err := g.generateMissingKeys(ctx, incomplete); err != nil {
 			return nil, err
 		}
@@ -135,6 +144,7 @@ func (g *generator) generateMissingKeys(ctx context.Context, incomplete []*gener
 			return err
 		}
 	}
+
 	var plan []string
 	for _, s := range incomplete {
 		s.added = map[string]string{}
@@ -147,12 +157,15 @@ func (g *generator) generateMissingKeys(ctx context.Context, incomplete []*gener
 		}
 		plan = append(plan, strings.Join(s.missingKeys(), ", ")+" in "+s.latest.Name)
 	}
+
 	if err := g.checkTarget(ctx); err != nil {
 		return err
 	}
 	if g.vs.Annotations[v1beta1.DryRunAnnotation] == "true" {
-		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: would generate %s, then write %s; nothing is written", strings.Join(plan, " and "), g.targetName())
+		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: would generate %s, then write %s; nothing is written",
+			strings.Join(plan, " and "), g.targetName())
 	}
+
 	for i, s := range incomplete {
 		switch err := g.Source.AddKeys(ctx, g.login, s.latest, s.added); {
 		case err == nil:

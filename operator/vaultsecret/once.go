@@ -49,8 +49,10 @@ func generationError(s *generatedSecret, key, format string, args ...any) error 
 func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error {
 	latest, missing := s.latest, s.missingKeys()
 	if latest.Deleted && !latest.Destroyed {
-		return generationError(s, missing[0], "version %d is deleted: restore it with `vault kv undelete -versions=%[1]d %s`", latest.Number, latest.Name)
+		return generationError(s, missing[0], "version %d is deleted: restore it with `vault kv undelete -versions=%[1]d %s`",
+			latest.Number, latest.Name)
 	}
+
 	var unreadable int64
 	for n := latest.Number - 1; n > 0; n-- {
 		earlier, err := g.Source.ReadVersion(ctx, g.login, s.kv, n)
@@ -61,6 +63,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 			return generationError(s, missing[i], "the key had a value in version %d: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
+
 		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first
 			unreadable = max(unreadable, 1)
 			break
@@ -72,12 +75,14 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 	if latest.Destroyed {
 		unreadable = latest.Number
 	}
+
 	for _, key := range missing {
 		if record := g.statusEntry(s, key); record != nil {
 			return generationError(s, key, "the key had a value in version %d: restore the server's data, or run %s to write the value that your application uses",
 				record.Version, writeCommand(latest, key))
 		}
 	}
+
 	if unreadable > 0 {
 		return generationError(s, missing[0], "the operator cannot check whether the key had a value in version %d. Run %s to set the key, either to your application's current value or to a new one",
 			unreadable, writeCommand(latest, missing[0]))
@@ -92,6 +97,7 @@ func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, ke
 	if record == nil || record.Version > s.latest.Number {
 		return false, nil
 	}
+
 	if read[record.Version] == nil {
 		version, err := g.Source.ReadVersion(ctx, g.login, s.kv, record.Version)
 		if err != nil {
@@ -99,6 +105,7 @@ func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, ke
 		}
 		read[record.Version] = version
 	}
+
 	then := read[record.Version]
 	return then.Number == 0 || then.Created == record.CreatedTime, nil // 0: max_versions has dropped it
 }
@@ -108,10 +115,12 @@ func (g *generator) checkTarget(ctx context.Context) error {
 	if len(g.secrets) == 0 {
 		return nil
 	}
+
 	live, err := g.held.Existing(ctx)
 	if err != nil || live == nil || len(live.Data) == 0 {
 		return err
 	}
+
 	owned := target.Owned(live, g.vs.UID)
 	for _, s := range g.secrets {
 		read := map[int64]*source.Version{s.latest.Number: s.latest}
@@ -123,6 +132,7 @@ func (g *generator) checkTarget(ctx context.Context) error {
 			if owned && continues {
 				continue
 			}
+
 			lost, err := g.lostKeys(ctx, s, key, live)
 			if err != nil {
 				return err
@@ -138,7 +148,8 @@ func (g *generator) checkTarget(ctx context.Context) error {
 func (g *generator) conflictError(s *generatedSecret, key string, lost []string) error {
 	holds := fmt.Sprintf("%s may hold a password that is still in use (keys: %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
-		return generationError(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
+		return generationError(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value",
+			holds, writeCommand(s.latest, key), g.targetName())
 	}
 	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. Either write that password to the server with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
@@ -152,6 +163,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 	if err != nil {
 		return nil, err
 	}
+
 	value := []byte(template.Text(known[s.kv.Path].Data[key]))
 	known[s.kv.Path].Data[key] = rand.Text()
 	probe, err := g.renderTarget(ctx, known)
@@ -160,6 +172,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 	} else if err != nil {
 		return nil, err
 	}
+
 	var lost []string
 	same := false // some key shows that the target has the same password as the server
 	for _, name := range slices.Sorted(maps.Keys(live.Data)) {
@@ -176,6 +189,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 			lost = append(lost, name)
 		}
 	}
+
 	if same {
 		return nil, nil
 	}

@@ -19,13 +19,16 @@ type pathSource struct {
 }
 
 // freezeTTLs gives each static role in read the ttl that the target already has. It returns the next status.staticRoles.
-func freezeTTLs(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.Held, read *gathered) (map[string]v1beta1.VaultStaticCredsMetaData, error) {
+func freezeTTLs(
+	ctx context.Context, vs *v1beta1.VaultSecret, held syncer.Held, read *gathered,
+) (map[string]v1beta1.VaultStaticCredsMetaData, error) {
 	var roles map[string]v1beta1.VaultStaticCredsMetaData
 	for _, each := range read.pathSources {
 		secret := each.secret
 		if !staticrole.IsResponse(secret.Data) {
 			continue
 		}
+
 		earlier, recorded := roles[secret.Path] // two sources may name one path
 		if !recorded {
 			earlier, recorded = vs.Status.StaticRoles[secret.Path]
@@ -40,6 +43,7 @@ func freezeTTLs(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.Held, 
 			}
 		}
 		staticrole.FreezeTTL(secret.Data, earlier)
+
 		keys, err := rename(each.mapper, secret)
 		if err != nil {
 			return nil, err
@@ -48,6 +52,7 @@ func freezeTTLs(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.Held, 
 		if each.part.Name != "" {
 			read.parts[each.part.Name] = keys
 		}
+
 		if roles == nil {
 			roles = make(map[string]v1beta1.VaultStaticCredsMetaData)
 		}

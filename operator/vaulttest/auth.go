@@ -85,13 +85,16 @@ func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q: nothing is mounted there", path))
 		return
 	}
+
 	var body struct{ Role, JWT string }
 	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 		refuse(w, http.StatusBadRequest, "failed to parse JSON input")
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.logins[body.Role]++
 	role, ok := a.roles[body.Role]
 	if !ok {
@@ -102,6 +105,7 @@ func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 		refuse(w, http.StatusForbidden, "service account name not authorized")
 		return
 	}
+
 	if role.TTL == 0 {
 		role.TTL = 24 * time.Hour
 	}
@@ -164,7 +168,10 @@ func (a *Auth) markHasLeases(bearer *token) {
 
 func (t *token) writeResponse(w http.ResponseWriter) {
 	answer(w, http.StatusOK, map[string]any{"auth": map[string]any{
-		"client_token": t.name, "accessor": "accessor of " + strings.TrimPrefix(t.name, "hvs."), "lease_duration": int(t.role.TTL / time.Second), "renewable": true,
+		"client_token":   t.name,
+		"accessor":       "accessor of " + strings.TrimPrefix(t.name, "hvs."),
+		"lease_duration": int(t.role.TTL / time.Second),
+		"renewable":      true,
 	}})
 }
 
@@ -187,10 +194,12 @@ func Subject(jwt string) string {
 	if len(parts) != 3 {
 		return ""
 	}
+
 	claims, err := base64.RawURLEncoding.DecodeString(parts[1])
 	if err != nil {
 		return ""
 	}
+
 	var body struct{ Sub string }
 	if json.Unmarshal(claims, &body) != nil {
 		return ""

@@ -23,7 +23,11 @@ type version struct {
 }
 
 func newKV() *KV {
-	return &KV{mounts: map[string]int{"secret/": 2, "old/": 1}, secrets: make(map[string][]version), custom: make(map[string]map[string]string)}
+	return &KV{
+		mounts:  map[string]int{"secret/": 2, "old/": 1},
+		secrets: make(map[string][]version),
+		custom:  make(map[string]map[string]string),
+	}
 }
 
 // Put writes a new version of a secret.
@@ -85,12 +89,14 @@ func (k *KV) mountOf(path string) (string, int) {
 func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	mount, version := k.mountOf(path)
 	known := mount != "" && slices.ContainsFunc(bearer.role.Paths, func(p string) bool { return strings.HasPrefix(p, mount) })
 	if !known {
 		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at %q", path+"/"))
 		return
 	}
+
 	answer(w, http.StatusOK, map[string]any{"data": map[string]any{
 		"path": mount, "type": "kv", "options": map[string]any{"version": fmt.Sprint(version)},
 	}})
@@ -99,6 +105,7 @@ func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	mount, kv := k.mountOf(path)
 	switch {
 	case !bearer.allowsPath(path):
@@ -108,6 +115,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 		refuse(w, http.StatusNotFound, fmt.Sprintf("no handler for route %q: nothing is mounted there", path))
 		return
 	}
+
 	name := path
 	if kv == 2 {
 		name = mount + strings.TrimPrefix(strings.TrimPrefix(path, mount), "data/")
@@ -117,11 +125,13 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 		refuse(w, http.StatusNotFound)
 		return
 	}
+
 	last := versions[len(versions)-1]
 	if kv == 1 {
 		answer(w, http.StatusOK, map[string]any{"data": last.data})
 		return
 	}
+
 	metadata := map[string]any{"version": len(versions), "destroyed": last.destroyed, "deletion_time": ""}
 	status := http.StatusOK
 	if last.deleted || last.destroyed {
@@ -136,8 +146,10 @@ func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 		return
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	mount, kv := k.mountOf(path)
 	folder := strings.TrimPrefix(path, mount)
 	if kv == 2 {
@@ -147,6 +159,7 @@ func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 	if !strings.HasSuffix(prefix, "/") {
 		prefix += "/"
 	}
+
 	var names []string
 	for name := range k.secrets {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
@@ -157,6 +170,7 @@ func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 			names = append(names, first)
 		}
 	}
+
 	slices.Sort(names)
 	if names = slices.Compact(names); len(names) == 0 {
 		refuse(w, http.StatusNotFound)

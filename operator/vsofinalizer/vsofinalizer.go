@@ -83,6 +83,7 @@ func (r *Remover) reconcile(ctx context.Context, name types.NamespacedName, obje
 	if err := r.Client.Get(ctx, name, object); err != nil || !hasOldFinalizer(object) {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+
 	deleted := !object.GetDeletionTimestamp().IsZero()
 	_, fillsSecret := object.(syncer.Object)
 	_, addedAgain := r.removed.Get(object.GetUID())
@@ -109,6 +110,7 @@ func (r *Remover) remove(ctx context.Context, object client.Object) error {
 	if needsFinalizer(object) {
 		controllerutil.AddFinalizer(object, syncer.Finalizer)
 	}
+
 	err := r.Client.Patch(ctx, object, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	switch {
 	case err == nil:
@@ -142,6 +144,7 @@ func (r *Remover) neededForRevocation(ctx context.Context, object client.Object)
 			return false, fmt.Errorf("list the resources with pending revocations: %w", err)
 		}
 	}
+
 	return slices.ContainsFunc(leases.Items, func(vds v1beta1.VaultDynamicSecret) bool {
 		return needs(&vds, vds.Spec.Revoke, vds.Spec.VaultAuthRef)
 	}) || slices.ContainsFunc(certificates.Items, func(pki v1beta1.VaultPKISecret) bool {
