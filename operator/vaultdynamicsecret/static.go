@@ -27,7 +27,8 @@ const (
 
 // isStaticRole reports whether a response with this lease and rotation metadata came from a static role.
 func isStaticRole(vds *v1beta1.VaultDynamicSecret, leaseID string, meta v1beta1.VaultStaticCredsMetaData) bool {
-	return !writes(vds) && leaseID == "" && (meta.RotationPeriod > 0 || meta.RotationSchedule != "")
+	rotates := meta.RotationPeriod > 0 || meta.RotationSchedule != ""
+	return !writes(vds) && leaseID == "" && rotates
 }
 
 // holdsStaticRole reports whether the last sync read a static role at the path of the current spec.
@@ -39,14 +40,20 @@ func holdsStaticRole(vds *v1beta1.VaultDynamicSecret) bool {
 // mustReread reports whether this sync reads the credentials although they are not due. Static credentials whose status has
 // no rotation metadata are reread only if the user asks for a sync.
 func mustReread(vds *v1beta1.VaultDynamicSecret) bool {
+	if holdsStaticRole(vds) {
+		return true
+	}
+
 	requested := vds.Annotations[v1beta1.SyncNowAnnotation] != vds.Status.LastSyncRequest
-	static := vds.Spec.AllowStaticCreds || !writes(vds) && strings.HasPrefix(strings.TrimPrefix(vds.Spec.Path, "/"), "static-creds/")
-	return holdsStaticRole(vds) || requested && static && vds.Status.SecretLease.ID == ""
+	readsStaticPath := !writes(vds) && strings.HasPrefix(strings.TrimPrefix(vds.Spec.Path, "/"), "static-creds/")
+	static := vds.Spec.AllowStaticCreds || readsStaticPath
+	return requested && static && vds.Status.SecretLease.ID == ""
 }
 
 func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.VaultDynamicSecret, rules *transform.Rules,
 	path string, response *vault.Secret, held syncer.Held) (*syncer.Content, error) {
-	meta, readAt := rotation(true, response.Data), time.Now()
+	meta := rotation(true, response.Data)
+	readAt := time.Now()
 	next := overdueInterval
 	if meta.TTL > 0 {
 		next = throttle.Seconds(meta.TTL) + time.Second // the server counts whole seconds
@@ -56,8 +63,9 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 	if err != nil {
 		return nil, err
 	}
-	if staticrole.FreezeTTL(response.Data, earlier) {
-		meta, readAt = earlier, time.Unix(vds.Status.LastRenewalTime, 0)
+	if frozen := staticrole.FreezeTTL(response.Data, earlier); frozen {
+		meta = earlier
+		readAt = time.Unix(vds.Status.LastRenewalTime, 0)
 	}
 
 	data, err := rules.Apply(vds, transform.Input{Secrets: response.Data, Raw: response.Data, SaltKey: held.SaltKey})
@@ -97,8 +105,11 @@ func deliveredRotation(
 
 	// Without allowStaticCreds, earlier releases did not record them.
 	live, err := held.Live(ctx)
-	if err != nil || live == nil {
+	if err != nil {
 		return none, err
+	}
+	if live == nil {
+		return none, nil
 	}
 	return staticrole.MetadataInSecret(live.Data), nil
 }

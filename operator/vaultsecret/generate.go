@@ -67,9 +67,10 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 		}
 
 		kv, err := source.ParseKV(*part.KV)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
+		}
+		switch {
 		case kv.Version == 1:
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
 				"generate needs check-and-set, which KV version 1 lacks: use a version 2 engine for %s", kv.Path)
@@ -80,7 +81,8 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 
 		i := slices.IndexFunc(secrets, func(s *generatedSecret) bool { return s.kv.Path == kv.Path })
 		if i < 0 {
-			i, secrets = len(secrets), append(secrets, &generatedSecret{kv: kv, policies: map[string]string{}})
+			i = len(secrets)
+			secrets = append(secrets, &generatedSecret{kv: kv, policies: map[string]string{}})
 		}
 
 		for _, each := range part.Generate {
@@ -98,15 +100,18 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 // read returns the data of all sources. Errors are Problems, or from the API server.
 func (g *generator) read(ctx context.Context) (*gathered, error) {
 	var err error
-	if g.secrets, err = parseGenerate(g.vs); err != nil {
+	g.secrets, err = parseGenerate(g.vs)
+	if err != nil {
 		return nil, err
 	}
 
 	for round := 0; ; round++ {
 		incomplete, err := g.readLatest(ctx)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
+		}
+
+		switch {
 		case len(incomplete) == 0:
 			if err := g.checkTarget(ctx); err != nil {
 				return nil, err
@@ -126,18 +131,20 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 // readLatest reads every secret, and returns those that lack a key.
 func (g *generator) readLatest(ctx context.Context) (incomplete []*generatedSecret, err error) {
 	for _, s := range g.secrets {
-		if s.latest, err = g.Source.ReadVersion(ctx, g.login, s.kv, 0); err != nil {
+		s.latest, err = g.Source.ReadVersion(ctx, g.login, s.kv, 0)
+		if err != nil {
 			return nil, err
 		}
-		if s.added = nil; len(s.missingKeys()) > 0 {
+		s.added = nil
+		if len(s.missingKeys()) > 0 {
 			incomplete = append(incomplete, s)
 		}
 	}
 	return incomplete, nil
 }
 
-// generateMissingKeys writes the missing keys only after every secret has passed every check, because a write cannot be undone. Losing a race is not
-// an error.
+// generateMissingKeys writes the missing keys only after every secret has passed every check, because a write cannot be undone.
+// Losing a race is not an error.
 func (g *generator) generateMissingKeys(ctx context.Context, incomplete []*generatedSecret) error {
 	for _, s := range incomplete {
 		if err := g.checkNeverSet(ctx, s); err != nil {
@@ -167,12 +174,14 @@ func (g *generator) generateMissingKeys(ctx context.Context, incomplete []*gener
 	}
 
 	for i, s := range incomplete {
-		switch err := g.Source.AddKeys(ctx, g.login, s.latest, s.added); {
-		case err == nil:
-			g.Events.Eventf(g.vs, nil, corev1.EventTypeNormal, "Generated", "Generate", "generated %.900s", plan[i])
-		case !errors.Is(err, source.ErrChanged):
+		err := g.Source.AddKeys(ctx, g.login, s.latest, s.added)
+		if errors.Is(err, source.ErrChanged) {
+			continue
+		}
+		if err != nil {
 			return err
 		}
+		g.Events.Eventf(g.vs, nil, corev1.EventTypeNormal, "Generated", "Generate", "generated %.900s", plan[i])
 	}
 	return nil
 }

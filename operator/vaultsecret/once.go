@@ -47,24 +47,28 @@ func generationError(s *generatedSecret, key, format string, args ...any) error 
 
 // checkNeverSet fails unless the server and the status both show that the missing keys have never had a value.
 func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error {
-	latest, missing := s.latest, s.missingKeys()
+	latest := s.latest
+	missing := s.missingKeys()
 	if latest.Deleted && !latest.Destroyed {
 		return generationError(s, missing[0], "version %d is deleted: restore it with `vault kv undelete -versions=%[1]d %s`",
 			latest.Number, latest.Name)
 	}
 
-	var unreadable int64
+	var unreadable int64 // a version that may have had a key, or 0
 	for n := latest.Number - 1; n > 0; n-- {
 		earlier, err := g.Source.ReadVersion(ctx, g.login, s.kv, n)
 		if err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(missing, earlier.Has); i >= 0 {
-			return generationError(s, missing[i], "the key had a value in version %d: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
+			return generationError(s, missing[i], "the key had a value in version %d: "+
+				"read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
 
-		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first
+		isDropped := earlier.Number == 0 // the server drops the oldest versions first
+		exceedsHistory := latest.Number-n == maxHistory && n > 1
+		if isDropped || exceedsHistory {
 			unreadable = max(unreadable, 1)
 			break
 		}
@@ -78,13 +82,15 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 
 	for _, key := range missing {
 		if record := g.statusEntry(s, key); record != nil {
-			return generationError(s, key, "the key had a value in version %d: restore the server's data, or run %s to write the value that your application uses",
+			return generationError(s, key, "the key had a value in version %d: "+
+				"restore the server's data, or run %s to write the value that your application uses",
 				record.Version, writeCommand(latest, key))
 		}
 	}
 
 	if unreadable > 0 {
-		return generationError(s, missing[0], "the operator cannot check whether the key had a value in version %d. Run %s to set the key, either to your application's current value or to a new one",
+		return generationError(s, missing[0], "the operator cannot check whether the key had a value in version %d. "+
+			"Run %s to set the key, either to your application's current value or to a new one",
 			unreadable, writeCommand(latest, missing[0]))
 	}
 	return nil
@@ -106,8 +112,9 @@ func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, ke
 		read[record.Version] = version
 	}
 
-	then := read[record.Version]
-	return then.Number == 0 || then.Created == record.CreatedTime, nil // 0: max_versions has dropped it
+	recorded := read[record.Version]
+	isDropped := recorded.Number == 0 // by max_versions
+	return isDropped || recorded.Created == record.CreatedTime, nil
 }
 
 // checkTarget fails if the sync would remove a value from the target that may be the only copy of a password.
@@ -117,8 +124,11 @@ func (g *generator) checkTarget(ctx context.Context) error {
 	}
 
 	live, err := g.held.Existing(ctx)
-	if err != nil || live == nil || len(live.Data) == 0 {
+	if err != nil {
 		return err
+	}
+	if live == nil || len(live.Data) == 0 {
+		return nil
 	}
 
 	owned := target.Owned(live, g.vs.UID)
@@ -151,7 +161,8 @@ func (g *generator) conflictError(s *generatedSecret, key string, lost []string)
 		return generationError(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value",
 			holds, writeCommand(s.latest, key), g.targetName())
 	}
-	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. Either write that password to the server with %s, or delete %s to accept the server's value",
+	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. "+
+		"Either write that password to the server with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 
@@ -164,7 +175,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 		return nil, err
 	}
 
-	value := []byte(template.Text(known[s.kv.Path].Data[key]))
+	password := []byte(template.Text(known[s.kv.Path].Data[key]))
 	known[s.kv.Path].Data[key] = rand.Text()
 	probe, err := g.renderTarget(ctx, known)
 	if condition.Is(err, v1beta1.ReasonTemplateError) {
@@ -176,16 +187,29 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 	var lost []string
 	same := false // some key shows that the target has the same password as the server
 	for _, name := range slices.Sorted(maps.Keys(live.Data)) {
-		held := live.Data[name]
+		current := live.Data[name]
+		if len(current) == 0 {
+			continue
+		}
+
 		next, stays := wanted.data[name]
-		depends := stays && !bytes.Equal(next, probe.data[name])
-		switch {
-		case len(held) == 0:
-		case depends && bytes.Equal(next, value) && !bytes.Equal(held, value):
+		usesPassword := stays && !bytes.Equal(next, probe.data[name])
+		isPassword := bytes.Equal(current, password)
+		if usesPassword && bytes.Equal(next, password) && !isPassword {
 			return []string{name}, nil // the password's own key differs, whatever the others have
-		case bytes.Equal(held, value) && (depends || !stays), depends && probe.data != nil && bytes.Equal(held, next):
+		}
+
+		isUnrelated := stays && !usesPassword
+		matchesDirectly := isPassword && !isUnrelated
+		matchesRendered := usesPassword && probe.data != nil && bytes.Equal(current, next)
+		if matchesDirectly || matchesRendered {
 			same = true
-		case depends && !bytes.Equal(held, next), slices.Contains(wanted.lacks, name), !stays && !target.Owned(live, g.vs.UID):
+			continue
+		}
+
+		isOverwritten := usesPassword && !bytes.Equal(current, next)
+		isRemovedByTakeover := !stays && !target.Owned(live, g.vs.UID)
+		if isOverwritten || slices.Contains(wanted.lacks, name) || isRemovedByTakeover {
 			lost = append(lost, name)
 		}
 	}

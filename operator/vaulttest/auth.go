@@ -110,9 +110,9 @@ func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 		role.TTL = 24 * time.Hour
 	}
 	a.issued++
-	made := &token{name: fmt.Sprintf("hvs.fake%d", a.issued), role: role, expires: time.Now().Add(role.TTL)}
-	a.tokens[made.name] = made
-	made.writeResponse(w)
+	issued := &token{name: fmt.Sprintf("hvs.fake%d", a.issued), role: role, expires: time.Now().Add(role.TTL)}
+	a.tokens[issued.name] = issued
+	issued.writeResponse(w)
 }
 
 // serveTokenAPI serves the requests under auth/token/.
@@ -127,7 +127,8 @@ func (a *Auth) serveTokenAPI(w http.ResponseWriter, r *http.Request, path string
 		var body struct{ Accessor string }
 		_ = json.NewDecoder(r.Body).Decode(&body)
 		other := a.tokens["hvs."+strings.TrimPrefix(body.Accessor, "accessor of ")]
-		if !bearer.allowsPath(path) || other == nil || !time.Now().Before(other.expires) {
+		isValid := other != nil && time.Now().Before(other.expires)
+		if !bearer.allowsPath(path) || !isValid {
 			refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
 			return
 		}
@@ -177,8 +178,10 @@ func (t *token) writeResponse(w http.ResponseWriter) {
 
 func (t *token) allowsPath(path string) bool {
 	return slices.ContainsFunc(t.role.Paths, func(allowed string) bool {
-		prefix, glob := strings.CutSuffix(allowed, "*")
-		return allowed == path || glob && strings.HasPrefix(path, prefix)
+		if prefix, isGlob := strings.CutSuffix(allowed, "*"); isGlob {
+			return strings.HasPrefix(path, prefix)
+		}
+		return allowed == path
 	})
 }
 
@@ -201,7 +204,7 @@ func Subject(jwt string) string {
 	}
 
 	var body struct{ Sub string }
-	if json.Unmarshal(claims, &body) != nil {
+	if err := json.Unmarshal(claims, &body); err != nil {
 		return ""
 	}
 	return body.Sub

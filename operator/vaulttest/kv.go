@@ -93,7 +93,8 @@ func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 	mount, version := k.mountOf(path)
 	known := mount != "" && slices.ContainsFunc(bearer.role.Paths, func(p string) bool { return strings.HasPrefix(p, mount) })
 	if !known {
-		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at %q", path+"/"))
+		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403: "+
+			"check the spelling and the token's policies, because it can see no mount at %q", path+"/"))
 		return
 	}
 
@@ -135,7 +136,8 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	metadata := map[string]any{"version": len(versions), "destroyed": last.destroyed, "deletion_time": ""}
 	status := http.StatusOK
 	if last.deleted || last.destroyed {
-		last.data, status = nil, http.StatusNotFound
+		last.data = nil
+		status = http.StatusNotFound
 		metadata["deletion_time"] = "2026-01-02T03:04:05Z"
 	}
 	answer(w, status, map[string]any{"data": map[string]any{"data": last.data, "metadata": metadata}})
@@ -172,7 +174,8 @@ func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 	}
 
 	slices.Sort(names)
-	if names = slices.Compact(names); len(names) == 0 {
+	names = slices.Compact(names)
+	if len(names) == 0 {
 		refuse(w, http.StatusNotFound)
 		return
 	}

@@ -54,20 +54,29 @@ type Remover struct {
 // Register adds a controller for each kind that both operators have.
 func (r *Remover) Register(mgr ctrl.Manager) error {
 	r.removed = cache.NewExpiring()
-	for kind, empty := range map[string]client.Object{
-		"VaultConnection": &v1beta1.VaultConnection{}, "VaultAuth": &v1beta1.VaultAuth{}, "VaultAuthGlobal": &v1beta1.VaultAuthGlobal{},
-		"VaultStaticSecret": &v1beta1.VaultStaticSecret{}, "VaultDynamicSecret": &v1beta1.VaultDynamicSecret{},
-		"VaultPKISecret": &v1beta1.VaultPKISecret{}, "SecretTransformation": &v1beta1.SecretTransformation{},
-	} {
+	kinds := map[string]client.Object{
+		"VaultConnection":      &v1beta1.VaultConnection{},
+		"VaultAuth":            &v1beta1.VaultAuth{},
+		"VaultAuthGlobal":      &v1beta1.VaultAuthGlobal{},
+		"VaultStaticSecret":    &v1beta1.VaultStaticSecret{},
+		"VaultDynamicSecret":   &v1beta1.VaultDynamicSecret{},
+		"VaultPKISecret":       &v1beta1.VaultPKISecret{},
+		"SecretTransformation": &v1beta1.SecretTransformation{},
+	}
+
+	for kind, empty := range kinds {
+		reconciler := reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+			object := empty.DeepCopyObject().(client.Object) //nolint:forcetypeassert // a copy has the same type
+			return r.reconcile(ctx, request.NamespacedName, object)
+		})
+
 		name := strings.ToLower(kind) + "_vso_finalizer"
 		watcher := r.Hub.Watcher(name)
 		err := ctrl.NewControllerManagedBy(mgr).Named(name).
 			For(empty, builder.WithPredicates(predicate.NewPredicateFuncs(hasOldFinalizer))).
 			WatchesRawSource(watcher.Source()).
 			WithOptions(fairqueue.Options(1)).
-			Complete(watcher.Guard(reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-				return r.reconcile(ctx, request.NamespacedName, empty.DeepCopyObject().(client.Object)) //nolint:forcetypeassert // a copy has the same type
-			})))
+			Complete(watcher.Guard(reconciler))
 		if err != nil {
 			return fmt.Errorf("register the controller that removes old finalizers from %s: %w", kind, err)
 		}
@@ -80,25 +89,33 @@ func hasOldFinalizer(object client.Object) bool {
 }
 
 func (r *Remover) reconcile(ctx context.Context, name types.NamespacedName, object client.Object) (reconcile.Result, error) {
-	if err := r.Client.Get(ctx, name, object); err != nil || !hasOldFinalizer(object) {
+	if err := r.Client.Get(ctx, name, object); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	if !hasOldFinalizer(object) {
+		return reconcile.Result{}, nil
 	}
 
 	deleted := !object.GetDeletionTimestamp().IsZero()
 	_, fillsSecret := object.(syncer.Object)
 	_, addedAgain := r.removed.Get(object.GetUID())
 	switch {
-	case deleted && fillsSecret, !deleted && object.GetAnnotations()[v1beta1.DryRunAnnotation] == "true":
-		return reconcile.Result{}, nil
+	case deleted && fillsSecret:
+		return reconcile.Result{}, nil // package syncer revokes, and then removes the finalizer
 	case deleted:
-		if needed, err := r.neededForRevocation(ctx, object); err != nil {
+		needed, err := r.neededForRevocation(ctx, object)
+		if err != nil {
 			return reconcile.Result{}, err
-		} else if needed {
+		}
+		if needed {
 			return reconcile.Result{RequeueAfter: revocationPoll}, nil
 		}
+	case object.GetAnnotations()[v1beta1.DryRunAnnotation] == "true":
+		return reconcile.Result{}, nil
 	case addedAgain:
 		r.Events.Eventf(object, nil, corev1.EventTypeWarning, "OldOperatorRunning", "Migrate",
-			"something added the Vault Secrets Operator's finalizer back to this resource: stop the Vault Secrets Operator, or remove the finalizer from your manifest")
+			"something added the Vault Secrets Operator's finalizer back to this resource: "+
+				"stop the Vault Secrets Operator, or remove the finalizer from your manifest")
 		return reconcile.Result{RequeueAfter: removalInterval}, nil
 	}
 	return reconcile.Result{}, r.remove(ctx, object)
@@ -112,12 +129,14 @@ func (r *Remover) remove(ctx context.Context, object client.Object) error {
 	}
 
 	err := r.Client.Patch(ctx, object, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
-	switch {
-	case err == nil:
-		r.removed.Set(object.GetUID(), struct{}{}, removalInterval)
-	case !apierrors.IsConflict(err) && !apierrors.IsNotFound(err): // a conflicting write triggers the next attempt
+	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
+		return nil // a conflicting write triggers the next attempt
+	}
+	if err != nil {
 		return fmt.Errorf("remove the finalizer of the Vault Secrets Operator: %w", err)
 	}
+
+	r.removed.Set(object.GetUID(), struct{}{}, removalInterval)
 	return nil
 }
 
@@ -134,20 +153,27 @@ func needsFinalizer(object client.Object) bool {
 
 // neededForRevocation reports whether a resource that is being deleted has yet to revoke, and logs in through object.
 func (r *Remover) neededForRevocation(ctx context.Context, object client.Object) (bool, error) {
-	needs := func(resource client.Object, revoke bool, authRef string) bool {
-		return revoke && !resource.GetDeletionTimestamp().IsZero() && syncer.AwaitsRelease(resource) &&
-			r.Auths.DependsOn(ctx, resource.GetNamespace(), authRef, object)
-	}
-	leases, certificates := &v1beta1.VaultDynamicSecretList{}, &v1beta1.VaultPKISecretList{}
+	leases := &v1beta1.VaultDynamicSecretList{}
+	certificates := &v1beta1.VaultPKISecretList{}
 	for _, list := range []client.ObjectList{leases, certificates} {
 		if err := r.Client.List(ctx, list, client.UnsafeDisableDeepCopy); err != nil {
 			return false, fmt.Errorf("list the resources with pending revocations: %w", err)
 		}
 	}
 
-	return slices.ContainsFunc(leases.Items, func(vds v1beta1.VaultDynamicSecret) bool {
-		return needs(&vds, vds.Spec.Revoke, vds.Spec.VaultAuthRef)
-	}) || slices.ContainsFunc(certificates.Items, func(pki v1beta1.VaultPKISecret) bool {
-		return needs(&pki, pki.Spec.Revoke, pki.Spec.VaultAuthRef)
-	}), nil
+	needsObject := func(resource client.Object, authRef string) bool {
+		isPending := !resource.GetDeletionTimestamp().IsZero() && syncer.AwaitsRelease(resource)
+		return isPending && r.Auths.DependsOn(ctx, resource.GetNamespace(), authRef, object)
+	}
+	for _, lease := range leases.Items {
+		if lease.Spec.Revoke && needsObject(&lease, lease.Spec.VaultAuthRef) {
+			return true, nil
+		}
+	}
+	for _, certificate := range certificates.Items {
+		if certificate.Spec.Revoke && needsObject(&certificate, certificate.Spec.VaultAuthRef) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
