@@ -53,7 +53,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	}
 	if !s.status.Claim.AccessRule {
 		s.recordEvent(corev1.EventTypeWarning, "Retained",
-			"%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
+			"%s stays on the server, because %s adopts that path. If it should not, delete the path manually",
+			s.status.Claim.Path, adopters[0])
 		return true, nil
 	}
 

@@ -192,7 +192,8 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	}
 	if len(rivals) > 0 {
 		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted: "+
-			"its Kubernetes namespace differs, and its login is not known to have access at this server address", s.want.Path, rivals[0]), nil
+			"its Kubernetes namespace differs, and its login is not known to have access at this server address",
+			s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }
