@@ -179,7 +179,8 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	case exists && !s.status.Claim.Owned && !s.spec.Adopt:
 		return "", condition.Problemf(v1beta1.ReasonAlreadyExists,
-			"%s already exists on the server, and this resource did not create it: set spec.adopt: true to overwrite the path with the spec",
+			"%s already exists on the server, and this resource did not create it: "+
+				"set spec.adopt: true to overwrite the path with the spec",
 			s.want.Path)
 	}
 
