@@ -18,6 +18,7 @@ func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 			r.Drop(stored)
 			continue
 		}
+
 		if r.Rename(stored, name); r.IsBlank(current) {
 			r.Drop(current)
 		} else {

@@ -35,6 +35,7 @@ func DescribeLogin(role *engine.Role, login func(sample string) *engine.Grant) {
 	if first.Alias == second.Alias {
 		role.Alias = first.Alias
 	}
+
 	l := &engine.Login{Metadata: map[string]string{}, CustomMetadata: first.CustomMetadata, Groups: len(first.Groups) > 0}
 	for key, value := range first.MetadataOfAlias() {
 		switch other, found := second.MetadataOfAlias()[key]; {

@@ -51,14 +51,17 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if err != nil {
 		return err
 	}
+
 	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		key, idPrefix, nameToHash := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
 		if r.IsBlank("lower_case_role_name") {
 			nameToHash = cmp.Or(spellings[name], name)
 		}
+
 		r.Set("local_secret_ids", idPrefix == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
 		// secret_id_bound_cidrs has two legacy forms: a list, and an even older comma-separated string.
 		r.ConvertTokenFields("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
+
 		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
 			return err
 		}
@@ -67,6 +70,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if err != nil {
 		return err
 	}
+
 	// Skip the indexes, which are rebuilt. Also skip any secret IDs that the loop above did not import. Their roles were either
 	// deleted or already reported as not imported.
 	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
@@ -95,6 +99,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into
 		if err != nil {
 			return err
 		}
+
 		next := *r
 		next.OldKey = auth.Secret(hmacKey)
 		return m.roles.Put(req, name, &next)
@@ -102,6 +107,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into
 	if err != nil {
 		return err
 	}
+
 	for storageKey, err := range from.Keys(prefix) {
 		if err != nil {
 			return err
@@ -110,6 +116,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into
 		if err != nil {
 			return err
 		}
+
 		var old vaultSecretID
 		unknown, err := takeover.Decode(value, &old)
 		if err != nil {
@@ -119,6 +126,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into
 			into.Alert("role/"+name+"/secret-id-accessor/"+old.Accessor, takeover.UnknownParameters(unknown))
 			continue
 		}
+
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			return m.importSecretID(ctx, req, name, strings.TrimPrefix(storageKey, prefix), &old)
 		}); err != nil {
@@ -133,22 +141,34 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 	if err != nil {
 		return err
 	}
+
 	uses := old.Uses
 	if old.LegacyUses > 0 && (uses == 0 || old.LegacyUses < uses) {
 		uses = old.LegacyUses
 	}
-	s := &secretID{Accessor: old.Accessor, Created: old.Created.UnixNano(), Updated: old.Updated.UnixNano(), TTL: int64(old.TTL / time.Second), Uses: uses,
-		CIDRs: old.CIDRs, TokenCIDRs: old.TokenCIDRs, Metadata: old.Metadata}
+
+	s := &secretID{
+		Accessor:   old.Accessor,
+		Created:    old.Created.UnixNano(),
+		Updated:    old.Updated.UnixNano(),
+		TTL:        int64(old.TTL / time.Second),
+		Uses:       uses,
+		CIDRs:      old.CIDRs,
+		TokenCIDRs: old.TokenCIDRs,
+		Metadata:   old.Metadata,
+	}
 	if !old.Expires.IsZero() {
 		s.Expires, s.ExpiresEarly = engine.RoundUp(old.Expires)
 	}
 	if s.Uses < 0 || s.over(time.Now()) {
 		return nil
 	}
+
 	key, err := m.key.make(ctx, req)
 	if err != nil {
 		return err
 	}
+
 	h := importedHash(key, r.UID, vaultHMAC)
 	req.Storage.Put(accessorKey(r.UID, s.Accessor), []byte(h))
 	if s.Expires != 0 {

@@ -21,6 +21,7 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	if err != nil {
 		return engine.Recovered{}, err
 	}
+
 	r := *old
 	r.UID, r.OldKey = uuid.NewString(), ""
 	if live != nil {
@@ -28,15 +29,18 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	} else if !r.BindSecretID {
 		r.RoleID = uuid.NewString()
 	}
+
 	result, err := from.Compare(live != nil, live, &r)
 	if err != nil || !result.Writes() {
 		return result, err
 	}
+
 	if live == nil && r.BindSecretID {
 		result.Warnings = []string{"The role was recovered with its role ID, but without its secret IDs. Generate new secret IDs."}
 	} else if live == nil {
 		result.Warnings = []string{"The role has a new role ID. This role needs no secret ID, so restoring the old role ID would let anyone who knew that ID log in. Read the new ID at " + req.Mount.Path + req.Path + "/role-id."}
 	}
+
 	_, err = m.saveRole(ctx, req, live, &r)
 	return result, err
 }

@@ -28,6 +28,7 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 	if err != nil {
 		return err
 	}
+
 	candidates := slices.Clone(unfolded[folded])
 	for _, h := range []string{hash(key, "", id), hash(key, "", folded), hash(key, "folded", folded)} {
 		owner, err := req.Storage.Get(ctx, roleIDFolder+h)
@@ -38,6 +39,7 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 			candidates = append(candidates, string(owner.Value))
 		}
 	}
+
 	for _, candidate := range candidates {
 		other, err := m.roles.Load(ctx, req, candidate)
 		if err != nil {
@@ -47,6 +49,7 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 			return engine.Invalidf("this role_id is already in use by another role, ignoring case and surrounding spaces; choose a different role_id")
 		}
 	}
+
 	for _, at := range roleIDKeys(key, id) {
 		req.Storage.Put(at, []byte(name))
 	}
@@ -59,6 +62,7 @@ func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[st
 	if names := m.unfolded.Load(); names != nil {
 		return *names, nil
 	}
+
 	names := map[string][]string{}
 	err := m.roles.Visit(ctx, req, func(name string, r *role) error {
 		if folded := foldRoleID(r.RoleID); folded != r.RoleID {

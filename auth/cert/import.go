@@ -23,10 +23,12 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}); err != nil {
 		return err
 	}
+
 	complete, err := importCRLs(ctx, from, into)
 	if err != nil {
 		return err
 	}
+
 	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
 			into.Alert("certs/"+name, "not imported: this role would accept revoked certificates, because one of the auth method's CRLs cannot be fully imported. Write the CRL, then write the role")
@@ -37,12 +39,26 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 func convertRole(r takeover.Record) takeover.Record {
-	r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
-		"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",
-		"AllowedOrganizations", "allowed_organizations", "AllowedOrganizationalUnits", "allowed_organizational_units", "RequiredExtensions", "required_extensions",
-		"AllowedMetadataExtensions", "allowed_metadata_extensions", "OcspCaCertificates", "ocsp_ca_certificates", "OcspEnabled", "ocsp_enabled",
-		"OcspServersOverride", "ocsp_servers_override", "OcspFailOpen", "ocsp_fail_open", "OcspQueryAllServers", "ocsp_query_all_servers",
-		"OcspThisUpdateMaxAge", "ocsp_this_update_max_age", "OcspMaxRetries", "ocsp_max_retries")
+	r.Drop("Name").Rename(
+		"Certificate", "certificate",
+		"DisplayName", "display_name",
+		"AllowedNames", "allowed_names",
+		"AllowedCommonNames", "allowed_common_names",
+		"AllowedDNSSANs", "allowed_dns_sans",
+		"AllowedEmailSANs", "allowed_email_sans",
+		"AllowedURISANs", "allowed_uri_sans",
+		"AllowedOrganizations", "allowed_organizations",
+		"AllowedOrganizationalUnits", "allowed_organizational_units",
+		"RequiredExtensions", "required_extensions",
+		"AllowedMetadataExtensions", "allowed_metadata_extensions",
+		"OcspCaCertificates", "ocsp_ca_certificates",
+		"OcspEnabled", "ocsp_enabled",
+		"OcspServersOverride", "ocsp_servers_override",
+		"OcspFailOpen", "ocsp_fail_open",
+		"OcspQueryAllServers", "ocsp_query_all_servers",
+		"OcspThisUpdateMaxAge", "ocsp_this_update_max_age",
+		"OcspMaxRetries", "ocsp_max_retries")
+
 	return auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "Period", "period", "BoundCIDRs", "bound_cidrs")
 }
 
@@ -59,6 +75,7 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 		if err != nil {
 			return false, err
 		}
+
 		var old struct {
 			CDP     *struct{ URL string } `json:"cdp"`
 			Serials map[string]any        `json:"serials"`
@@ -66,11 +83,13 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 		if json.Unmarshal(value, &old) != nil || old.Serials == nil && old.CDP == nil {
 			return false, takeover.Malformed("the CRL at %s", key)
 		}
+
 		name := strings.TrimPrefix(key, "crls/")
 		if old.CDP != nil && old.CDP.URL != "" {
 			complete = false
 			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. The import copies only the serial numbers from the old server's last download of the CRL. Write the CRL to this server whenever the CRL changes")
 		}
+
 		c := crl{Serials: slices.AppendSeq([]string{}, maps.Keys(old.Serials))}
 		slices.Sort(c.Serials)
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {

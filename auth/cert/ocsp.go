@@ -50,6 +50,7 @@ func (r *ocspConfig) compile() error {
 			return fmt.Errorf("ocsp_ca_certificates: %w", err)
 		}
 	}
+
 	for _, s := range r.Servers {
 		if !isHTTPURL(s) {
 			return fmt.Errorf("ocsp_servers_override: %q is not a URL that begins with http:// or https://", s)
@@ -99,19 +100,26 @@ func (m *Method) Close() { m.ocsp.client.CloseIdleConnections() }
 func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, cacheSize int64) error {
 	leaf := chain[0]
 	key := ocspCacheKey{r, proof(leaf)}
+
 	a.mu.Lock()
 	v, cached := a.cache[key]
 	a.mu.Unlock()
+
 	if !cached || time.Now().After(v.expires) {
 		var err error
 		if v, err = a.queryServers(ctx, r, leaf, findIssuer(leaf, slices.Concat(chain[1:], peer[1:], r.signers))); err != nil {
 			if r.FailOpen {
 				return nil
 			}
-			return &engine.Error{Kind: engine.Upstream, Text: "the revocation status of the client certificate is unknown: " + err.Error(), Err: err}
+			return &engine.Error{
+				Kind: engine.Upstream,
+				Text: "the revocation status of the client certificate is unknown: " + err.Error(),
+				Err:  err,
+			}
 		}
 		a.cacheResult(key, v, int(cmp.Or(cacheSize, defaultOCSPCacheSize)))
 	}
+
 	if v.revoked {
 		return engine.Invalidf("the client certificate has been revoked")
 	}
@@ -122,6 +130,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	for old := range a.cache {
 		if len(a.cache) < size {
 			break
@@ -145,6 +154,7 @@ func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certi
 func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
+
 	servers := r.Servers
 	if len(servers) == 0 {
 		servers = leaf.OCSPServer
@@ -155,10 +165,12 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	case len(servers) == 0:
 		return ocspResult{}, errors.New("the certificate does not specify an OCSP server: set ocsp_servers_override")
 	}
+
 	body, err := ocsp.CreateRequest(leaf, issuer, nil)
 	if err != nil {
 		return ocspResult{}, err
 	}
+
 	var good *ocspResult
 	var lastErr error
 	for _, server := range servers {
@@ -172,13 +184,16 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 			good = &v
 		}
 	}
+
 	if lastErr != nil {
 		return ocspResult{}, lastErr
 	}
 	return *good, nil
 }
 
-func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate) (v ocspResult, err error) {
+func (a *ocspChecker) queryServer(
+	ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate,
+) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {
 			select {
@@ -187,6 +202,7 @@ func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, b
 			case <-time.After(100 * time.Millisecond << n):
 			}
 		}
+
 		var der []byte
 		if der, err = a.post(ctx, server, body); err == nil {
 			return r.verifyResponse(der, leaf, issuer)
@@ -199,11 +215,13 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	if !isHTTPURL(server) {
 		return nil, errors.New("the OCSP server's URL must use http or https")
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, server, bytes.NewReader(body))
 	if err != nil {
 		return nil, errors.New("the OCSP server's URL is invalid")
 	}
 	req.Header.Set("Content-Type", "application/ocsp-request")
+
 	resp, err := a.client.Do(req)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
@@ -212,6 +230,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the OCSP server returned %s", resp.Status)
 	}
@@ -235,6 +254,7 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	if err != nil {
 		return ocspResult{}, err
 	}
+
 	now := time.Now()
 	switch {
 	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
@@ -244,6 +264,7 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	case r.MaxAge > 0 && now.Sub(resp.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
 		return ocspResult{}, errors.New("the OCSP response is older than ocsp_this_update_max_age")
 	}
+
 	v := ocspResult{resp.Status == ocsp.Revoked, resp.NextUpdate}
 	if limit := resp.ThisUpdate.Add(time.Duration(r.MaxAge) * time.Second); r.MaxAge > 0 && limit.Before(v.expires) {
 		v.expires = limit

@@ -74,11 +74,13 @@ func (a *apiClient) get(ctx context.Context, target string, out any) (http.Heade
 	if a.token != "" {
 		req.Header.Set("Authorization", "Bearer "+string(a.token))
 	}
+
 	resp, err := a.http.Do(req)
 	if err != nil {
 		return nil, a.unreachableError(err)
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	switch {
 	case err != nil:
@@ -98,6 +100,7 @@ func (a *apiClient) unreachableError(cause error) error {
 	if errors.Is(cause, context.DeadlineExceeded) {
 		err = a.upstreamError("did not respond in time: try again")
 	}
+
 	text := cause.Error() // net/http quotes the URL and malformed responses
 	if a.token != "" {
 		text = strings.ReplaceAll(text, string(a.token), "[token]")
@@ -156,9 +159,11 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 		case hiddenBySSO(header, org):
 			return errSSO
 		}
+
 		if done, err := visit(items); done || err != nil {
 			return err
 		}
+
 		next, ok := nextPage(header, target)
 		if !ok {
 			return a.upstreamError("sent a next-page link that is malformed or points to another host: base_url must use the GitHub server's own scheme, host name and port")
@@ -193,6 +198,7 @@ func nextPage(h http.Header, current string) (next string, ok bool) {
 		if params, rest, _ = strings.Cut(params, ","); strings.Contains(params, "<") {
 			return "", false
 		}
+
 		for p := range strings.SplitSeq(strings.ToLower(params), ";") {
 			name, value, _ := strings.Cut(p, "=")
 			if strings.TrimSpace(name) == "rel" && slices.Contains(strings.Fields(strings.ReplaceAll(value, `"`, "")), "next") {
@@ -213,6 +219,7 @@ func resolveOnOrigin(current, ref string) (string, bool) {
 	if err != nil || to.User != nil || origin(to) != origin(from) {
 		return "", false
 	}
+
 	to.Host = from.Host
 	return to.String(), true
 }

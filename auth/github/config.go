@@ -63,6 +63,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	old = cmp.Or(old, &config{})
+
 	c := *old
 	c.OrganizationID = 0
 	if err := param.Update(req.Data, &c); err != nil {
@@ -71,9 +72,11 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	if err := c.normalize(); err != nil {
 		return nil, err
 	}
+
 	if c.OrganizationID, err = m.resolveOrganization(ctx, req, &c, old); err != nil {
 		return nil, err
 	}
+
 	if err := ensureProofKey(ctx, req); err != nil {
 		return nil, err
 	}
@@ -90,6 +93,7 @@ func (c *config) normalize() error {
 	case c.OrganizationID < 0:
 		return engine.Invalidf("organization_id cannot be negative: omit it, and the server looks it up")
 	}
+
 	if c.BaseURL != "" {
 		u, err := url.Parse(c.BaseURL)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(c.BaseURL, "?#") {
@@ -105,6 +109,7 @@ func (c *config) warnings(mount engine.Mount, old *config) []string {
 	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
 		warnings = append(warnings, "You changed the organization parameter but not organization_id, so logins are still checked against the same organization as before. If you meant to switch to a different organization, set organization_id to its ID. A renamed organization keeps its ID.")
 	}
+
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
 		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")
 	}
@@ -122,6 +127,7 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	if given != 0 && given != old.OrganizationID {
 		return given, nil
 	}
+
 	// A client that writes back what it read sends the old ID with the new name. That is correct only after a rename.
 	found, err := engine.Once(req, "organization "+c.apiURL()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
 	switch {

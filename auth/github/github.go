@@ -34,15 +34,21 @@ type Method struct {
 // Factory creates the method for a mount.
 func Factory(engine.Env) (engine.Engine, error) {
 	return &Method{
-		configs: storage.NewCache[*config](1), teams: newMappings("team"), users: newMappings("user"),
-		accounts: auth.NewStored(accountPrefix, "login", auth.FromJSON[account]("github account")),
-		slots:    make(chan struct{}, maxInFlight), timeout: 30 * time.Second,
+		configs:     storage.NewCache[*config](1),
+		teams:       newMappings("team"),
+		users:       newMappings("user"),
+		accounts:    auth.NewStored(accountPrefix, "login", auth.FromJSON[account]("github account")),
+		slots:       make(chan struct{}, maxInFlight),
+		timeout:     30 * time.Second,
 		lookupToken: auth.Secret(os.Getenv("VAULT_AUTH_CONFIG_GITHUB_TOKEN")),
 		client: &http.Client{
 			Transport: &http.Transport{
-				DialContext: egress.Dial,
-				Proxy:       http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
-				IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10,
+				DialContext:            egress.Dial,
+				Proxy:                  http.ProxyFromEnvironment,
+				TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
+				IdleConnTimeout:        time.Minute,
+				TLSHandshakeTimeout:    10 * time.Second,
+				MaxResponseHeaderBytes: 64 << 10,
 			},
 			// On a redirect, net/http would send the token to another port or a subdomain.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -57,18 +63,35 @@ func (m *Method) Close() { m.client.CloseIdleConnections() }
 func (m *Method) Routes() []engine.Route {
 	routes := []engine.Route{
 		{
-			Path: "config", Help: "Configure the organization whose members may log in.", Fields: param.Fields[config](),
-			Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig,
+			Path:    "config",
+			Help:    "Configure the organization whose members may log in.",
+			Fields:  param.Fields[config](),
+			Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}},
+			Read:    m.readConfig,
+			Write:   m.writeConfig,
 		},
 		{
-			Path: "login", Help: "Log in with a GitHub token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
-			Fields: []engine.Field{{Name: "token", Help: "GitHub personal access token with the scope read:org."}}, Write: m.login,
+			Path:    "login",
+			Help:    "Log in with a GitHub token.",
+			Public:  true,
+			Answers: engine.Answers{engine.Update: engine.Envelope{}},
+			Fields:  []engine.Field{{Name: "token", Help: "GitHub personal access token with the scope read:org."}},
+			Write:   m.login,
 		},
-		{Path: "accounts", Help: "List the GitHub user names that have logged in.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: m.accounts.List},
 		{
-			Path: "accounts/{login}", Help: "Read or delete the binding between a user name and a GitHub account. Deleting the binding lets another account log in under that name.",
+			Path:    "accounts",
+			Help:    "List the GitHub user names that have logged in.",
+			Fields:  auth.ListFields(),
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    m.accounts.List,
+		},
+		{
+			Path:    "accounts/{login}",
+			Help:    "Read or delete the binding between a user name and a GitHub account. Deleting the binding lets another account log in under that name.",
 			Fields:  []engine.Field{{Name: "login", Type: engine.Name, Help: "GitHub user name."}},
-			Answers: engine.Answers{engine.Read: param.Answer[account]{}, engine.Delete: engine.Nothing{}}, Read: m.accounts.Read, Delete: m.accounts.Delete,
+			Answers: engine.Answers{engine.Read: param.Answer[account]{}, engine.Delete: engine.Nothing{}},
+			Read:    m.accounts.Read,
+			Delete:  m.accounts.Delete,
 		},
 	}
 	return append(append(routes, m.teams.routes("Slug of the team")...), m.users.routes("GitHub user name")...)

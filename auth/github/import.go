@@ -17,6 +17,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
+
 			// Vault stores the whole request that wrote the mapping. It uses only the "value" field, and ignores a non-string value.
 			stored, err := into.TryWrite(ctx, s.path()+"/"+name, takeover.Record{}.Set("value", r.Text("value")))
 			complete = complete && stored
@@ -26,6 +27,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 			return err
 		}
 	}
+
 	value, err := from.Get(configKey)
 	if err != nil || value == nil {
 		return err

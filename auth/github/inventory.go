@@ -16,6 +16,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		return err
 	}
 	c = cmp.Or(c, &config{})
+
 	everyone, kinds := c.Token, []mappings{m.teams, m.users}
 	for _, s := range kinds {
 		defaults, err := s.policiesOf(ctx, req)
@@ -24,6 +25,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		}
 		everyone.Policies = slices.Concat(everyone.Policies, defaults)
 	}
+
 	describe := func(folder, name string, policies ...string) engine.Role {
 		out := everyone.Role(folder, name, policies...)
 		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
@@ -33,6 +35,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		})
 		return out
 	}
+
 	for _, s := range kinds {
 		err := s.stored.Visit(ctx, req, func(name string, mapped *mapping) error {
 			out := describe(s.path()+"/", name, mapped.policies()...)

@@ -32,6 +32,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if !c.Token.Admits(req.Remote.Addr()) {
 		return nil, engine.ErrDenied
 	}
+
 	token, err := parseToken(req.Data.String("token"))
 	if err != nil {
 		return nil, err
@@ -40,10 +41,12 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
+
 	params, err := m.authorize(ctx, req, c, who)
 	if err != nil {
 		return nil, err
 	}
+
 	resp := &engine.Response{Grant: who.addIdentity(params.Grant())}
 	if !strings.EqualFold(who.org, c.Organization) {
 		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. Update the organization parameter in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
@@ -58,6 +61,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if err != nil {
 		return nil, err
 	}
+
 	token, err := decryptProof(ctx, req, c, g.Proof)
 	if err != nil {
 		return nil, err
@@ -69,6 +73,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 	if !strings.EqualFold(who.user.Login, g.Metadata["username"]) { // the token's entity belongs to the old name
 		return nil, engine.Invalidf("cannot renew the token because the GitHub user has been renamed: log in again")
 	}
+
 	params, err := m.authorize(ctx, req, c, who)
 	if err != nil {
 		return nil, err
@@ -85,6 +90,7 @@ func (m *Method) authorize(ctx context.Context, req *engine.Request, c *config, 
 	if err := m.bindAccount(ctx, req, c, who.user); err != nil {
 		return nil, err
 	}
+
 	ofTeams, err := m.teams.policiesOf(ctx, req, who.teams...)
 	if err != nil {
 		return nil, err
@@ -93,6 +99,7 @@ func (m *Method) authorize(ctx context.Context, req *engine.Request, c *config, 
 	if err != nil {
 		return nil, err
 	}
+
 	params := c.Token
 	params.Policies = slices.Concat(params.Policies, ofTeams, ofUser)
 	return &params, nil

@@ -54,17 +54,25 @@ func (s mappings) path() string   { return "map/" + s.kind + "s" }
 func (s mappings) routes(keyHelp string) []engine.Route {
 	return []engine.Route{
 		{
-			Path: s.path(), Help: "List the " + s.kind + "s that have policies.", Fields: auth.ListFields(),
-			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Read: mappingKeys{}}, List: s.stored.List, Read: s.readKeys,
+			Path:    s.path(),
+			Help:    "List the " + s.kind + "s that have policies.",
+			Fields:  auth.ListFields(),
+			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Read: mappingKeys{}},
+			List:    s.stored.List,
+			Read:    s.readKeys,
 		},
 		{
-			Path: s.path() + "/{key}", Help: "Manage the policies of a GitHub " + s.kind + "." + engine.Replaces,
+			Path: s.path() + "/{key}",
+			Help: "Manage the policies of a GitHub " + s.kind + "." + engine.Replaces,
 			Fields: []engine.Field{
 				{Name: "key", Type: engine.Name, Help: keyHelp + ", or \"default\" for every member of the organization."},
 				{Name: "value", Help: "Policies, separated by commas."},
 			},
 			Answers: engine.Answers{engine.Read: mappingInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Exists:  s.stored.Exists, Read: s.read, Write: s.write, Delete: s.stored.Delete,
+			Exists:  s.stored.Exists,
+			Read:    s.read,
+			Write:   s.write,
+			Delete:  s.stored.Delete,
 		},
 	}
 }

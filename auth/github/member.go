@@ -29,6 +29,7 @@ func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, tok
 	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.apiURL()), func() (*member, error) {
 		ctx, cancel := context.WithTimeout(ctx, m.timeout)
 		defer cancel()
+
 		api := &apiClient{http: m.client, base: c.apiURL(), token: token}
 		select {
 		case m.slots <- struct{}{}:
@@ -46,6 +47,7 @@ func (a *apiClient) fetchMember(ctx context.Context, org int64) (*member, error)
 	if err != nil {
 		return nil, err
 	}
+
 	who := &member{user: user}
 	err = eachPage(ctx, a, "user/orgs", org, func(page []owner) (bool, error) {
 		i := slices.IndexFunc(page, func(o owner) bool { return o.ID == org && o.valid() })
@@ -60,6 +62,7 @@ func (a *apiClient) fetchMember(ctx context.Context, org int64) (*member, error)
 	if who.org == "" {
 		return nil, errNotMember
 	}
+
 	if who.teams, err = a.fetchTeams(ctx, org); err != nil {
 		return nil, err
 	}
@@ -83,6 +86,7 @@ func (a *apiClient) fetchTeams(ctx context.Context, org int64) ([]string, error)
 		}
 		return false, nil
 	})
+
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" }), err
 }

@@ -53,6 +53,7 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 	if err != nil {
 		return "", err
 	}
+
 	token, err := base64.StdEncoding.DecodeString(proof)
 	if err == nil {
 		token, err = aead.Open(nil, nil, token, []byte(c.apiURL()))

@@ -16,18 +16,26 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
 	}
+
 	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		r.ConvertToSeconds("clock_skew_leeway", "expiration_leeway", "not_before_leeway")
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
 		}
+
 		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // defaults for roles that predate these fields
 			if r.IsBlank(field) {
 				r.Set(field, oldDefault)
 			}
 		}
-		return into.Write(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "num_uses", "num_uses", "ttl", "ttl", "max_ttl", "max_ttl",
-			"period", "period", "bound_cidrs", "bound_cidrs"))
+
+		return into.Write(ctx, "role/"+name, auth.ImportToken(r,
+			"policies", "policies",
+			"num_uses", "num_uses",
+			"ttl", "ttl",
+			"max_ttl", "max_ttl",
+			"period", "period",
+			"bound_cidrs", "bound_cidrs"))
 	})
 }
 
@@ -41,6 +49,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil {
 		return err
 	}
+
 	if r.IsBlank("provider_config") {
 		r.Drop("provider_config")
 	}
@@ -48,6 +57,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has an unsupported critical extension")
 		r.Drop("unsupported_critical_cert_extensions")
 	}
+
 	fields := param.Fields[config]()
 	body, unknown := r.RequestBody(fields)
 	if len(unknown) > 0 {
@@ -58,6 +68,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil {
 		return err
 	}
+
 	c, err := given(d)
 	if configErr, ok := errors.AsType[*engine.Error](err); ok {
 		into.ReportLoss("config", "not imported, so nobody can log in: "+configErr.Error())
@@ -66,5 +77,6 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if err != nil {
 		return err
 	}
+
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return storage.PutJSON(req.Storage, configKey, c) })
 }

@@ -19,6 +19,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		auth.Bind(&out, params, bool(r.ClaimsGlob))
 		subjects, _ := out.Subjects(engine.Alias{})
 		out.Subjects = func(a engine.Alias) ([]string, bool) { return subjects, r.canCreate(a) }
+
 		var err error
 		auth.DescribeLogin(&out, func(sample string) (g *engine.Grant) {
 			g, err = sampleGrant(*r, name, sample)
@@ -27,6 +28,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		if err != nil {
 			return err
 		}
+
 		out.Login.Sources = map[string]string{}
 		for claim, key := range r.Mappings {
 			out.Login.Sources[key] = claim
@@ -42,6 +44,7 @@ func sampleGrant(r role, name, sample string) (*engine.Grant, error) {
 	for claim, key := range r.Mappings {
 		c["mapped "+claim], mappings["mapped "+claim] = sample, key
 	}
+
 	if r.UserClaim, r.Mappings = "user", mappings; r.GroupsClaim != "" {
 		r.GroupsClaim = "groups"
 	}

@@ -89,12 +89,14 @@ func (b *boundClaims) Take(given any) error {
 	if err != nil {
 		return engine.Invalidf("bound_claims must be a JSON object")
 	}
+
 	out := boundClaims{}
 	for name, v := range claims {
 		list, ok := v.([]any)
 		if !ok {
 			list = []any{v}
 		}
+
 		for _, item := range list {
 			text, ok := scalar(item)
 			if !ok {
@@ -106,6 +108,7 @@ func (b *boundClaims) Take(given any) error {
 			return engine.Invalidf("bound_claims: %q has an empty list of values, so no token can match", name)
 		}
 	}
+
 	*b = out
 	return nil
 }

@@ -23,17 +23,24 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
 	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, client.Client, string(reviewer), who.Namespace, who.Name)
+
 	refused, _ := errors.AsType[*kube.StatusError](err)
 	switch {
 	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // a new UID: it was recreated
-		return nil, engine.Errorf(engine.Denied, "lookup failed: the token's service account %s/%s was deleted; log in with a new token", who.Namespace, who.Name)
+		return nil, engine.Errorf(engine.Denied, "lookup failed: the token's service account %s/%s was deleted; log in with a new token",
+			who.Namespace, who.Name)
 	case refused != nil && refused.Status == http.StatusForbidden:
 		return nil, engine.Errorf(whose.blame(), "lookup failed: use_annotations_as_alias_metadata is set, but %s does not let %s read service accounts; %s", conf.Host, whose, refused.Role)
 	case errors.Is(err, kube.ErrNotKube):
-		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + conf.Host + " did not return the service account; check that kubernetes_host is a Kubernetes API server"}
+		return nil, &engine.Error{
+			Kind: engine.Upstream,
+			Err:  err,
+			Text: "lookup failed: " + conf.Host + " did not return the service account; check that kubernetes_host is a Kubernetes API server",
+		}
 	case err != nil:
 		return nil, m.explain(conf.Host, whose, err)
 	}
@@ -50,7 +57,8 @@ func withAnnotations(metadata, annotations map[string]string) (map[string]string
 			continue
 		}
 		if _, reserved := metadata[key]; reserved {
-			return nil, engine.Invalidf("the service account has the annotation %s, but the login itself sets the key %q: rename the annotation", name, key)
+			return nil, engine.Invalidf("the service account has the annotation %s, but the login itself sets the key %q: rename the annotation",
+				name, key)
 		}
 		merged[key] = value
 	}

@@ -20,11 +20,17 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}); err != nil {
 		return err
 	}
+
 	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if r.IsBlank("alias_name_source") {
 			r.Set("alias_name_source", aliasByUID)
 		}
-		return into.Write(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "num_uses", "num_uses", "ttl", "ttl", "max_ttl", "max_ttl",
-			"period", "period", "BoundCIDRs", "bound_cidrs"))
+		return into.Write(ctx, "role/"+name, auth.ImportToken(r,
+			"policies", "policies",
+			"num_uses", "num_uses",
+			"ttl", "ttl",
+			"max_ttl", "max_ttl",
+			"period", "period",
+			"BoundCIDRs", "bound_cidrs"))
 	})
 }

@@ -16,6 +16,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 	if err != nil {
 		return err
 	}
+
 	return m.roles.Visit(ctx, req, func(name string, r *role) error {
 		out := r.Token.Role("role/", name)
 		auth.Bind(&out, map[string][]string{"bound_service_account_names": r.Names, "bound_service_account_namespaces": r.Namespaces}, true)
@@ -36,17 +37,21 @@ func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
 	if alias.Name != "" && strings.Contains(alias.Name, "/") != (r.AliasSource == aliasByName) {
 		return nil, false
 	}
+
 	namespace, name := alias.Metadata["service_account_namespace"], alias.Metadata["service_account_name"]
 	if before, after, ok := strings.Cut(alias.Name, "/"); ok {
 		namespace, name = cmp.Or(namespace, before), cmp.Or(name, after)
 	}
+
 	namespaces, names := narrow(r.Namespaces, namespace), narrow(r.Names, name)
 	if r.Selector != "" && (namespace == "" || namespaces == nil) {
 		namespaces = append(slices.Clip(namespaces), cmp.Or(namespace, "*")+"[selector "+strings.Join(strings.Fields(r.Selector), " ")+"]")
 	}
+
 	if len(namespaces)*len(names) > maxListedAccounts {
 		return []string{"{" + strings.Join(namespaces, ",") + "}/{" + strings.Join(names, ",") + "}"}, true
 	}
+
 	var accounts []string
 	for _, namespace := range namespaces {
 		for _, name := range names {

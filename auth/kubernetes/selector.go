@@ -19,15 +19,18 @@ func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint6
 	if matches(r.Namespaces, who.Namespace) {
 		return nil
 	}
+
 	selector, err := kube.ParseSelector(r.Selector, namespacesParam)
 	if err != nil { // including an empty selector
 		return errNamespace()
 	}
+
 	client := m.clientFor(conf, version)
 	reviewer, whose, err := m.reviewer(client, conf, jwt)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
 	set, err := client.NamespaceLabels(ctx, string(reviewer), who.Namespace)
@@ -48,9 +51,14 @@ func (m *Method) explainNamespace(host string, w whose, err error) error {
 	case refused != nil && refused.Status == http.StatusNotFound:
 		return errNamespace()
 	case refused != nil && refused.Status == http.StatusForbidden:
-		return engine.Errorf(w.blame(), "lookup failed: the role has a namespace selector, but %s does not let %s read namespaces; %s", host, w, refused.Role)
+		return engine.Errorf(w.blame(), "lookup failed: the role has a namespace selector, but %s does not let %s read namespaces; %s",
+			host, w, refused.Role)
 	case errors.Is(err, kube.ErrNotKube):
-		return &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + host + " did not return the namespace; check that kubernetes_host is a Kubernetes API server"}
+		return &engine.Error{
+			Kind: engine.Upstream,
+			Err:  err,
+			Text: "lookup failed: " + host + " did not return the namespace; check that kubernetes_host is a Kubernetes API server",
+		}
 	}
 	return m.explain(host, w, err)
 }

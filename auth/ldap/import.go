@@ -19,6 +19,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}); err != nil {
 		return err
 	}
+
 	complete := true
 	for _, kind := range []string{"group", "user"} {
 		for key, err := range from.Keys(kind + "/") {
@@ -35,6 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if complete {
 		return nil
 	}
+
 	// A group or user was not imported, and its policies might contain deny rules. Remove the configuration to block all logins.
 	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import. If logins were allowed, tokens would lack that group's or user's policies. Write the group or user first, then write the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -53,6 +55,7 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	if err != nil {
 		return false, err
 	}
+
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
 	if !caseSensitive && name != strings.ToLower(name) { // Vault ignores this entry, which was written while names were case-sensitive. Importing it would activate it.
@@ -66,7 +69,9 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	if r.Text("schema") != openLDAP {
 		dropRotationSettings(r, into, "schema")
 	}
-	dropRotationSettings(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
+	dropRotationSettings(r, into,
+		"password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
+
 	return ldapconn.ImportServer(r).Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names",
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").ConvertTokenFields()
 }

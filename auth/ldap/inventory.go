@@ -15,6 +15,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		return err
 	}
 	c = cmp.Or(c, &config{})
+
 	describe := func(folder, name string, policies ...string) engine.Role {
 		out := c.Token.Role(folder, name, policies...)
 		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
@@ -22,6 +23,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		})
 		return out
 	}
+
 	if err := visit(describe("", "config")); err != nil {
 		return err
 	}
@@ -29,6 +31,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 	if err != nil {
 		return err
 	}
+
 	return m.users.Visit(ctx, req, func(name string, _ *entry) error {
 		e, err := m.entitle(ctx, req, c, name, nil)
 		if err != nil {

@@ -53,6 +53,7 @@ func (s *Server) Dial(ctx context.Context) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var failed error
 	for _, u := range urls {
 		conn, err := s.dial(ctx, u)
@@ -70,6 +71,7 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	timeout := time.Duration(s.ConnectTimeout) * time.Second
 	opening, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	port := map[string]string{"ldap": ldap.DefaultLdapPort, "ldaps": ldap.DefaultLdapsPort}[u.Scheme]
 	if u.Port() != "" {
 		port = u.Port()
@@ -78,10 +80,12 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	wire, err := egress.Dial(opening, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
 		return nil, err
 	}
+
 	// The library takes no context, so closing the socket cancels its requests.
 	stop := context.AfterFunc(ctx, func() { wire.Close() })
 	if err = wire.SetDeadline(time.Now().Add(timeout)); err == nil {

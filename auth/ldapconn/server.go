@@ -37,9 +37,11 @@ type Server struct {
 func (s *Server) Complete() error {
 	initial := param.New[Server]()
 	s.URL, s.TLSMin, s.TLSMax = cmp.Or(s.URL, initial.URL), cmp.Or(s.TLSMin, initial.TLSMin), cmp.Or(s.TLSMax, initial.TLSMax)
+
 	if _, err := s.urls(); err != nil {
 		return engine.Invalidf("url: %v", err)
 	}
+
 	for _, v := range []string{s.TLSMin, s.TLSMax} {
 		if tlsVersion(v) == 0 {
 			return engine.Invalidf("invalid 'tls_min_version' or 'tls_max_version' %q: it must be tls10, tls11, tls12 or tls13", v)
@@ -51,6 +53,7 @@ func (s *Server) Complete() error {
 	if _, err := s.tlsConfig(""); err != nil {
 		return engine.Invalidf("%v", err)
 	}
+
 	if s.ConnectTimeout <= 0 || s.RequestTimeout <= 0 {
 		return engine.Invalidf("connection_timeout and request_timeout must be at least one second")
 	}
@@ -111,11 +114,22 @@ func (s *Server) urls() ([]*url.URL, error) {
 }
 
 func tlsVersion(name string) uint16 {
-	return map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}[name]
+	return map[string]uint16{
+		"tls10": tls.VersionTLS10,
+		"tls11": tls.VersionTLS11,
+		"tls12": tls.VersionTLS12,
+		"tls13": tls.VersionTLS13,
+	}[name]
 }
 
 func (s *Server) tlsConfig(host string) (*tls.Config, error) {
-	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(s.TLSMin), MaxVersion: tlsVersion(s.TLSMax), InsecureSkipVerify: s.InsecureTLS}
+	out := &tls.Config{
+		ServerName:         host,
+		MinVersion:         tlsVersion(s.TLSMin),
+		MaxVersion:         tlsVersion(s.TLSMax),
+		InsecureSkipVerify: s.InsecureTLS,
+	}
+
 	if s.Certificate != "" {
 		pool, err := usertext.CertPool(s.Certificate, usertext.Servers)
 		if err != nil {
@@ -123,6 +137,7 @@ func (s *Server) tlsConfig(host string) (*tls.Config, error) {
 		}
 		out.RootCAs = pool
 	}
+
 	if s.ClientCert != "" || s.ClientKey != "" {
 		pair, err := usertext.ParseKeyPair(s.ClientCert, string(s.ClientKey))
 		if err != nil {

@@ -16,7 +16,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 			into.ReportLoss("users/"+name, "the user has no password")
 			return nil
 		}
+
 		r.Rename("Password", "password").Drop("PasswordHash")
-		return into.Write(ctx, "users/"+name, auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "BoundCIDRs", "bound_cidrs"))
+		return into.Write(ctx, "users/"+name,
+			auth.ImportToken(r, "Policies", "policies", "TTL", "ttl", "MaxTTL", "max_ttl", "BoundCIDRs", "bound_cidrs"))
 	})
 }

@@ -19,16 +19,19 @@ func (m *Method) recoverUser(ctx context.Context, req *engine.Request, from engi
 	if err != nil {
 		return engine.Recovered{}, err
 	}
+
 	u := *old
 	if live != nil {
 		u.Hash = live.Hash
 	} else if _, err := m.setPassword(ctx, &u, &password{Text: auth.Secret(rand.Text())}); err != nil {
 		return engine.Recovered{}, err
 	}
+
 	result, err := from.Compare(live != nil, live, &u)
 	if err != nil || !result.Writes() {
 		return result, err
 	}
+
 	if live == nil {
 		result.Warnings = []string{"The password is not recovered. Set a new one at " + req.Mount.Path + req.Path + "/password."}
 	}

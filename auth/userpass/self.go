@@ -16,14 +16,27 @@ type ownUser struct {
 // password: the token may be stolen, and the password alone must not bypass a second factor.
 func (m *Method) selfRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "self", Help: "Read the calling user's name.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
 		{
-			Path: "self/password", Help: "Change the calling user's password.", Self: true, Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Path:    "self",
+			Help:    "Read the calling user's name.",
+			Self:    true,
+			Answers: engine.Answers{engine.Read: ownUser{}},
+			Read:    m.readSelf,
+		},
+		{
+			Path:    "self/password",
+			Help:    "Change the calling user's password.",
+			Self:    true,
+			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
-				{Name: "current_password", Help: "The current password. A wrong password counts toward user lockout, as a failed login does."},
+				{
+					Name: "current_password",
+					Help: "The current password. A wrong password counts toward user lockout, as a failed login does.",
+				},
 				{Name: "password", Help: "The new password, of at most 72 bytes."},
 			},
-			Write: m.changeOwnPassword, Login: callerName,
+			Write: m.changeOwnPassword,
+			Login: callerName,
 		},
 	}
 }
@@ -53,6 +66,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 	if err != nil {
 		return nil, err
 	}
+
 	current, next := req.Data.String("current_password"), req.Data.String("password")
 	switch {
 	case !u.Token.Admits(req.Remote.Addr()):
@@ -64,6 +78,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 	case len(next) > maxPassword: // before the password check, so this error cannot reveal its result
 		return nil, engine.Invalidf("password is longer than %d bytes", maxPassword)
 	}
+
 	correct, err := m.check(ctx, string(u.Hash), current)
 	if err != nil {
 		return nil, err
@@ -71,6 +86,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 	if !correct {
 		return nil, engine.BadLogin("current_password is wrong")
 	}
+
 	changed := *u // the loaded record is shared
 	if _, err := m.setPassword(ctx, &changed, &password{Text: auth.Secret(next)}); err != nil {
 		return nil, err
