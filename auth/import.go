@@ -13,13 +13,15 @@ import (
 // current name without its "token_" prefix. As in Vault, the value under the current name takes precedence if it is set.
 func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 	for pair := range slices.Chunk(legacy, 2) {
-		stored, name, current := pair[0], pair[1], "token_"+pair[1]
+		stored, name := pair[0], pair[1]
+		current := "token_" + name
 		if r.IsBlank(stored) {
 			r.Drop(stored)
 			continue
 		}
 
-		if r.Rename(stored, name); r.IsBlank(current) {
+		r.Rename(stored, name)
+		if r.IsBlank(current) {
 			r.Drop(current)
 		} else {
 			r.Rename(current, name)

@@ -58,7 +58,9 @@ func FixAlias(role *engine.Role, alias, nameKey string, otherKeys bool) {
 	role.Alias = alias
 	role.Subjects = func(a engine.Alias) ([]string, bool) {
 		for key, value := range a.Metadata {
-			if key == nameKey && value != role.Name || key != nameKey && !otherKeys {
+			isOtherRole := key == nameKey && value != role.Name
+			isUnexpectedKey := key != nameKey && !otherKeys
+			if isOtherRole || isUnexpectedKey {
 				return nil, false
 			}
 		}

@@ -53,7 +53,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 
 	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
-		key, idPrefix, nameToHash := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
+		key := r.Text("hmac_key")
+		idPrefix := cmp.Or(r.Text("secret_id_prefix"), "secret_id/")
+		nameToHash := name
 		if r.IsBlank("lower_case_role_name") {
 			nameToHash = cmp.Or(spellings[name], name)
 		}
@@ -62,8 +64,12 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		// secret_id_bound_cidrs has two legacy forms: a list, and an even older comma-separated string.
 		r.ConvertTokenFields("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
 
-		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
+		stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period"))
+		if err != nil {
 			return err
+		}
+		if !stored {
+			return nil
 		}
 		return m.importSecretIDs(ctx, from, into, name, key, idPrefix+vaultHash(key, nameToHash)+"/")
 	})
@@ -85,12 +91,13 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 // If a role was created before Vault 0.9.1, Vault hashes the role's name without converting it to lowercase.
 func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]string, error) {
 	names := map[string]string{}
-	return names, takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
+	err := takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
 		if name := r.Text("name"); name != strings.ToLower(name) {
 			names[strings.ToLower(name)] = name
 		}
 		return nil
 	})
+	return names, err
 }
 
 func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into takeover.Target, name, hmacKey, prefix string) error {
@@ -143,7 +150,8 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 	}
 
 	uses := old.Uses
-	if old.LegacyUses > 0 && (uses == 0 || old.LegacyUses < uses) {
+	isUnlimited := uses == 0
+	if old.LegacyUses > 0 && (isUnlimited || old.LegacyUses < uses) {
 		uses = old.LegacyUses
 	}
 

@@ -23,22 +23,31 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	}
 
 	r := *old
-	r.UID, r.OldKey = uuid.NewString(), ""
+	r.UID = uuid.NewString()
+	r.OldKey = ""
 	if live != nil {
-		r.UID, r.RoleID, r.OldKey, r.LocalSecretIDs = live.UID, live.RoleID, live.OldKey, live.LocalSecretIDs
+		r.UID = live.UID
+		r.RoleID = live.RoleID
+		r.OldKey = live.OldKey
+		r.LocalSecretIDs = live.LocalSecretIDs
 	} else if !r.BindSecretID {
 		r.RoleID = uuid.NewString()
 	}
 
 	result, err := from.Compare(live != nil, live, &r)
-	if err != nil || !result.Writes() {
+	if err != nil {
 		return result, err
+	}
+	if !result.Writes() {
+		return result, nil
 	}
 
 	if live == nil && r.BindSecretID {
 		result.Warnings = []string{"The role was recovered with its role ID, but without its secret IDs. Generate new secret IDs."}
 	} else if live == nil {
-		result.Warnings = []string{"The role has a new role ID. This role needs no secret ID, so restoring the old role ID would let anyone who knew that ID log in. Read the new ID at " + req.Mount.Path + req.Path + "/role-id."}
+		result.Warnings = []string{"The role has a new role ID. " +
+			"This role needs no secret ID, so restoring the old role ID would let anyone who knew that ID log in. " +
+			"Read the new ID at " + req.Mount.Path + req.Path + "/role-id."}
 	}
 
 	_, err = m.saveRole(ctx, req, live, &r)

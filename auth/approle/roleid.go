@@ -46,7 +46,8 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 			return err
 		}
 		if candidate != name && other != nil && foldRoleID(other.RoleID) == folded { // a candidate can be stale
-			return engine.Invalidf("this role_id is already in use by another role, ignoring case and surrounding spaces; choose a different role_id")
+			return engine.Invalidf("this role_id is already in use by another role, ignoring case and surrounding spaces; " +
+				"choose a different role_id")
 		}
 	}
 
@@ -70,10 +71,12 @@ func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[st
 		}
 		return nil
 	})
-	if err == nil {
-		m.unfolded.Store(&names)
+	if err != nil {
+		return names, err
 	}
-	return names, err
+
+	m.unfolded.Store(&names)
+	return names, nil
 }
 
 func unindexRoleID(req *engine.Request, key []byte, id string) {

@@ -31,7 +31,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 
 	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
-			into.Alert("certs/"+name, "not imported: this role would accept revoked certificates, because one of the auth method's CRLs cannot be fully imported. Write the CRL, then write the role")
+			into.Alert("certs/"+name, "not imported: this role would accept revoked certificates, "+
+				"because one of the auth method's CRLs cannot be fully imported. Write the CRL, then write the role")
 			return nil
 		}
 		return into.Write(ctx, "certs/"+name, convertRole(r))
@@ -80,14 +81,18 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 			CDP     *struct{ URL string } `json:"cdp"`
 			Serials map[string]any        `json:"serials"`
 		}
-		if json.Unmarshal(value, &old) != nil || old.Serials == nil && old.CDP == nil {
+		err = json.Unmarshal(value, &old)
+		isEmpty := old.Serials == nil && old.CDP == nil
+		if err != nil || isEmpty {
 			return false, takeover.Malformed("the CRL at %s", key)
 		}
 
 		name := strings.TrimPrefix(key, "crls/")
 		if old.CDP != nil && old.CDP.URL != "" {
 			complete = false
-			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. The import copies only the serial numbers from the old server's last download of the CRL. Write the CRL to this server whenever the CRL changes")
+			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. "+
+				"The import copies only the serial numbers from the old server's last download of the CRL. "+
+				"Write the CRL to this server whenever the CRL changes")
 		}
 
 		c := crl{Serials: slices.AppendSeq([]string{}, maps.Keys(old.Serials))}

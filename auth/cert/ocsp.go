@@ -46,7 +46,8 @@ func (r *ocspConfig) compile() error {
 	r.signers = nil
 	if r.CAs != "" {
 		var err error
-		if r.signers, err = parseCertificates(r.CAs, usertext.AnyPurpose); err != nil {
+		r.signers, err = parseCertificates(r.CAs, usertext.AnyPurpose)
+		if err != nil {
 			return fmt.Errorf("ocsp_ca_certificates: %w", err)
 		}
 	}
@@ -88,8 +89,19 @@ type ocspResult struct {
 }
 
 func newOCSPChecker() *ocspChecker {
-	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: &http.Client{Timeout: ocspRequestTimeout, Transport: &http.Transport{DialContext: egress.Dial, ForceAttemptHTTP2: true, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
+	transport := &http.Transport{
+		DialContext:         egress.Dial,
+		ForceAttemptHTTP2:   true,
+		Proxy:               http.ProxyFromEnvironment,
+		MaxIdleConnsPerHost: 2,
+		IdleConnTimeout:     time.Minute,
+	}
+	client := &http.Client{
+		Timeout:       ocspRequestTimeout,
+		Transport:     transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
+	}
+	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: client}
 }
 
 // Close implements engine.Closer.
@@ -106,8 +118,10 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 	a.mu.Unlock()
 
 	if !cached || time.Now().After(v.expires) {
+		issuer := findIssuer(leaf, slices.Concat(chain[1:], peer[1:], r.signers))
 		var err error
-		if v, err = a.queryServers(ctx, r, leaf, findIssuer(leaf, slices.Concat(chain[1:], peer[1:], r.signers))); err != nil {
+		v, err = a.queryServers(ctx, r, leaf, issuer)
+		if err != nil {
 			if r.FailOpen {
 				return nil
 			}
@@ -175,12 +189,14 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	var lastErr error
 	for _, server := range servers {
 		v, err := a.queryServer(ctx, r, server, body, leaf, issuer)
-		switch {
-		case err != nil:
+		if err != nil {
 			lastErr = fmt.Errorf("%s: %w", server, err)
-		case v.revoked || !r.QueryAll:
+			continue
+		}
+		if v.revoked || !r.QueryAll {
 			return v, nil
-		case good == nil || v.expires.Before(good.expires):
+		}
+		if good == nil || v.expires.Before(good.expires) {
 			good = &v
 		}
 	}
@@ -204,7 +220,8 @@ func (a *ocspChecker) queryServer(
 		}
 
 		var der []byte
-		if der, err = a.post(ctx, server, body); err == nil {
+		der, err = a.post(ctx, server, body)
+		if err == nil {
 			return r.verifyResponse(der, leaf, issuer)
 		}
 	}
@@ -243,10 +260,11 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	var resp *ocsp.Response
 	var err error
 	for _, signer := range slices.Concat([]*x509.Certificate{issuer}, r.signers) {
-		if resp, err = ocsp.ParseResponseForCert(der, leaf, signer); err != nil {
+		resp, err = ocsp.ParseResponseForCert(der, leaf, signer)
+		if err != nil {
 			continue
 		}
-		if c := resp.Certificate; c == nil || c.Equal(signer) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(c.NotAfter) {
+		if isAuthorizedResponder(resp.Certificate, signer) {
 			break
 		}
 		err = errors.New("the OCSP response is signed by a certificate that is not authorized to sign responses")
@@ -256,10 +274,11 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	}
 
 	now := time.Now()
+	hasExpired := !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew))
 	switch {
 	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
 		return ocspResult{}, errors.New("the OCSP server does not know the certificate")
-	case resp.ThisUpdate.After(now.Add(clockSkew)) || !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew)):
+	case resp.ThisUpdate.After(now.Add(clockSkew)) || hasExpired:
 		return ocspResult{}, errors.New("the OCSP response is out of date, or its thisUpdate time is in the future")
 	case r.MaxAge > 0 && now.Sub(resp.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
 		return ocspResult{}, errors.New("the OCSP response is older than ocsp_this_update_max_age")
@@ -270,4 +289,12 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 		v.expires = limit
 	}
 	return v, nil
+}
+
+// isAuthorizedResponder reports whether responder may sign OCSP responses for ca. It is nil if ca signed the response itself.
+func isAuthorizedResponder(responder, ca *x509.Certificate) bool {
+	if responder == nil || responder.Equal(ca) {
+		return true
+	}
+	return slices.Contains(responder.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(responder.NotAfter)
 }

@@ -19,15 +19,26 @@ type account struct {
 // bindAccount rejects a user whose name belonged to another account. Entities and map/users are keyed by
 // name, and GitHub lets anyone claim a name that its owner has released.
 func (m *Method) bindAccount(ctx context.Context, req *engine.Request, c *config, user owner) error {
-	name, now := strings.ToLower(user.Login), account{user.ID, c.OrganizationID, c.apiURL()}
+	name := strings.ToLower(user.Login)
+	current := account{UserID: user.ID, OrganizationID: c.OrganizationID, API: c.apiURL()}
 	bound, err := m.accounts.Load(ctx, req, name)
-	if err != nil || bound != nil && *bound == now {
+	if err != nil {
 		return err
 	}
-	// User IDs from another GitHub server are not comparable. A new URL alone does not mean another server.
-	if bound != nil && bound.UserID != user.ID && (bound.API == now.API || bound.OrganizationID == now.OrganizationID) {
-		return engine.Invalidf("another GitHub account has logged in as %q before: an administrator must review that user name's entity alias and policies, then delete %saccounts/%s",
-			user.Login, req.Mount.Path, name)
+
+	if bound != nil {
+		if *bound == current {
+			return nil
+		}
+
+		// User IDs from another GitHub server are not comparable. A new URL alone does not mean another server.
+		sameServer := bound.API == current.API || bound.OrganizationID == current.OrganizationID
+		if sameServer && bound.UserID != user.ID {
+			return engine.Invalidf("another GitHub account has logged in as %q before: "+
+				"an administrator must review that user name's entity alias and policies, then delete %saccounts/%s",
+				user.Login, req.Mount.Path, name)
+		}
 	}
-	return m.accounts.Put(req, name, &now)
+
+	return m.accounts.Put(req, name, &current)
 }

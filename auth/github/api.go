@@ -26,8 +26,10 @@ const (
 // GitHub's errors, reworded for a login.
 var (
 	errUnauthorized = engine.BadLogin("GitHub rejected the token: it may be mistyped, expired or revoked")
-	errForbidden    = engine.Invalidf("the GitHub token cannot read the user's organizations and teams: use a personal access token with the read:org scope")
-	errSSO          = engine.Invalidf("the GitHub token is not authorized for the organization's single sign-on: authorize it in GitHub's token settings")
+	errForbidden    = engine.Invalidf("the GitHub token cannot read the user's organizations and teams: " +
+		"use a personal access token with the read:org scope")
+	errSSO = engine.Invalidf("the GitHub token is not authorized for the organization's single sign-on: " +
+		"authorize it in GitHub's token settings")
 )
 
 // apiClient calls GitHub's REST API with one token. Its errors quote nothing from a response, which could echo the token.
@@ -82,14 +84,17 @@ func (a *apiClient) get(ctx context.Context, target string, out any) (http.Heade
 	defer resp.Body.Close()
 
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, a.unreachableError(err)
-	case resp.StatusCode != http.StatusOK:
+	}
+	if resp.StatusCode != http.StatusOK {
 		return nil, a.statusError(resp, body)
-	case len(body) > maxResponse:
+	}
+	if len(body) > maxResponse {
 		return nil, a.upstreamError("sent more than %d MiB in one response: check base_url", maxResponse>>20)
-	case json.Unmarshal(body, out) != nil:
+	}
+
+	if err := json.Unmarshal(body, out); err != nil {
 		return nil, a.malformedError()
 	}
 	return resp.Header, nil
@@ -117,7 +122,9 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 		return errUnauthorized
 	case status == http.StatusForbidden && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "required"):
 		return errSSO
-	case status == http.StatusForbidden, status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
+	case status == http.StatusForbidden:
+		return errForbidden
+	case status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
 		return errForbidden // GitHub returns 404 for what a token may not see, but every token can see its user
 	case status < 500:
 		return a.upstreamError("responded with status %d: check that base_url is correct and does not redirect", status)
@@ -130,8 +137,15 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 //
 // https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api
 func rateLimited(resp *http.Response, body []byte) bool {
-	return resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode == http.StatusForbidden &&
-		(resp.Header.Get("X-RateLimit-Remaining") == "0" || resp.Header.Get("Retry-After") != "" || strings.Contains(strings.ToLower(string(body)), "rate limit"))
+	switch resp.StatusCode {
+	case http.StatusTooManyRequests:
+		return true
+	case http.StatusForbidden:
+		return resp.Header.Get("X-RateLimit-Remaining") == "0" ||
+			resp.Header.Get("Retry-After") != "" ||
+			strings.Contains(strings.ToLower(string(body)), "rate limit")
+	}
+	return false
 }
 
 func retryDelay(h http.Header, now time.Time) time.Duration {
@@ -151,57 +165,74 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 	for range maxPages {
 		var items []T
 		header, err := a.get(ctx, target, &items)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case items == nil:
+		}
+		if items == nil {
 			return a.malformedError()
-		case hiddenBySSO(header, org):
+		}
+		if hiddenBySSO(header, org) {
 			return errSSO
 		}
 
-		if done, err := visit(items); done || err != nil {
+		done, err := visit(items)
+		if err != nil {
 			return err
+		}
+		if done {
+			return nil
 		}
 
 		next, ok := nextPage(header, target)
 		if !ok {
-			return a.upstreamError("sent a next-page link that is malformed or points to another host: base_url must use the GitHub server's own scheme, host name and port")
+			return a.upstreamError("sent a next-page link that is malformed or points to another host: " +
+				"base_url must use the GitHub server's own scheme, host name and port")
 		}
-		if target = next; target == "" {
+		if next == "" {
 			return nil
 		}
+		target = next
 	}
 	return a.upstreamError("lists more than %d pages of %s for this user; this server cannot read that many pages", maxPages, path)
 }
 
 // hiddenBySSO reports whether a list may lack the items of org, because the token is not authorized for its SAML single sign-on.
 func hiddenBySSO(h http.Header, org int64) bool {
-	return slices.ContainsFunc(h.Values("X-GitHub-SSO"), func(value string) bool {
+	for _, value := range h.Values("X-GitHub-SSO") {
+		if !strings.HasPrefix(value, "partial-results") {
+			continue
+		}
+
 		_, ids, _ := strings.Cut(value, "organizations=")
-		return strings.HasPrefix(value, "partial-results") && slices.ContainsFunc(strings.Split(ids, ","), func(text string) bool {
+		for text := range strings.SplitSeq(ids, ",") {
 			id, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
-			return err != nil || id == org
-		})
-	})
+			if err != nil || id == org { // a malformed ID could be org's
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // nextPage returns the URL of the page after current, or "" after the last. It returns false for a Link header that is malformed,
 // or that would send the token to another origin.
 func nextPage(h http.Header, current string) (next string, ok bool) {
-	for rest := strings.Join(h.Values("Link"), ","); strings.Trim(rest, ", \t") != ""; {
+	rest := strings.Join(h.Values("Link"), ",")
+	for strings.Trim(rest, ", \t") != "" {
 		link, opened := strings.CutPrefix(strings.TrimLeft(rest, ", \t"), "<")
 		target, params, closed := strings.Cut(link, ">")
 		if !opened || !closed {
 			return "", false
 		}
-		if params, rest, _ = strings.Cut(params, ","); strings.Contains(params, "<") {
+		params, rest, _ = strings.Cut(params, ",")
+		if strings.Contains(params, "<") {
 			return "", false
 		}
 
 		for p := range strings.SplitSeq(strings.ToLower(params), ";") {
 			name, value, _ := strings.Cut(p, "=")
-			if strings.TrimSpace(name) == "rel" && slices.Contains(strings.Fields(strings.ReplaceAll(value, `"`, "")), "next") {
+			relations := strings.Fields(strings.ReplaceAll(value, `"`, ""))
+			if strings.TrimSpace(name) == "rel" && slices.Contains(relations, "next") {
 				return resolveOnOrigin(current, target)
 			}
 		}

@@ -39,10 +39,13 @@ func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, 
 
 func (m *Method) requireConfig(ctx context.Context, req *engine.Request) (*config, error) {
 	c, err := m.loadConfig(ctx, req)
-	if err == nil && c == nil {
-		err = engine.Invalidf("the GitHub auth method is not configured: set organization at %sconfig", req.Mount.Path)
+	if err != nil {
+		return c, err
 	}
-	return c, err
+	if c == nil {
+		return nil, engine.Invalidf("the GitHub auth method is not configured: set organization at %sconfig", req.Mount.Path)
+	}
+	return c, nil
 }
 
 func (m *Method) readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -73,7 +76,8 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 
-	if c.OrganizationID, err = m.resolveOrganization(ctx, req, &c, old); err != nil {
+	c.OrganizationID, err = m.resolveOrganization(ctx, req, &c, old)
+	if err != nil {
 		return nil, err
 	}
 
@@ -95,19 +99,33 @@ func (c *config) normalize() error {
 	}
 
 	if c.BaseURL != "" {
-		u, err := url.Parse(c.BaseURL)
-		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(c.BaseURL, "?#") {
-			return engine.Invalidf("base_url must be the URL of GitHub's API, such as \"https://github.example.com/api/v3/\", without credentials or a query")
+		if !validBaseURL(c.BaseURL) {
+			return engine.Invalidf("base_url must be the URL of GitHub's API, " +
+				"such as \"https://github.example.com/api/v3/\", without credentials or a query")
 		}
 		c.BaseURL = strings.TrimSuffix(c.BaseURL, "/") + "/"
 	}
 	return c.Token.Complete()
 }
 
+func validBaseURL(rawURL string) bool {
+	u, err := url.Parse(rawURL)
+	if err != nil {
+		return false
+	}
+
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	return isHTTP && u.Hostname() != "" && u.User == nil && !strings.ContainsAny(rawURL, "?#")
+}
+
 func (c *config) warnings(mount engine.Mount, old *config) []string {
 	warnings := c.Token.Warnings(mount, old.Token)
-	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
-		warnings = append(warnings, "You changed the organization parameter but not organization_id, so logins are still checked against the same organization as before. If you meant to switch to a different organization, set organization_id to its ID. A renamed organization keeps its ID.")
+
+	// A private server cannot confirm a rename.
+	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) {
+		warnings = append(warnings, "You changed the organization parameter but not organization_id, "+
+			"so logins are still checked against the same organization as before. "+
+			"If you meant to switch to a different organization, set organization_id to its ID. A renamed organization keeps its ID.")
 	}
 
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
@@ -134,11 +152,15 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup
 		return given, nil
 	case errors.Is(err, errUnauthorized), errors.Is(err, errForbidden):
-		return 0, engine.Invalidf("this server cannot find the organization %q on GitHub: check the name and base_url, or set organization_id", c.Organization)
+		return 0, engine.Invalidf("this server cannot find the organization %q on GitHub: "+
+			"check the name and base_url, or set organization_id", c.Organization)
 	case err != nil:
 		return 0, err
-	case given != 0 && given != found:
-		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: set organization_id to the new ID, or omit organization_id", given, c.Organization, found)
+	}
+
+	if given != 0 && given != found {
+		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: "+
+			"set organization_id to the new ID, or omit organization_id", given, c.Organization, found)
 	}
 	return found, nil
 }

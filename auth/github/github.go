@@ -86,15 +86,17 @@ func (m *Method) Routes() []engine.Route {
 			List:    m.accounts.List,
 		},
 		{
-			Path:    "accounts/{login}",
-			Help:    "Read or delete the binding between a user name and a GitHub account. Deleting the binding lets another account log in under that name.",
+			Path: "accounts/{login}",
+			Help: "Read or delete the binding between a user name and a GitHub account. " +
+				"Deleting the binding lets another account log in under that name.",
 			Fields:  []engine.Field{{Name: "login", Type: engine.Name, Help: "GitHub user name."}},
 			Answers: engine.Answers{engine.Read: param.Answer[account]{}, engine.Delete: engine.Nothing{}},
 			Read:    m.accounts.Read,
 			Delete:  m.accounts.Delete,
 		},
 	}
-	return append(append(routes, m.teams.routes("Slug of the team")...), m.users.routes("GitHub user name")...)
+	routes = append(routes, m.teams.routes("Slug of the team")...)
+	return append(routes, m.users.routes("GitHub user name")...)
 }
 
 // Recoveries implements engine.Recoverer.

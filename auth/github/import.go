@@ -29,17 +29,27 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 
 	value, err := from.Get(configKey)
-	if err != nil || value == nil {
+	if err != nil {
 		return err
 	}
+	if value == nil {
+		return nil
+	}
 	r, err := takeover.Parse(configKey, value)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case !complete: // the missing policies might contain deny rules
-		into.Alert("config", "not imported, so nobody can log in. A team's or user's policy mapping failed to import, so tokens would be issued without the mapped policies. Write the mapping first, then write the configuration")
+		into.Alert("config", "not imported, so nobody can log in. "+
+			"A team's or user's policy mapping failed to import, so tokens would be issued without the mapped policies. "+
+			"Write the mapping first, then write the configuration")
 	case r.IsBlank("organization_id"):
-		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, so it identifies the organization only by name. Someone else may have since registered that name on GitHub. Check that the name is still yours, then write the configuration")
+		into.Alert("config", "not imported, so nobody can log in: "+
+			"the configuration has no organization_id, so it identifies the organization only by name. "+
+			"Someone else may have since registered that name on GitHub. "+
+			"Check that the name is still yours, then write the configuration")
 	default:
 		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))
 	}
@@ -49,9 +59,16 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 // ImportProof implements takeover.ProofImporter. Vault stores the GitHub token in the Vault token's lease.
 func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
-	token, parseErr := parseToken(internal.Text("token"))
-	if err != nil || c == nil || parseErr != nil {
+	if err != nil {
 		return "", err
+	}
+	if c == nil {
+		return "", nil
+	}
+
+	token, err := parseToken(internal.Text("token"))
+	if err != nil {
+		return "", nil // without a proof, the imported token cannot be renewed
 	}
 	return encryptProof(ctx, req, c, token)
 }

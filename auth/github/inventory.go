@@ -17,7 +17,8 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 	}
 	c = cmp.Or(c, &config{})
 
-	everyone, kinds := c.Token, []mappings{m.teams, m.users}
+	everyone := c.Token
+	kinds := []mappings{m.teams, m.users}
 	for _, s := range kinds {
 		defaults, err := s.policiesOf(ctx, req)
 		if err != nil {

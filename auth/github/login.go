@@ -49,7 +49,8 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 
 	resp := &engine.Response{Grant: who.addIdentity(params.Grant())}
 	if !strings.EqualFold(who.org, c.Organization) {
-		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. Update the organization parameter in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
+		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. "+
+			"Update the organization parameter in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
 	}
 	resp.Grant.Proof, err = encryptProof(ctx, req, c, token)
 	return resp, err
@@ -107,7 +108,10 @@ func (m *Method) authorize(ctx context.Context, req *engine.Request, c *config, 
 
 // addIdentity adds the member's alias, group aliases and metadata to g. As in Vault, the alias has no metadata.
 func (who *member) addIdentity(g *engine.Grant) *engine.Grant {
-	g.Alias, g.DisplayName, g.Groups = who.user.Login, who.user.Login, slices.Clone(who.teams)
-	g.Metadata, g.AliasMetadata = map[string]string{"username": who.user.Login, "org": who.org}, map[string]string{}
+	g.Alias = who.user.Login
+	g.DisplayName = who.user.Login
+	g.Groups = slices.Clone(who.teams)
+	g.Metadata = map[string]string{"username": who.user.Login, "org": who.org}
+	g.AliasMetadata = map[string]string{}
 	return g
 }

@@ -89,8 +89,11 @@ func (s mappings) readKeys(ctx context.Context, req *engine.Request) (*engine.Re
 // read responds to a missing mapping with 200 and no fields, as Vault does.
 func (s mappings) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	m, err := s.stored.Load(ctx, req, req.Data.String("key"))
-	if err != nil || m == nil {
+	if err != nil {
 		return &engine.Response{Data: mappingInfo{}}, err
+	}
+	if m == nil {
+		return &engine.Response{Data: mappingInfo{}}, nil
 	}
 	return &engine.Response{Data: mappingInfo{m.Key, &m.Value}}, nil
 }
@@ -98,7 +101,8 @@ func (s mappings) read(ctx context.Context, req *engine.Request) (*engine.Respon
 func (s mappings) write(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	m := &mapping{Key: path.Base(req.Path), Value: req.Data.String("value")}
 	if !validKey(m.Key) {
-		return nil, engine.Invalidf("the name may contain only letters, digits, - and _: for a team, use the slug in its URL, such as \"site-reliability\"")
+		return nil, engine.Invalidf("the name may contain only letters, digits, - and _: " +
+			"for a team, use the slug in its URL, such as \"site-reliability\"")
 	}
 	if slices.Contains(m.policies(), "root") {
 		return nil, engine.Invalidf("a login cannot grant the policy \"root\": write a dedicated policy")
@@ -125,9 +129,18 @@ func (s mappings) policiesOf(ctx context.Context, req *engine.Request, names ...
 }
 
 func validKey(name string) bool {
-	return name != "" && len(name) <= maxName && !strings.ContainsFunc(name, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '-' || r == '_')
-	})
+	if name == "" || len(name) > maxName {
+		return false
+	}
+
+	for _, r := range name {
+		switch {
+		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9', r == '-', r == '_':
+		default:
+			return false
+		}
+	}
+	return true
 }
 
 // validLogin checks a user or organization name. Servers that imitate GitHub's API allow dots.

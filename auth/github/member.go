@@ -22,7 +22,8 @@ type team struct {
 	Organization owner  `json:"organization"`
 }
 
-var errNotMember = engine.Invalidf("the user is not part of the required organization, or the GitHub token has no access to that organization")
+var errNotMember = engine.Invalidf("the user is not part of the required organization, " +
+	"or the GitHub token has no access to that organization")
 
 // verify asks GitHub who owns token, and rejects anyone outside the organization. A retried request reuses the result.
 func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {
@@ -63,7 +64,8 @@ func (a *apiClient) fetchMember(ctx context.Context, org int64) (*member, error)
 		return nil, errNotMember
 	}
 
-	if who.teams, err = a.fetchTeams(ctx, org); err != nil {
+	who.teams, err = a.fetchTeams(ctx, org)
+	if err != nil {
 		return nil, err
 	}
 	return who, nil

@@ -20,12 +20,16 @@ const proofKey = "proof-key"
 
 func ensureProofKey(ctx context.Context, req *engine.Request) error {
 	version, err := req.Storage.Version(ctx, proofKey)
-	if err == nil && version == 0 {
+	if err != nil {
+		return err
+	}
+
+	if version == 0 {
 		key := make([]byte, 32)
 		rand.Read(key)
 		req.Storage.Put(proofKey, key)
 	}
-	return err
+	return nil
 }
 
 func proofCipher(ctx context.Context, req *engine.Request) (cipher.AEAD, error) {
@@ -54,12 +58,18 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 		return "", err
 	}
 
-	token, err := base64.StdEncoding.DecodeString(proof)
-	if err == nil {
-		token, err = aead.Open(nil, nil, token, []byte(c.apiURL()))
-	}
+	ciphertext, err := base64.StdEncoding.DecodeString(proof)
 	if err != nil {
-		return "", engine.Invalidf("cannot renew the token because either base_url has changed since the login or no GitHub token was stored: log in again")
+		return "", errUnusableProof()
+	}
+	token, err := aead.Open(nil, nil, ciphertext, []byte(c.apiURL()))
+	if err != nil {
+		return "", errUnusableProof()
 	}
 	return auth.Secret(token), nil
+}
+
+func errUnusableProof() error {
+	return engine.Invalidf("cannot renew the token " +
+		"because either base_url has changed since the login or no GitHub token was stored: log in again")
 }

@@ -23,7 +23,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 			r.Drop("poll_interval")
 		}
 
-		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // defaults for roles that predate these fields
+		// Roles that predate these fields get the defaults of that time.
+		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} {
 			if r.IsBlank(field) {
 				r.Set(field, oldDefault)
 			}
@@ -42,8 +43,11 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 // importConfig stores the configuration without contacting the provider, which may not be reachable from this server yet.
 func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get(configKey)
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 	r, err := takeover.Parse(configKey, value)
 	if err != nil {
@@ -54,7 +58,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		r.Drop("provider_config")
 	}
 	if !r.IsBlank("unsupported_critical_cert_extensions") { // safe to drop, because certificate checks are stricter without this setting
-		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has an unsupported critical extension")
+		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: "+
+			"logins fail if the provider's certificate has an unsupported critical extension")
 		r.Drop("unsupported_critical_cert_extensions")
 	}
 

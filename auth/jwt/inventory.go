@@ -40,12 +40,17 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 // sampleGrant returns the grant for a token that has sample in every claim that r reads. It renames the
 // claims in a copy of r, to avoid building the nested objects that JSON pointers refer to.
 func sampleGrant(r role, name, sample string) (*engine.Grant, error) {
-	c, mappings := claims{"user": sample, "groups": sample}, map[string]string{}
+	c := claims{"user": sample, "groups": sample}
+	mappings := map[string]string{}
 	for claim, key := range r.Mappings {
-		c["mapped "+claim], mappings["mapped "+claim] = sample, key
+		renamed := "mapped " + claim
+		c[renamed] = sample
+		mappings[renamed] = key
 	}
 
-	if r.UserClaim, r.Mappings = "user", mappings; r.GroupsClaim != "" {
+	r.UserClaim = "user"
+	r.Mappings = mappings
+	if r.GroupsClaim != "" {
 		r.GroupsClaim = "groups"
 	}
 	return r.grant(name, c)
@@ -62,6 +67,11 @@ func (r *role) canCreate(alias engine.Alias) bool {
 }
 
 func (r *role) allowsClaim(claim, value string) bool {
-	wanted, bound := r.Claims[claim]
-	return (!bound || r.matchesClaim(wanted, value)) && (claim != "sub" || r.Subject == "" || r.Subject == value)
+	if wanted, bound := r.Claims[claim]; bound && !r.matchesClaim(wanted, value) {
+		return false
+	}
+	if claim == "sub" && r.Subject != "" {
+		return r.Subject == value
+	}
+	return true
 }

@@ -18,8 +18,10 @@ func (l *leeway) Take(given any) error {
 	text := strings.Trim(string(given.(json.RawMessage)), `" `)
 	after, negative := strings.CutPrefix(text, "-")
 	d, err := engine.ParseDuration(after)
-	if *l = leeway(d / time.Second); negative {
+	if negative {
 		*l = -1
+	} else {
+		*l = leeway(d / time.Second)
 	}
 	return err
 }
@@ -117,8 +119,10 @@ func (b *boundClaims) Take(given any) error {
 func (b *boundClaims) Shown() any {
 	claims := map[string]any{}
 	for name, values := range *b {
-		if claims[name] = values; len(values) == 1 {
+		if len(values) == 1 {
 			claims[name] = values[0]
+		} else {
+			claims[name] = values
 		}
 	}
 	return claims

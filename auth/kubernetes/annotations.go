@@ -29,12 +29,15 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, client.Client, string(reviewer), who.Namespace, who.Name)
 
 	refused, _ := errors.AsType[*kube.StatusError](err)
+	wasDeleted := refused != nil && refused.Status == http.StatusNotFound
+	wasRecreated := err == nil && uid != who.UID
 	switch {
-	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // a new UID: it was recreated
+	case wasDeleted || wasRecreated:
 		return nil, engine.Errorf(engine.Denied, "lookup failed: the token's service account %s/%s was deleted; log in with a new token",
 			who.Namespace, who.Name)
 	case refused != nil && refused.Status == http.StatusForbidden:
-		return nil, engine.Errorf(whose.blame(), "lookup failed: use_annotations_as_alias_metadata is set, but %s does not let %s read service accounts; %s", conf.Host, whose, refused.Role)
+		return nil, engine.Errorf(whose.blame(), "lookup failed: use_annotations_as_alias_metadata is set, "+
+			"but %s does not let %s read service accounts; %s", conf.Host, whose, refused.Role)
 	case errors.Is(err, kube.ErrNotKube):
 		return nil, &engine.Error{
 			Kind: engine.Upstream,

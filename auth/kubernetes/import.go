@@ -10,11 +10,13 @@ import (
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		if r.IsBlank("disable_iss_validation") { // Vault before 1.4 lacks this field and checks the issuer. The default of true would turn that check off.
+		// Vault before 1.4 lacks this field and checks the issuer. The default of true would turn that check off.
+		if r.IsBlank("disable_iss_validation") {
 			r.Set("disable_iss_validation", false)
 		}
 		if !r.IsBlank("use_annotations_as_alias_metadata") {
-			into.Note("config", "use_annotations_as_alias_metadata is set, so logins fail unless this server can get service accounts. In the Helm chart, set server.authDelegator.readServiceAccounts=true")
+			into.Note("config", "use_annotations_as_alias_metadata is set, so logins fail unless this server can get service accounts. "+
+				"In the Helm chart, set server.authDelegator.readServiceAccounts=true")
 		}
 		return r.Rename("host", "kubernetes_host", "ca_cert", "kubernetes_ca_cert")
 	}); err != nil {

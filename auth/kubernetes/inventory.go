@@ -34,7 +34,10 @@ const maxListedAccounts = 1000
 
 // serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in through r and get the alias.
 func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
-	if alias.Name != "" && strings.Contains(alias.Name, "/") != (r.AliasSource == aliasByName) {
+	// An alias is NAMESPACE/NAME or a UID, and a role creates only one kind.
+	aliasIsName := strings.Contains(alias.Name, "/")
+	roleUsesNames := r.AliasSource == aliasByName
+	if alias.Name != "" && aliasIsName != roleUsesNames {
 		return nil, false
 	}
 
@@ -44,8 +47,10 @@ func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
 	}
 
 	namespaces, names := narrow(r.Namespaces, namespace), narrow(r.Names, name)
-	if r.Selector != "" && (namespace == "" || namespaces == nil) {
-		namespaces = append(slices.Clip(namespaces), cmp.Or(namespace, "*")+"[selector "+strings.Join(strings.Fields(r.Selector), " ")+"]")
+	isListed := namespace != "" && namespaces != nil
+	if r.Selector != "" && !isListed {
+		selector := strings.Join(strings.Fields(r.Selector), " ")
+		namespaces = append(slices.Clip(namespaces), cmp.Or(namespace, "*")+"[selector "+selector+"]")
 	}
 
 	if len(namespaces)*len(names) > maxListedAccounts {

@@ -38,7 +38,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 
 	// A group or user was not imported, and its policies might contain deny rules. Remove the configuration to block all logins.
-	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import. If logins were allowed, tokens would lack that group's or user's policies. Write the group or user first, then write the configuration")
+	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import. "+
+		"If logins were allowed, tokens would lack that group's or user's policies. "+
+		"Write the group or user first, then write the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil
@@ -58,8 +60,10 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // Vault ignores this entry, which was written while names were case-sensitive. Importing it would activate it.
-		into.Note(path, "skipped: this entry had no effect on the old server, because its name has uppercase letters and case_sensitive_names is off")
+	// Vault ignores such an entry, which was written while names were case-sensitive. Importing it would activate it.
+	if !caseSensitive && name != strings.ToLower(name) {
+		into.Note(path, "skipped: this entry had no effect on the old server, "+
+			"because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
@@ -80,7 +84,8 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {
-			into.ReportLoss("config", name+" is not supported. Logins are not affected. Before you rely on config/rotate-root, check that it works with your directory")
+			into.ReportLoss("config", name+" is not supported. Logins are not affected. "+
+				"Before you rely on config/rotate-root, check that it works with your directory")
 		}
 		r.Drop(name)
 	}

@@ -60,7 +60,8 @@ func (s *Server) Dial(ctx context.Context) (*Conn, error) {
 		if err == nil {
 			return conn, nil
 		}
-		if failed = errors.Join(failed, fmt.Errorf("%s: %w", u.Host, err)); ctx.Err() != nil {
+		failed = errors.Join(failed, fmt.Errorf("%s: %w", u.Host, err))
+		if ctx.Err() != nil {
 			break
 		}
 	}
@@ -88,20 +89,33 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 
 	// The library takes no context, so closing the socket cancels its requests.
 	stop := context.AfterFunc(ctx, func() { wire.Close() })
-	if err = wire.SetDeadline(time.Now().Add(timeout)); err == nil {
-		var conn *ldap.Conn
-		if conn, err = s.handshake(opening, &limitedConn{wire, MaxBytes}, u.Scheme == "ldaps", secure); err == nil {
-			limit := time.Duration(s.RequestTimeout) * time.Second
-			conn.SetTimeout(limit)
-			if err = wire.SetDeadline(time.Now().Add(limit)); err == nil {
-				return &Conn{conn, stop}, nil
-			}
-			_ = conn.Close()
-		}
+	conn, err := s.open(opening, wire, u.Scheme == "ldaps", secure)
+	if err != nil {
+		stop()
+		wire.Close()
+		return nil, err
 	}
-	stop()
-	wire.Close()
-	return nil, err
+	return &Conn{conn, stop}, nil
+}
+
+// open runs the handshake within connection_timeout, and then starts request_timeout.
+func (s *Server) open(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
+	connectTimeout := time.Duration(s.ConnectTimeout) * time.Second
+	if err := wire.SetDeadline(time.Now().Add(connectTimeout)); err != nil {
+		return nil, err
+	}
+	conn, err := s.handshake(ctx, &limitedConn{wire, MaxBytes}, ldaps, secure)
+	if err != nil {
+		return nil, err
+	}
+
+	requestTimeout := time.Duration(s.RequestTimeout) * time.Second
+	conn.SetTimeout(requestTimeout)
+	if err := wire.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return conn, nil
 }
 
 // handshake starts LDAP on wire, with LDAPS or StartTLS if configured.
@@ -155,6 +169,11 @@ func ResultCode(err error) (uint16, bool) {
 // because the reason would reveal which names exist.
 func BindRefused(err error) bool {
 	code, ok := ResultCode(err)
-	return ok && !slices.Contains([]uint16{ldap.LDAPResultOperationsError, ldap.LDAPResultProtocolError, ldap.LDAPResultAuthMethodNotSupported, ldap.LDAPResultStrongAuthRequired,
-		ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultReferral, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded, ldap.LDAPResultLoopDetect, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.LDAPResultOther}, code)
+	unrelatedToCredentials := []uint16{
+		ldap.LDAPResultOperationsError, ldap.LDAPResultProtocolError, ldap.LDAPResultAuthMethodNotSupported,
+		ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultReferral,
+		ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded, ldap.LDAPResultLoopDetect,
+		ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.LDAPResultOther,
+	}
+	return ok && !slices.Contains(unrelatedToCredentials, code)
 }

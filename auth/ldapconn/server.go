@@ -36,7 +36,9 @@ type Server struct {
 // Complete restores the defaults of empty parameters, and validates all of them.
 func (s *Server) Complete() error {
 	initial := param.New[Server]()
-	s.URL, s.TLSMin, s.TLSMax = cmp.Or(s.URL, initial.URL), cmp.Or(s.TLSMin, initial.TLSMin), cmp.Or(s.TLSMax, initial.TLSMax)
+	s.URL = cmp.Or(s.URL, initial.URL)
+	s.TLSMin = cmp.Or(s.TLSMin, initial.TLSMin)
+	s.TLSMax = cmp.Or(s.TLSMax, initial.TLSMax)
 
 	if _, err := s.urls(); err != nil {
 		return engine.Invalidf("url: %v", err)
@@ -73,7 +75,8 @@ func (s *Server) Warnings() []string {
 		out = append(out, "Passwords are sent unencrypted over ldap://. Use ldaps://, or set starttls=true.")
 	}
 	if s.InsecureTLS {
-		out = append(out, "With insecure_tls, an attacker between this server and the directory can read all passwords. Instead of insecure_tls, set the certificate parameter to the directory's CA.")
+		out = append(out, "With insecure_tls, an attacker between this server and the directory can read all passwords. "+
+			"Instead of insecure_tls, set the certificate parameter to the directory's CA.")
 	}
 	return out
 }
@@ -96,8 +99,11 @@ var attribute = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.;-]*$`)
 func ValidAttribute(name string) bool { return attribute.MatchString(name) }
 
 func isLoopback(u *url.URL) bool {
+	if u.Hostname() == "localhost" {
+		return true
+	}
 	ip := net.ParseIP(u.Hostname())
-	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
+	return ip != nil && ip.IsLoopback()
 }
 
 // urls returns the servers in order of preference.
@@ -105,12 +111,20 @@ func (s *Server) urls() ([]*url.URL, error) {
 	var out []*url.URL
 	for text := range strings.SplitSeq(s.URL, ",") {
 		u, err := url.Parse(strings.TrimSpace(text))
-		if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-			return nil, fmt.Errorf("each URL must look like \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", without a DN or a password")
+		if err != nil || !isServerURL(u) {
+			return nil, fmt.Errorf("each URL must look like \"ldaps://ldap.example.com\" or \"ldap://ldap.example.com:389\", " +
+				"without a DN or a password")
 		}
 		out = append(out, u)
 	}
 	return out, nil
+}
+
+// isServerURL reports whether u names an LDAP server and nothing else.
+func isServerURL(u *url.URL) bool {
+	isLDAP := u.Scheme == "ldap" || u.Scheme == "ldaps"
+	hasExtras := u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != ""
+	return isLDAP && u.Hostname() != "" && !hasExtras
 }
 
 func tlsVersion(name string) uint16 {

@@ -28,8 +28,11 @@ func (m *Method) recoverUser(ctx context.Context, req *engine.Request, from engi
 	}
 
 	result, err := from.Compare(live != nil, live, &u)
-	if err != nil || !result.Writes() {
+	if err != nil {
 		return result, err
+	}
+	if !result.Writes() {
+		return result, nil
 	}
 
 	if live == nil {

@@ -44,14 +44,19 @@ func (m *Method) selfRoutes() []engine.Route {
 // callerName comes from the token's entity. Token metadata proves nothing: the token's creator chooses it.
 func callerName(req *engine.Request) string { return strings.ToLower(req.Caller.Alias) }
 
-func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (u *user, err error) {
+func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (*user, error) {
 	if name := callerName(req); name != "" {
-		u, err = m.users.Load(ctx, req, name)
+		u, err := m.users.Load(ctx, req, name)
+		if err != nil {
+			return u, err
+		}
+		if u != nil {
+			return u, nil
+		}
 	}
-	if u == nil && err == nil {
-		err = engine.Errorf(engine.Denied, "this token was not issued by the auth method at %s, or the token's user was deleted: log in with that auth method first", req.Mount.Path)
-	}
-	return u, err
+
+	return nil, engine.Errorf(engine.Denied, "this token was not issued by the auth method at %s, or the token's user was deleted: "+
+		"log in with that auth method first", req.Mount.Path)
 }
 
 func (m *Method) readSelf(ctx context.Context, req *engine.Request) (*engine.Response, error) {
