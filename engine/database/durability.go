@@ -27,6 +27,7 @@ func requireSaving(ctx context.Context, req *engine.Request, c *connection) erro
 	if !c.Redis.SaveOptional {
 		return nil
 	}
+
 	now, err := loadConnection(ctx, req.Storage, c.name)
 	if err != nil || now == nil {
 		return err
@@ -40,9 +41,11 @@ func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connec
 	if !c.Redis.SaveOptional {
 		return nil
 	}
+
 	allowed, err := engine.Once(req, "save", func() (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, operation)
 		defer cancel()
+
 		srv, _, err := b.server(ctx, c)
 		if v, ok := srv.(volatileServer); ok && err == nil {
 			err = v.Save(ctx)
@@ -60,8 +63,10 @@ func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Dura
 	if c == nil || c.params() != (redisParams{}) {
 		return dbms.Durability{}, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
+
 	srv, _, err := b.server(ctx, c)
 	if v, ok := srv.(volatileServer); ok && err == nil {
 		return v.Check(ctx)

@@ -30,6 +30,7 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 	}); err != nil {
 		return err
 	}
+
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if refused[r.Text("db_name")] != nil {
 			into.ReportLoss("roles/"+name, "not imported, because its connection was not imported")
@@ -40,6 +41,7 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 	}); err != nil {
 		return err
 	}
+
 	if err := importStaticRoles(ctx, from, into, refused); err != nil {
 		return err
 	}
@@ -55,9 +57,12 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		r.Drop("connection_details")
 	}
 	r.Flatten("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
+
 	verify := !r.IsBlank("verify_connection")
 	scheduled := r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy"))
-	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "skip_static_role_import_rotation")
+	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy",
+		"disable_automated_rotation", "skip_static_role_import_rotation")
+
 	r.Drop("backend", "name") // Vault stores whatever a client sends, and some clients send these two fields
 	if strings.Contains(r.Text("plugin_version"), "+builtin") {
 		r.Drop("plugin_version")
@@ -65,10 +70,12 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	if paramsOf(r.Text("plugin_name")) == (redisParams{}) {
 		importRedis(r)
 	}
+
 	var seconds json.Number
 	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores the client's raw input: seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
+
 	var stored bool
 	var err error
 	if external {
@@ -83,12 +90,14 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		into.Alert(path, "this server cannot drop the database users that the old server created: revoke their leases on the old server before you switch to this server")
 		return false, nil
 	}
+
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
 		into.Note(path, "revoking an imported lease drops the accounts for the host % and for the hosts that its role names. It fails if none of them exists. In that case, or if a role named other hosts when it issued a lease, GRANT SELECT (User, Host) ON mysql.user to the connection's user")
 	}
 	if scheduled {
 		into.Alert(path, "imported without scheduled rotation of the root password: call the rotate-root endpoint on your own schedule")
 	}
+
 	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
 		if err != nil {
@@ -97,6 +106,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
 			into.Note(path, "this server runs ACL SAVE after every change to a database user. If the connection's user has never been allowed to run it, users are not saved. Otherwise, if ACL SAVE fails, the change fails too. If the database cannot write its ACL file, set persistence_mode=none")
 		}
+
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})

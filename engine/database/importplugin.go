@@ -12,13 +12,16 @@ import (
 
 // importPluginConnection is importConnection for an external plugin, which it does not start.
 // r holds this server's parameters, and details holds the plugin's.
-func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
+func (i importer) importPluginConnection(
+	ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage,
+) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.RequestBody(commonFields())
 	if len(unknown) > 0 {
 		into.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
 	}
+
 	c, config := &connection{name: name, AllowedRoles: []string{}}, map[string]any{}
 	d, _, err := engine.Decode(commonFields(), body, nil, nil)
 	if err == nil {
@@ -31,10 +34,12 @@ func (i importer) importPluginConnection(ctx context.Context, into takeover.Targ
 	if err != nil {
 		return false, err
 	}
+
 	var given map[string]any
 	if len(details) > 0 && json.Unmarshal(details, &given) != nil {
 		return false, takeover.Malformed("the stored connection %s", name)
 	}
+
 	maps.Copy(config, given)
 	c.setPluginConfig(config)
 	return true, into.Do(ctx, func(_ context.Context, req *engine.Request) error { return c.save(req.Storage) })

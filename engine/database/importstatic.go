@@ -40,6 +40,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 		if json.Unmarshal(r["static_account"], &old.account) != nil {
 			return takeover.Malformed("the stored static role %s", name)
 		}
+
 		const advice = ": read the role's credentials on the old server before you switch to this server"
 		path, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
@@ -60,6 +61,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	}); err != nil {
 		return err
 	}
+
 	// Only one static role may manage a user. The most recently rotated role has the valid password, so it goes first.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
@@ -79,6 +81,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
 		into.ReportLoss("static-roles/"+old.name, "the value of rotation_schedule is not supported, so the role was imported with a rotation_period instead: write a new rotation_schedule to the role")
 	}
+
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
@@ -90,11 +93,13 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 		plugin = c.Plugin
 	}
 	s.Rotation = importedRotation(plugin, statements.Rotation)
+
 	var config struct {
 		Policy string `json:"password_policy"`
 	}
 	_ = json.Unmarshal(old.Record["credential_config"], &config) // the value may be null
 	s.PasswordPolicy = config.Policy
+
 	err := s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
 		into.ReportLoss("static-roles/"+old.name, duplicateReason(plugin))
@@ -103,6 +108,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	if err != nil {
 		return err
 	}
+
 	if !a.Last.IsZero() {
 		s.Rotated = a.Last.UnixMilli()
 	}
@@ -149,6 +155,7 @@ func importRotations(ctx context.Context, from takeover.Source, into takeover.Ta
 	}); err != nil {
 		return err
 	}
+
 	slices.SortStableFunc(all, func(a, b *oldRotation) int { return cmp.Compare(a.created, b.created) })
 	for _, old := range all {
 		resume := old.resumeStatic
@@ -167,6 +174,7 @@ func (old *oldRotation) resumeStatic(ctx context.Context, req *engine.Request) e
 	if err != nil || s == nil || s.Username != old.Username || old.Password == "" || old.Password == s.Password || s.Rotated > max(old.Last.UnixMilli(), 0) {
 		return err
 	}
+
 	s.Pending, s.Doubt = old.Password, 1
 	return s.save(req, time.Now().Unix())
 }
@@ -176,6 +184,7 @@ func (old *oldRotation) resumeRoot(ctx context.Context, req *engine.Request) err
 	if err != nil || c == nil || c.Username != old.Username || old.NewPassword == "" || c.Password != old.OldPassword {
 		return err
 	}
+
 	c.Root.Pending = old.NewPassword
 	return c.later(req, time.Now())
 }

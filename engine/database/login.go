@@ -19,6 +19,7 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 		if c.External == nil && c.URL != "" && (!strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}")) {
 			return errFixedLogin
 		}
+
 		if settings.Username = user; c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
 			settings.Certificate, settings.Key = "", ""
 		}
@@ -26,6 +27,7 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 			settings.URL = mysql.WithoutDatabase(settings.URL)
 		}
 	}
+
 	srv, err := k.open(settings)
 	if err != nil {
 		return err

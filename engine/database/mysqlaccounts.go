@@ -59,6 +59,7 @@ func roleAccounts(ctx context.Context, v storage.View, name string) (*mysql.Acco
 	if err != nil {
 		return nil, err
 	}
+
 	r, err := loadRole(ctx, v, name)
 	if err != nil {
 		return nil, err
@@ -72,6 +73,7 @@ func roleAccounts(ctx context.Context, v storage.View, name string) (*mysql.Acco
 			all, found = all.Merge(*current), true
 		}
 	}
+
 	if !found {
 		return nil, nil
 	}
@@ -92,10 +94,12 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 	if l.Accounts != nil || !isMySQL(c) {
 		return nil
 	}
+
 	known, err := roleAccounts(ctx, v, l.Role)
 	if err != nil {
 		return err
 	}
+
 	l.Accounts = new(mysql.AccountsOf(nil, l.Revocation))
 	if known != nil {
 		l.Accounts.Incomplete = false
@@ -113,6 +117,7 @@ func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer,
 	if !ok || len(s.Rotation) > 0 {
 		return nil
 	}
+
 	var chosen []string
 	if len(s.Accounts) == 0 {
 		chosen, err = m.ChooseAccounts(ctx, s.Username, s.Password != "")
@@ -132,6 +137,7 @@ func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, c
 		if err != nil || stored == nil {
 			return err
 		}
+
 		stored.Accounts = chosen
 		return stored.save(req, stored.Next)
 	})
@@ -139,14 +145,18 @@ func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, c
 
 // warnOfOtherAccounts warns about MySQL accounts that a default rotation left unchanged. resp may be nil.
 // staticRole is "" after a rotation of the connection's own password.
-func warnOfOtherAccounts(ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
+func warnOfOtherAccounts(
+	ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string,
+) *engine.Response {
 	if !isMySQL(c) {
 		return resp
 	}
+
 	warnings, err := rotationWarnings(ctx, b, req.Committer, c.name, staticRole)
 	if err != nil {
 		warnings = []string{fmt.Sprintf("The password was rotated. The user's other accounts, if any, keep their passwords, and could not be listed: %v.", err)}
 	}
+
 	if resp == nil {
 		return warn(warnings)
 	}
@@ -166,6 +176,7 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	if err != nil {
 		return nil, err
 	}
+
 	user, statements := dbms.Values{Name: c.Username}, c.Rotation
 	if s != nil {
 		user, statements = dbms.Values{Name: s.Username, Accounts: s.Accounts}, s.Rotation
@@ -173,8 +184,10 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	if len(statements) > 0 {
 		return nil, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
+
 	srv, _, err := b.server(ctx, c)
 	if m, ok := srv.(*mysql.Server); ok && err == nil {
 		return m.RotationWarnings(ctx, user)

@@ -23,8 +23,11 @@ const (
 // mysqlKind uses MariaDB's limit as maxName. A server with a lower limit rejects the name itself.
 func mysqlKind(template string) kind {
 	return kind{
-		open:     func(s dbms.Settings) (server, error) { return mysql.Open(s) },
-		rotation: mysql.Rotation, template: template, maxName: 128, keepUnique: true,
+		open:       func(s dbms.Settings) (server, error) { return mysql.Open(s) },
+		rotation:   mysql.Rotation,
+		template:   template,
+		maxName:    128,
+		keepUnique: true,
 	}
 }
 
@@ -51,9 +54,16 @@ type MySQLDetails struct {
 
 func mysqlFields() []engine.Field {
 	return []engine.Field{
-		{Name: "tls_certificate_key", Help: "MySQL and MariaDB: client certificate and its private key, in PEM format. It is never returned."},
+		{
+			Name: "tls_certificate_key",
+			Help: "MySQL and MariaDB: client certificate and its private key, in PEM format. It is never returned.",
+		},
 		{Name: "tls_server_name", Help: "MySQL and MariaDB: host name that the server's certificate must have."},
-		{Name: "tls_skip_verify", Type: engine.Bool, Help: "MySQL and MariaDB: do not verify the server's certificate. If tls_ca is set, only the host name check is skipped."},
+		{
+			Name: "tls_skip_verify",
+			Type: engine.Bool,
+			Help: "MySQL and MariaDB: do not verify the server's certificate. If tls_ca is set, only the host name check is skipped.",
+		},
 	}
 }
 

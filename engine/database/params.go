@@ -60,7 +60,11 @@ func commonFields() []engine.Field {
 		{Name: "password", Help: "Password of the connection's database user. It is never returned."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Verify the connection before storing it."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
-		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user. They can use {{username}} and {{password}}."},
+		{
+			Name: "root_rotation_statements",
+			Type: engine.Any,
+			Help: "Statements that change the password of the connection's user. They can use {{username}} and {{password}}.",
+		},
 		{Name: "password_policy", Help: "Password policy for generated passwords."},
 		{Name: "username_template", Help: "Template for generated user names."},
 		{Name: "auth_type", Help: "Only registered plugins accept this parameter. Built-in plugins reject it."},
@@ -77,6 +81,7 @@ func pluginNames(kinds map[string]kind) string {
 func (c *connection) readKind(kinds map[string]kind, d engine.Data) (kind, error) {
 	before := c.Plugin
 	readStrings(d, map[string]*string{"plugin_name": &c.Plugin})
+
 	k, ok := kinds[c.Plugin]
 	switch {
 	case c.Plugin == "":
@@ -113,6 +118,7 @@ func (c *connection) readParams(d engine.Data) (warnings []string, err error) {
 	if err := c.readCommonParams(d); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case d.String("plugin_version") != "":
 		return nil, engine.Invalidf("plugin_version must be empty, because %s is built in", c.Plugin)
@@ -121,6 +127,7 @@ func (c *connection) readParams(d engine.Data) (warnings []string, err error) {
 	case unquotable(c.Username):
 		return nil, engine.Invalidf("username: %s", quotable)
 	}
+
 	if warnings, err = c.checkForeign(d); err != nil {
 		return nil, err
 	}
@@ -135,6 +142,7 @@ func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) 
 		if slices.Contains(own, f.Name) || !isSet(d, f) {
 			continue
 		}
+
 		if strings.HasPrefix(f.Name, "tls") && f.Name != "tls_skip_verify" || f.Name == "ca_cert" || f.Name == "private_key" {
 			return nil, engine.Invalidf("%s does not accept %s: its parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
 		}

@@ -33,7 +33,8 @@ type pluginServer struct {
 func pluginKind(plugins engine.DatabasePlugins) kind {
 	return kind{open: func(s dbms.Settings) (server, error) {
 		if plugins == nil {
-			return nil, fmt.Errorf("the plugin %q cannot run, because plugins are disabled on this server: set plugin_directory", s.Plugin.Name)
+			return nil, fmt.Errorf("the plugin %q cannot run, because plugins are disabled on this server: set plugin_directory",
+				s.Plugin.Name)
 		}
 		return openPlugin(plugins, s, false), nil
 	}}
@@ -47,6 +48,7 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 		if err != nil {
 			return errors.New("the plugin's configuration cannot be encoded") // err may quote a value
 		}
+
 		var out pluginwire.DatabaseConfig
 		if err := conn.Call(ctx, pluginwire.DatabaseInitialize, &pluginwire.DatabaseConfig{Config: config, Verify: verify}, &out); err != nil {
 			if e, ok := errors.AsType[*engine.PluginError](err); ok { // the host may log it
@@ -54,6 +56,7 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 			}
 			return err
 		}
+
 		p.returned.Store(out.Config)
 		return nil
 	}, pluginwire.DatabaseClose)
@@ -65,10 +68,12 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 func (p *pluginServer) call(ctx context.Context, method string, in, out any, password dbms.Secret) error {
 	p.update(func() { p.calls++ })
 	defer p.update(func() { p.calls-- })
+
 	err := p.instance.Call(ctx, method, in, out)
 	if err == nil {
 		return nil
 	}
+
 	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
 	if e, ok := errors.AsType[*engine.PluginError](err); ok {
 		setup, _ := errors.AsType[*engine.PluginError](e.Err)
@@ -110,9 +115,11 @@ func (p *pluginServer) Run(ctx context.Context, statements []string, v dbms.Valu
 func (p *pluginServer) newUser(ctx context.Context, r *role, displayName string, v dbms.Values) (string, error) {
 	var name pluginwire.Text
 	err := p.call(ctx, pluginwire.DatabaseNewUser, &pluginwire.NewUser{
-		Names:    &pluginwire.UsernameConfig{DisplayName: plain(displayName), RoleName: plain(r.name)},
-		Password: string(v.Password), Expiration: timestamppb.New(v.Expiration),
-		Creation: &pluginwire.Statements{Commands: r.Creation}, Rollback: &pluginwire.Statements{Commands: r.Rollback},
+		Names:      &pluginwire.UsernameConfig{DisplayName: plain(displayName), RoleName: plain(r.name)},
+		Password:   string(v.Password),
+		Expiration: timestamppb.New(v.Expiration),
+		Creation:   &pluginwire.Statements{Commands: r.Creation},
+		Rollback:   &pluginwire.Statements{Commands: r.Rollback},
 	}, &name, v.Password)
 	if err == nil && name.Value == "" {
 		err = &dbms.Failure{Text: "the plugin returned no username", Doubt: true}
@@ -133,6 +140,7 @@ func (p *pluginServer) Close() { p.update(func() { p.closed = true }) }
 func (p *pluginServer) update(change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if change(); p.closed && p.calls == 0 {
 		p.instance.Close()
 	}

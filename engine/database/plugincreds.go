@@ -27,12 +27,15 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 	if types, ok := c.External.Config["supported_credential_types"].([]any); ok && !slices.Contains(types, any("password")) {
 		return nil, engine.Invalidf("the plugin %q does not support passwords, and this server supports no other credential_type", c.Plugin)
 	}
+
 	secret, err := c.password(ctx, req, r.PasswordPolicy)
 	if err != nil {
 		return nil, err
 	}
+
 	u := &pluginUser{b.backend, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
 	creds, displayName := &Credentials{Password: secret}, req.Caller.DisplayName
+
 	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.deleteUnrecorded}
 	lease.TTL, lease.MaxTTL = r.lives(req.Mount)
 	lease.Act = func(ctx context.Context) (err error) {
@@ -43,6 +46,7 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 		lease.Revoke, err = json.Marshal(u.record)
 		return err
 	}
+
 	lease.Revoke, err = json.Marshal(u.record)
 	return &engine.Response{Data: creds, Lease: lease}, err
 }
@@ -51,6 +55,7 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Values) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), newUserTimeout)
 	defer cancel()
+
 	srv, _, err := u.backend.server(ctx, u.connection)
 	if err == nil {
 		u.record.Name, err = srv.(*pluginServer).newUser(ctx, u.role, displayName, v)

@@ -28,8 +28,21 @@ type PluginConnection struct {
 
 // serverParameters lists the parameters of config/<name> that are not passed to a plugin.
 func serverParameters() []string {
-	return []string{"name", "plugin_name", "plugin_version", "allowed_roles", "verify_connection", "root_rotation_statements", "password_policy",
-		"skip_static_role_import_rotation", "rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation"}
+	return []string{
+		"name",
+		"plugin_name",
+		"plugin_version",
+		"allowed_roles",
+		"verify_connection",
+		"root_rotation_statements",
+		"password_policy",
+		"skip_static_role_import_rotation",
+		"rotation_period",
+		"rotation_schedule",
+		"rotation_window",
+		"rotation_policy",
+		"disable_automated_rotation",
+	}
 }
 
 // setPluginConfig stores the whole configuration of the plugin of c, and takes ownership of the map.
@@ -44,8 +57,12 @@ func (c *connection) setPluginConfig(config map[string]any) {
 
 func (c *connection) pluginSettings(password string) dbms.Settings {
 	config, _ := json.Marshal(c.External.Config) // it was decoded from JSON
-	return dbms.Settings{URL: c.URL, Username: c.Username, Password: dbms.Secret(password),
-		Plugin: dbms.Plugin{Name: c.Plugin, Version: c.External.Version, Config: dbms.Secret(config)}}
+	return dbms.Settings{
+		URL:      c.URL,
+		Username: c.Username,
+		Password: dbms.Secret(password),
+		Plugin:   dbms.Plugin{Name: c.Plugin, Version: c.External.Version, Config: dbms.Secret(config)},
+	}
 }
 
 // pluginConfigOf returns the whole configuration that a plugin gets.
@@ -54,6 +71,7 @@ func pluginConfigOf(s dbms.Settings) map[string]any {
 	if json.Unmarshal([]byte(s.Plugin.Config), &config) != nil || config == nil {
 		config = map[string]any{}
 	}
+
 	for name, value := range map[string]string{"connection_url": s.URL, "username": s.Username, "password": string(s.Password)} {
 		if value != "" {
 			config[name] = value
@@ -85,6 +103,7 @@ func (b pluginConnections) needsPlugin(c *connection, d engine.Data) bool {
 	if d.Has("plugin_name") {
 		name = d.String("plugin_name")
 	}
+
 	_, builtin := b.kinds[name]
 	return b.plugins != nil && name != "" && (!builtin || c.External != nil && name == c.Plugin)
 }
@@ -98,6 +117,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 		return nil, err
 	}
 	defer release()
+
 	c, err := connectionToWrite(ctx, req)
 	if err != nil {
 		return nil, err
@@ -105,6 +125,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	if repeatsPassword && !isStoredPassword(c, req.Data) {
 		return nil, engine.Invalidf("the connection's password has just been changed by a rotation or another request, so nothing was written: repeat the request without the password parameter")
 	}
+
 	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true
 	if err := c.readPlugin(ctx, b.plugins, req.Data); err != nil {
@@ -113,6 +134,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	if err := c.readPluginConfig(req); err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	config, err := initialize(ctx, b.plugins, c, c.Password)
@@ -127,6 +149,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	if err != nil {
 		return nil, upstream("error creating database object", err)
 	}
+
 	if len(config) > 0 {
 		c.setPluginConfig(config)
 	}
@@ -150,6 +173,7 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 	if before != "" && c.External == nil {
 		return c.otherKind(before)
 	}
+
 	c.External = cmp.Or(c.External, &externalConfig{})
 	if readStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
 		c.External.Version = ""
@@ -157,6 +181,7 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 	if c.Plugin == before && !d.Has("plugin_version") {
 		return c.readCommonParams(d) // the stored version is kept, even while a pin overrides it
 	}
+
 	readStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
 		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
@@ -176,8 +201,10 @@ func (c *connection) readPluginConfig(req *engine.Request) error {
 	for _, name := range serverParameters() {
 		delete(given, name)
 	}
+
 	config := pluginConfigOf(c.settings(c.Password))
 	maps.Copy(config, given)
+
 	if err := c.readURL(req.Data, maskAny); err != nil {
 		return err
 	}
@@ -186,6 +213,7 @@ func (c *connection) readPluginConfig(req *engine.Request) error {
 			config[name] = value
 		}
 	}
+
 	c.setPluginConfig(config)
 	return nil
 }

@@ -46,6 +46,7 @@ func findPasswords(url string) (spans [][]int) {
 	if strings.Contains(url, ";") {
 		patterns = append(patterns, semicolonPassword)
 	}
+
 	for _, pattern := range patterns {
 		for _, m := range pattern.FindAllStringSubmatchIndex(url, -1) {
 			if strings.Trim(url[m[2]:m[3]], `'"`) != "{{password}}" {
@@ -53,6 +54,7 @@ func findPasswords(url string) (spans [][]int) {
 			}
 		}
 	}
+
 	slices.SortFunc(spans, slices.Compare)
 	return spans
 }
@@ -80,6 +82,7 @@ func redact(text string, s dbms.Settings, others ...string) string {
 			secrets = append(secrets, inline[:end])
 		}
 	}
+
 	var forms []string
 	for _, secret := range secrets {
 		if quoted, _ := json.Marshal(secret); secret != "" {
@@ -87,6 +90,7 @@ func redact(text string, s dbms.Settings, others ...string) string {
 		}
 	}
 	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) }) // one secret may start with another
+
 	var pairs []string
 	for _, form := range forms {
 		pairs = append(pairs, form, "[redacted]")
@@ -99,6 +103,7 @@ func decodings(value string) []string {
 	path, _ := url.PathUnescape(value)
 	query, _ := url.QueryUnescape(value)
 	all := []string{value, path, query, backslashEscape.ReplaceAllString(value, "$1")}
+
 	if end := strings.LastIndexAny(value, `'"}`); end > 0 && strings.ContainsAny(value[:1], `'"{`) {
 		inner, quote := value[1:end], value[end:end+1]
 		all = append(all, inner, strings.ReplaceAll(inner, quote+quote, quote), backslashEscape.ReplaceAllString(inner, "$1"))

@@ -11,8 +11,10 @@ func (b pluginConnections) start(ctx context.Context, c *connection) error {
 	if c == nil || c.External == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
+
 	srv, _, err := b.server(ctx, c)
 	if err != nil {
 		return err
@@ -32,6 +34,7 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 	if already && kindOf(b.backend, c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
+
 	setWith := func(password string) error { // uses a new instance, which must log in: see backend.trySetRoot
 		own := openPlugin(b.plugins, c.settings(password), false)
 		defer own.Close()
@@ -41,8 +44,10 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 	if err != nil && c.Root.Tries == 0 {
 		return false, false, err
 	}
+
 	newLogin := p.login(ctx, c.Username, c.Root.Pending)
 	unchanged := refused(newLogin) && p.login(ctx, c.Username, c.Password) == nil
+
 	switch {
 	case err != nil && unchanged:
 		return false, false, err

@@ -23,7 +23,10 @@ const (
 func redisKind() kind {
 	return kind{
 		open:     func(s dbms.Settings) (server, error) { return redis.Open(s) },
-		rotation: redis.Rotation, renewal: redis.Renewal, template: redis.Template, maxName: redis.MaxName,
+		rotation: redis.Rotation,
+		renewal:  redis.Renewal,
+		template: redis.Template,
+		maxName:  redis.MaxName,
 	}
 }
 
@@ -71,18 +74,37 @@ func redisFields() []engine.Field {
 type redisParams struct{}
 
 func (redisParams) names() []string {
-	return []string{"host", "port", "tls", "insecure_tls", "ca_cert", "tls_certificate", "private_key", "persistence_mode", "single_node", "connection_url"}
+	return []string{
+		"host",
+		"port",
+		"tls",
+		"insecure_tls",
+		"ca_cert",
+		"tls_certificate",
+		"private_key",
+		"persistence_mode",
+		"single_node",
+		"connection_url",
+	}
 }
 
 func (redisParams) readParams(c *connection, d engine.Data) error {
 	r := &c.Redis
 	isNew := r.Host == ""
-	readStrings(d, map[string]*string{"host": &r.Host, "ca_cert": &c.CA, "tls_certificate": &c.Certificate, "private_key": &c.Key, "persistence_mode": &r.Persistence})
+
+	readStrings(d, map[string]*string{
+		"host":             &r.Host,
+		"ca_cert":          &c.CA,
+		"tls_certificate":  &c.Certificate,
+		"private_key":      &c.Key,
+		"persistence_mode": &r.Persistence,
+	})
 	readBools(d, map[string]*bool{"tls": &r.TLS, "insecure_tls": &r.InsecureTLS, "single_node": &r.SingleNode})
 	r.SaveOptional = (isNew || r.SaveOptional) && r.savesIfPossible()
 	if d.Has("port") {
 		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
 	}
+
 	if d.String("connection_url") != "" {
 		if d.String("host") != "" {
 			return engine.Invalidf("set either connection_url, or host and port")
@@ -101,9 +123,11 @@ func readRedisURL(c *connection, raw string) error {
 	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" {
 		return engine.Invalidf("connection_url must have the form valkey://user:password@host:6379, without options; use valkeys:// or rediss:// for TLS")
 	}
+
 	c.Redis.Host = u.Hostname()
 	c.Redis.Port, _ = strconv.Atoi(cmp.Or(u.Port(), "6379")) // it has only digits, and redis.Open checks the range
 	c.Redis.TLS = c.Redis.TLS || u.Scheme == "rediss" || u.Scheme == "valkeys"
+
 	if password, ok := u.User.Password(); ok {
 		c.Username, c.Password = cmp.Or(u.User.Username(), "default"), password
 	} else {
@@ -143,6 +167,7 @@ func checkRandomNamesFor(c *connection, displayName, role string) error {
 			}
 		}
 	}
+
 	if len(varies) < minRandom || strings.Contains(first, " ") {
 		return engine.Invalidf("username_template must generate names with at least %d random characters and no spaces for every role, even if its name is long: use {{random 20}}", minRandom)
 	}
@@ -159,6 +184,7 @@ func readRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	if _, err := redis.ParseRules(r.Creation); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
+
 	if len(r.Revocation)+len(r.Rollback)+len(r.Renewal) > 0 {
 		warnings = append(warnings, "Redis and Valkey use only creation_statements and ignore the other statements. A revocation always deletes the user")
 	}
@@ -183,5 +209,13 @@ func (redisParams) apply(c *connection, s *dbms.Settings) { s.Redis = dbms.Redis
 func (redisParams) addDetails(c *connection, d *Details) {
 	r := c.Redis
 	d.Certificate = c.Certificate
-	d.RedisDetails = RedisDetails{Host: r.Host, Port: r.Port, TLS: r.TLS, InsecureTLS: r.InsecureTLS, CACert: c.CA, Persistence: r.Persistence, SingleNode: r.SingleNode}
+	d.RedisDetails = RedisDetails{
+		Host:        r.Host,
+		Port:        r.Port,
+		TLS:         r.TLS,
+		InsecureTLS: r.InsecureTLS,
+		CACert:      c.CA,
+		Persistence: r.Persistence,
+		SingleNode:  r.SingleNode,
+	}
 }

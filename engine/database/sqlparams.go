@@ -20,10 +20,18 @@ func sqlFields() []engine.Field {
 	return []engine.Field{
 		{Name: "connection_url", Help: "Connection string, with {{username}} and {{password}} as placeholders."},
 		{Name: "max_open_connections", Type: engine.Int, Help: "Maximum number of open connections. 0 means 4, and -1 is unlimited."},
-		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses the value of max_open_connections, and -1 allows no idle connections."},
+		{
+			Name: "max_idle_connections",
+			Type: engine.Int,
+			Help: "Maximum number of idle connections. 0 uses the value of max_open_connections, and -1 allows no idle connections.",
+		},
 		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Maximum lifetime of a connection. 0 is unlimited."},
 		{Name: "disable_escaping", Type: engine.Bool, Help: "Do not URL-escape the username and password."},
-		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "How passwords are sent to the database: password (unhashed) or scram-sha-256 (hashed)."},
+		{
+			Name: "password_authentication",
+			Enum: []string{"password", "scram-sha-256"},
+			Help: "How passwords are sent to the database: password (unhashed) or scram-sha-256 (hashed).",
+		},
 		{Name: "tls_ca", Help: "CA of the database's certificate, in PEM."},
 		{Name: "tls_certificate", Help: "Client certificate, in PEM."},
 		{Name: "private_key", Help: "Private key of the client certificate, in PEM format. It is never returned."},
@@ -34,7 +42,14 @@ func sqlFields() []engine.Field {
 type sqlParams struct{}
 
 func (sqlParams) names() []string {
-	return []string{"connection_url", "max_open_connections", "max_idle_connections", "max_connection_lifetime", "disable_escaping", "tls_ca"}
+	return []string{
+		"connection_url",
+		"max_open_connections",
+		"max_idle_connections",
+		"max_connection_lifetime",
+		"disable_escaping",
+		"tls_ca",
+	}
 }
 
 // readSQLParams stores the shared parameters. masked returns a connection_url as a read shows it.
@@ -42,6 +57,7 @@ func (sqlParams) readSQLParams(c *connection, d engine.Data, masked func(string)
 	if err := c.readURL(d, masked); err != nil {
 		return err
 	}
+
 	readStrings(d, map[string]*string{"tls_ca": &c.CA})
 	if d.Has("max_open_connections") {
 		c.MaxOpen = clampLimit(d.Int("max_open_connections"))
@@ -90,6 +106,7 @@ func (p postgresParams) readParams(c *connection, d engine.Data) error {
 	if err := p.readSQLParams(c, d, postgres.Mask); err != nil {
 		return err
 	}
+
 	readStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
 	if d.Has("password_authentication") {
 		c.Hash = d.String("password_authentication") == "scram-sha-256"
@@ -97,6 +114,7 @@ func (p postgresParams) readParams(c *connection, d engine.Data) error {
 			return engine.Invalidf("password_authentication must be password or scram-sha-256")
 		}
 	}
+
 	if c.URL == "" {
 		return engine.Invalidf("connection_url is required: use a URL such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
 	}

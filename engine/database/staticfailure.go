@@ -48,14 +48,17 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 		f.replace = f.rejected && retry && !f.doubt
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
+
 	// A plugin reports outages, rejections and wrong passwords alike, so rule out an outage first.
 	if c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil {
 		f.replace = f.rejected && retry && f.Manual
 		return
 	}
 	f.replace = f.rejected && retry && (!f.doubt || due)
+
 	// The current password goes first, so that no login fails while clients have a valid one.
 	current := s.currentPassword()
 	if current != "" {
@@ -66,6 +69,7 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 			return
 		}
 	}
+
 	f.refused = true
 	others := []string{s.Pending, s.Password}
 	if len(s.Earlier) > 0 {
@@ -101,6 +105,7 @@ func (f *staticFailure) record(ctx context.Context, committer engine.Committer, 
 		if err != nil || s == nil || s.Pending != f.pending {
 			return err
 		}
+
 		before := s.currentPassword()
 		if f.apply(s); s.currentPassword() != before {
 			req.Emit(rotated(name))
@@ -114,6 +119,7 @@ func (f *staticFailure) apply(s *static) {
 	if !f.doubt {
 		s.Doubt--
 	}
+
 	if f.working != "" || f.refused {
 		s.Probed = f.working == "" || f.assumed
 	}
@@ -122,6 +128,7 @@ func (f *staticFailure) apply(s *static) {
 			s.Password = f.working
 		}
 	}
+
 	switch {
 	case !f.replace:
 	case !s.Applied:

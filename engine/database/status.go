@@ -29,6 +29,7 @@ func (statusReader) RotationStatus(ctx context.Context, req *engine.Request, id 
 		}
 		return &engine.RotationStatus{System: name, Failed: !check && c.Root.Tries > 0}, nil
 	}
+
 	s, err := loadStatic(ctx, req.Storage, strings.TrimPrefix(id, staticWork))
 	if s == nil {
 		return nil, err

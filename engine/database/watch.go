@@ -31,8 +31,10 @@ func (b watcher) login(ctx context.Context, c *connection, user, password string
 	if k.open == nil {
 		return rotation.Unknown
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
+
 	switch err := k.login(ctx, c, user, password); {
 	case err == nil:
 		return rotation.Accepted
@@ -57,18 +59,22 @@ func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, na
 	if err != nil || s == nil || !s.Watch.Due() {
 		return err
 	}
+
 	login := rotation.Unknown
 	if c != nil && !s.inDoubt() {
 		login = b.login(ctx, c, s.Username, s.Password)
 	}
 	if login == rotation.Refused {
-		b.logger.Warn("the database refuses a static role's password, which a delayed change may have overwritten; rotating it again", "role", name)
+		b.logger.Warn("the database refuses a static role's password, which a delayed change may have overwritten; rotating it again",
+			"role", name)
 	}
+
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		now, err := loadStatic(ctx, req.Storage, name)
 		if err != nil || now == nil || !now.Watch.Due() {
 			return err
 		}
+
 		if now.Watch.Record(req.Work, staticWork+name, login); login == rotation.Refused {
 			now.Planned = time.Now().Unix()
 			return now.save(req, now.Planned)
@@ -93,15 +99,18 @@ func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name
 	if err != nil || c == nil || !c.Watch.Due() {
 		return err
 	}
+
 	working, login := b.findRoot(ctx, c)
 	if working != "" {
 		b.logger.Warn("a delayed change has overwritten a connection's password; rotating it again", "connection", name)
 	}
+
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		now, err := loadConnection(ctx, req.Storage, name)
 		if err != nil || now == nil {
 			return err
 		}
+
 		if working != "" && now.sameLogin(c) {
 			if now.Root.Pending == "" {
 				now.Root.Pending = now.Password
@@ -110,6 +119,7 @@ func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name
 			now.Watch.Schedule(req.Work, rootWork+name)
 			return now.later(req, time.Now())
 		}
+
 		if now.Watch.Record(req.Work, rootWork+name, login); login == rotation.Refused { // more logins would only lock the account
 			now.Watch = rotation.Watch{}
 		}
@@ -123,13 +133,16 @@ func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _
 	if len(others) == 0 || k.open == nil {
 		return "", rotation.Accepted
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
+
 	if err := k.login(ctx, c, c.Username, c.Password); err == nil {
 		return "", rotation.Accepted
 	} else if !refused(err) || c.Root.Pending != "" && !refused(k.login(ctx, c, c.Username, c.Root.Pending)) {
 		return "", rotation.Unknown
 	}
+
 	for _, password := range others {
 		if err := k.login(ctx, c, c.Username, password); err == nil {
 			return password, rotation.Refused
@@ -137,6 +150,7 @@ func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _
 			return "", rotation.Unknown
 		}
 	}
+
 	if c.External != nil && c.Watch.Next < c.Watch.Until { // it may be an outage
 		return "", rotation.Unknown
 	}

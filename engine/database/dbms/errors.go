@@ -33,6 +33,7 @@ func NetworkCause(err error) string {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return "the host name cannot be resolved"
 	}
+
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		err = e.Err
 	}

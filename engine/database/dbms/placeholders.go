@@ -14,6 +14,7 @@ func (v Values) CheckPlaceholders(templates ...string) error {
 	for _, template := range templates {
 		count += strings.Count(template, "{{")
 	}
+
 	if count*max(len(v.Name), len(v.Password)) > maxFilled {
 		return &Failure{NotStarted: true, Text: fmt.Sprintf("the placeholders expand to more than %d MiB: use fewer of them, or a shorter name and password", maxFilled>>20)}
 	}

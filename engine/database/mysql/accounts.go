@@ -97,6 +97,7 @@ func (s statement) accounts() (names []string) {
 		if host == "" && (m[1] == "" || !s.simple() && !strings.HasPrefix(s.text, "/*")) {
 			continue // a database, a table or a value
 		}
+
 		name := "'" + user + "'" + hostSuffix(unquote(host))
 		names = append(names, strings.ReplaceAll(name, nameMarker, "{{name}}"))
 	}

@@ -15,11 +15,13 @@ func (s *Server) Drop(ctx context.Context, statements []string, name string) (fo
 	err = s.withSession(ctx, dbms.Values{Name: name}, func(c *session) error {
 		r := newRevocation(c, *s.accounts, statements)
 		defer func() { found = r.found || c.dropped }()
+
 		// The user being dropped could hold the lock itself, so remove its accounts before waiting for the lock.
 		lockErr := c.lock(ctx, 0)
 		if err := r.remove(ctx); err != nil {
 			return err
 		}
+
 		if lockErr != nil {
 			if err := c.lock(ctx, lockWait); err != nil {
 				return err
@@ -66,11 +68,13 @@ func (r *revocation) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if r.visible, r.unknown = l.visible, l.unknown; r.exact() && r.accounts.FixedName {
 		r.foreign = without(l.existing, r.accounts.Names)
 	}
 	existing := without(l.existing, r.foreign)
 	r.found = r.found || len(existing) > 0
+
 	targets, statements := union(existing, l.unknown), r.statements
 	if len(statements) == 0 {
 		// With skip-name-resolve, MariaDB's ALTER USER does not find an account for a host name, but DROP USER does.
@@ -81,6 +85,7 @@ func (r *revocation) remove(ctx context.Context) error {
 	if len(targets) == 0 {
 		return r.cleanUp(ctx, statements)
 	}
+
 	var locked []string
 	for _, name := range targets { // the statements may fail, or miss an account
 		if err := r.alterUser(ctx, name+" ACCOUNT LOCK"); err == nil {
@@ -89,6 +94,7 @@ func (r *revocation) remove(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return r.runAndVerify(ctx, statements, targets, locked)
 }
 
@@ -106,6 +112,7 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 	if err != nil || skipped == nil && len(locked) == len(targets) {
 		return err
 	}
+
 	l, err := r.findAccounts(ctx, targets)
 	if err != nil {
 		return err
@@ -114,11 +121,13 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 	if skipped != nil && len(remaining) > 0 {
 		return skipped
 	}
+
 	if len(r.statements) > 0 && !r.indirect {
 		remaining = slices.Concat(remaining, without(l.unknown, droppedAccounts(r.statements)))
 	}
 	if open := without(remaining, locked); len(open) > 0 {
-		return refusal("the database does not lock %s, and revocation_statements do not drop it: add DROP USER for that account", r.describe(open...))
+		return refusal("the database does not lock %s, and revocation_statements do not drop it: add DROP USER for that account",
+			r.describe(open...))
 	}
 	return nil
 }
@@ -142,11 +151,15 @@ func (r *revocation) checkComplete() error {
 	if len(r.foreign) > 0 { // it was renamed, or belongs to someone else
 		return refusal("the account %s has the user's name, but the role does not name it, and it may be older than the lease: drop that account, or keep it and %s", r.describe(r.foreign...), force)
 	}
+
 	if r.exact() || r.visible || r.found || r.dropped || r.indirect && !r.cleanUpFailed {
 		return nil
 	}
+
 	if len(r.unknown) > 0 {
-		return refusal("the connection cannot check whether the account %s exists: %s, or drop the user yourself and %s", r.describe(r.unknown...), grantListing, force)
+		return refusal("the connection cannot check whether the account %s exists: %s, or drop the user yourself and %s",
+			r.describe(r.unknown...), grantListing, force)
 	}
-	return refusal("there is no account %s, but the user may have one for another host: %s, or drop the user yourself and %s", r.describe(r.accounts.Names...), grantListing, force)
+	return refusal("there is no account %s, but the user may have one for another host: %s, or drop the user yourself and %s",
+		r.describe(r.accounts.Names...), grantListing, force)
 }

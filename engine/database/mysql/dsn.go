@@ -29,7 +29,9 @@ var (
 )
 
 // unusedOptions are ignored, because this package decides how the driver sends queries and converts results.
-var unusedOptions = []string{"charset", "checkConnLiveness", "clientFoundRows", "collation", "columnsWithAlias", "compress", "interpolateParams", "loc",
+var unusedOptions = []string{
+	"charset", "checkConnLiveness", "clientFoundRows", "collation", "columnsWithAlias", "compress",
+	"interpolateParams", "loc",
 	"maxAllowedPacket", "multiStatements", "parseTime", "rejectReadOnly", "timeTruncate", "tinyInt1IsBool"}
 
 // dsn is [user[:password]@][network(address)]/[database][?options].
@@ -41,6 +43,7 @@ func splitDSN(text string) (d dsn, ok bool) {
 	if slash < 0 {
 		return d, false
 	}
+
 	at := strings.LastIndexByte(text[:slash], '@')
 	d.user, d.password, _ = strings.Cut(text[:max(at, 0)], ":")
 	d.endpoint = text[at+1 : slash]
@@ -69,13 +72,18 @@ func WithoutDatabase(text string) string {
 func driverConfig(s dbms.Settings) (*mysql.Config, error) {
 	c := mysql.NewConfig()
 	c.Logger, c.Timeout = &mysql.NopLogger{}, connectTimeout
+
 	if err := parseDSN(c, s); err != nil {
 		return nil, fmt.Errorf("connection_url: %w", err)
 	}
 	if err := configureTLS(c, s); err != nil {
 		return nil, err
 	}
-	return c, c.Apply(mysql.Charset("utf8mb4", ""), mysql.AddParam("autocommit", "1"), mysql.AddParam("wait_timeout", strconv.Itoa(int(waitTimeout/time.Second))))
+
+	return c, c.Apply(
+		mysql.Charset("utf8mb4", ""),
+		mysql.AddParam("autocommit", "1"),
+		mysql.AddParam("wait_timeout", strconv.Itoa(int(waitTimeout/time.Second))))
 }
 
 // parseDSN copies connection_url into c. It substitutes the username and password after splitting, so they need no escaping.
@@ -84,12 +92,14 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	if !ok || d.user == "" || strings.HasPrefix(d.password, "//") && strings.Contains(d.password, ":") || strings.Contains(d.user+d.database, passwordPlaceholder) {
 		return errMalformed
 	}
+
 	if c.Net, c.Addr, err = parseEndpoint(d.endpoint); err != nil {
 		return err
 	}
 	if c.DBName, err = url.PathUnescape(d.database); err != nil {
 		return errMalformed
 	}
+
 	if err := (dbms.Values{Name: s.Username, Password: s.Password}).CheckPlaceholders(d.user, d.password, c.DBName); err != nil {
 		return err
 	}
@@ -102,10 +112,12 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	case strings.ContainsRune(c.User+c.DBName, 0):
 		return errMalformed
 	}
+
 	for option := range strings.SplitSeq(d.options, "&") {
 		if option == "" {
 			continue
 		}
+
 		name, escaped, ok := strings.Cut(option, "=")
 		value, err := url.QueryUnescape(escaped)
 		if !ok || err != nil || len(name) > 64 || !optionName.MatchString(name) || strings.Contains(value, "{{") {
@@ -125,10 +137,12 @@ func parseEndpoint(text string) (network, addr string, err error) {
 	if network == "unix" {
 		return "", "", errors.New("a Unix socket is not allowed, because the database may allow local logins without a password: use tcp(host:port)")
 	}
+
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		host, port = strings.Trim(addr, "[]"), "3306"
 	}
+
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || !closed || !hostName.MatchString(host) || !slices.Contains([]string{"", "tcp", "tcp4", "tcp6"}, network) {
 		return "", "", errMalformed
 	}
@@ -138,9 +152,15 @@ func parseEndpoint(text string) (network, addr string, err error) {
 // setOption applies one option. Its error continues a sentence that starts with the option's name.
 func setOption(c *mysql.Config, name, value string) error {
 	var refused bool
-	flags := map[string]*bool{"allowCleartextPasswords": &c.AllowCleartextPasswords, "allowFallbackToPlaintext": &c.AllowFallbackToPlaintext,
-		"allowNativePasswords": &c.AllowNativePasswords, "allowAllFiles": &refused, "allowOldPasswords": &refused}
+	flags := map[string]*bool{
+		"allowCleartextPasswords":  &c.AllowCleartextPasswords,
+		"allowFallbackToPlaintext": &c.AllowFallbackToPlaintext,
+		"allowNativePasswords":     &c.AllowNativePasswords,
+		"allowAllFiles":            &refused,
+		"allowOldPasswords":        &refused,
+	}
 	durations := map[string]*time.Duration{"timeout": &c.Timeout, "readTimeout": &c.ReadTimeout, "writeTimeout": &c.WriteTimeout}
+
 	var err error
 	switch {
 	case flags[name] != nil:

@@ -77,6 +77,7 @@ func (c *session) explainFailure(err error) error {
 	if !ok {
 		f = &dbms.Failure{Text: "the database did not respond: " + describeCause(err)}
 	}
+
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
 		f.Rejected = !isInterrupted(e.Number)
@@ -85,6 +86,7 @@ func (c *session) explainFailure(err error) error {
 			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
 		}
 	}
+
 	f.Doubt, f.Applied = c.changed, c.applied
 	return f
 }

@@ -8,7 +8,8 @@ import (
 
 // listAccounts returns the user's accounts on all hosts. visible is false if the connection may not read mysql.user.
 func (c *session) listAccounts(ctx context.Context) (accounts []string, visible bool, err error) {
-	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
+	rows, err := c.conn.QueryContext(ctx,
+		fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
 	if isDenied(err) {
 		return nil, false, nil
 	}
@@ -16,6 +17,7 @@ func (c *session) listAccounts(ctx context.Context) (accounts []string, visible 
 		return nil, false, err
 	}
 	defer rows.Close()
+
 	for rows.Next() {
 		var host string
 		if err := rows.Scan(&host); err != nil {
@@ -38,10 +40,12 @@ func (c *session) findAccounts(ctx context.Context, candidates []string) (l look
 	if l.existing, l.visible, err = c.listAccounts(ctx); err != nil {
 		return l, err
 	}
+
 	for _, name := range candidates {
 		if l.visible && strings.HasPrefix(name, "'{{name}}'@") {
 			continue
 		}
+
 		// ALTER USER without options changes nothing, and needs only the privilege CREATE USER.
 		switch err := c.alterUser(ctx, name); {
 		case err == nil:

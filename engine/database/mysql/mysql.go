@@ -27,6 +27,7 @@ func Open(s dbms.Settings) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	db := sql.OpenDB(c)
 	db.SetMaxOpenConns(s.MaxOpen)
 	db.SetMaxIdleConns(s.MaxIdle)
@@ -48,11 +49,13 @@ func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) er
 		if len(statements) == 0 {
 			return c.conn.PingContext(ctx)
 		}
+
 		if v.Password != "" {
 			if err := cmp.Or(c.lockRotation(ctx), checkDeadline(ctx)); err != nil {
 				return err
 			}
 		}
+
 		if slices.Equal(statements, []string{Rotation}) {
 			return c.rotateDefault(ctx)
 		}
@@ -68,6 +71,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		if err := c.lock(ctx, lockWait); err != nil {
 			return err
 		}
+
 		l, err := c.findAccounts(ctx, s.accounts.Names)
 		if err != nil {
 			return err
@@ -75,17 +79,21 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		if len(l.existing) > 0 {
 			return &dbms.Failure{Taken: true, Text: "the database already has a user with this name: add {{random 8}} to username_template"}
 		}
+
 		if err := checkDeadline(ctx); err != nil {
 			return err
 		}
 		err = c.run(ctx, statements, nil)
+
 		// The statements may have collided with an account that findAccounts could not see. It must not be revoked as ours.
 		if blind := len(l.unknown) > 0 || s.accounts.Incomplete && !l.visible; blind && accountExists(err, v.Name) {
 			return refusal("the database could not create the user %q, which may already exist: add {{random 8}} to username_template, and drop any account that the creation statements left", v.Name)
 		}
+
 		started = c.changed || !slices.Contains([]uint16{errCannotUser, errNoMatchingUser}, errorNumber(err))
 		return err
 	})
+
 	if f, ok := errors.AsType[*dbms.Failure](err); ok {
 		f.NotStarted = !started
 	}
@@ -100,6 +108,7 @@ func (s *Server) withSession(ctx context.Context, v dbms.Values, do func(*sessio
 		return connectFailure(err)
 	}
 	defer conn.Close()
+
 	c := &session{conn: conn, values: v}
 	err = do(c)
 	if err != nil || c.stateful || c.unlock(ctx) != nil {

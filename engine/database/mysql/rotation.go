@@ -45,20 +45,24 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 	}
 	switch {
 	case !visible && all:
-		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s", grantListing, rotationAdvice(parameter, ""))
+		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s",
+			grantListing, rotationAdvice(parameter, ""))
 	case !visible:
 		listed = []string{AnyHost}
 	case len(listed) == 0:
 		return nil, refusal("the database has no user with this name")
 	}
+
 	accounts, err := c.alterableAccounts(ctx, listed)
 	switch {
 	case err != nil:
 		return nil, err
 	case len(accounts) == 0 && visible:
-		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address", c.describe(listed...))
+		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address",
+			c.describe(listed...))
 	case len(accounts) == 0:
-		return nil, refusal("the database has no account %s: check the username, %s, or %s", c.describe(AnyHost), grantListing, rotationAdvice(parameter, ""))
+		return nil, refusal("the database has no account %s: check the username, %s, or %s",
+			c.describe(AnyHost), grantListing, rotationAdvice(parameter, ""))
 	case all || len(accounts) == 1:
 		return accounts, nil
 	case slices.Contains(accounts, AnyHost):
@@ -96,6 +100,7 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 	if len(c.values.Accounts) > 0 {
 		return c.values.Accounts, "rotation_statements", nil
 	}
+
 	parameter = "root_rotation_statements"
 	own, err := c.ownAccount(ctx)
 	if err != nil || own == AnyHost {
@@ -105,6 +110,7 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 		accounts, err = c.chooseAccounts(ctx, false, parameter)
 		return accounts, parameter, err
 	}
+
 	listed, _, err := c.listAccounts(ctx)
 	if err != nil {
 		return nil, parameter, err
@@ -121,7 +127,8 @@ func rotationAdvice(parameter, example string) string {
 	if example == "" {
 		example = account("<host>")
 	}
-	return fmt.Sprintf("name the accounts to rotate in %s, such as ALTER USER %s IDENTIFIED BY '{{password}}'", parameter, strings.ReplaceAll(example, "`", "'"))
+	return fmt.Sprintf("name the accounts to rotate in %s, such as ALTER USER %s IDENTIFIED BY '{{password}}'",
+		parameter, strings.ReplaceAll(example, "`", "'"))
 }
 
 func (c *session) rotateDefault(ctx context.Context) error {
@@ -129,10 +136,12 @@ func (c *session) rotateDefault(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range accounts {
 		err := c.run(ctx, []string{"ALTER USER " + name + " IDENTIFIED BY '{{password}}'"}, nil)
 		if errorNumber(err) == errCannotUser {
-			return refusal("the database cannot change the account %s (error %d). Check the password policy, or %s", c.describe(name), errCannotUser, rotationAdvice(parameter, ""))
+			return refusal("the database cannot change the account %s (error %d). Check the password policy, or %s",
+				c.describe(name), errCannotUser, rotationAdvice(parameter, ""))
 		}
 		if err != nil {
 			return err
@@ -159,12 +168,14 @@ func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user str
 	if len(named) == 0 {
 		return nil
 	}
+
 	return s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
 		own, err := c.ownAccount(ctx)
 		if err != nil || own == "" || slices.Contains(named, own) {
 			return err
 		}
-		return refusal("the statements change %s, but the connection logs in to %s: %s", c.describe(named...), c.describe(own), rotationAdvice("root_rotation_statements", own))
+		return refusal("the statements change %s, but the connection logs in to %s: %s",
+			c.describe(named...), c.describe(own), rotationAdvice("root_rotation_statements", own))
 	})
 }
 
@@ -175,11 +186,13 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 		if err != nil {
 			return err
 		}
+
 		listed, visible, err := c.listAccounts(ctx)
 		only, remedy := "Only the account "+c.describe(rotated...)+" is rotated", rotationAdvice(parameter, rotated[0])
 		if len(rotated) > 1 {
 			only = "Only the accounts " + c.describe(rotated...) + " are rotated"
 		}
+
 		if others := without(listed, rotated); len(others) > 0 {
 			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", only, c.describe(others...), remedy)}
 		} else if !visible && !slices.Equal(rotated, []string{AnyHost}) { // Vault rotates that one without a warning

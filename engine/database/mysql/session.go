@@ -54,6 +54,7 @@ func (c *session) lockRotation(ctx context.Context) error {
 	if got || err != nil {
 		return err
 	}
+
 	c.changed = true // the attempt that holds the lock may have changed it
 	return refusal("an earlier attempt to set this password has not finished")
 }
@@ -64,6 +65,7 @@ func (c *session) getLock(ctx context.Context, name string, wait time.Duration) 
 	if err != nil || got.Int64 != 1 {
 		return false, err
 	}
+
 	c.locked = name
 	return true, nil
 }
@@ -90,6 +92,7 @@ func (c *session) dialect(ctx context.Context) (dialect, error) {
 	if err := c.conn.QueryRowContext(ctx, "SELECT @@SESSION.sql_mode, @@SESSION.character_set_client").Scan(&mode, &charset); err != nil {
 		return dialect{}, err
 	}
+
 	if c.values.Password != "" && slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, charset) { // a backslash can be half of a character
 		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: use a different character set for this connection", charset)
 	}
@@ -106,18 +109,22 @@ func (c *session) run(ctx context.Context, texts []string, skip func(error) bool
 	if err != nil {
 		return err
 	}
+
 	if _, err := c.conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return err
 	}
+
 	for _, text := range texts {
 		for text != "" {
 			var s statement
 			if s, text, err = d.nextStatement(text, c.values); err != nil {
 				return err
 			}
+
 			if err := c.exec(ctx, s); err != nil && (skip == nil || !skip(err)) {
 				return err
 			}
+
 			if s.text != "" && !s.simple() { // it may have changed sql_mode
 				c.stateful = true
 				if d, err = c.dialect(ctx); err != nil {
@@ -126,6 +133,7 @@ func (c *session) run(ctx context.Context, texts []string, skip func(error) bool
 			}
 		}
 	}
+
 	_, err = c.conn.ExecContext(ctx, "COMMIT")
 	return err
 }
@@ -135,11 +143,13 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	if s.text == "" {
 		return nil
 	}
+
 	_, err := c.conn.ExecContext(ctx, s.text)
 	n := errorNumber(err)
 	// MariaDB applies a statement for several accounts to those that it can.
 	noEffect := n == errSyntax || n != 0 && !isInterrupted(n) && s.simple() && !s.list
 	c.changed = c.changed || !noEffect
+
 	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
 		c.applied = c.applied || s.setsPasswordOf(c.values.Name)
 		c.dropped = c.dropped || dropStart.MatchString(s.text)

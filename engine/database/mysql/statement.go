@@ -14,7 +14,8 @@ var (
 	placeholder = regexp.MustCompile(`\{\{(?:name|username|password|expiration)\}\}`)
 	bareWord    = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
 	// simpleStart matches statements that run no other statements and leave no state in the session.
-	simpleStart = regexp.MustCompile(`(?i)^(?:ALTER|CREATE|DROP|FLUSH\s+PRIVILEGES|GRANT|RENAME|REVOKE|SET\s+PASSWORD|SET\s+DEFAULT\s+ROLE)\s`)
+	simpleStart = regexp.MustCompile(
+		`(?i)^(?:ALTER|CREATE|DROP|FLUSH\s+PRIVILEGES|GRANT|RENAME|REVOKE|SET\s+PASSWORD|SET\s+DEFAULT\s+ROLE)\s`)
 	// ifExists matches IF EXISTS and IF NOT EXISTS, with which a statement can succeed without an effect.
 	ifExists = regexp.MustCompile(`(?i)\bUSER\s+IF\s`)
 )
@@ -78,9 +79,11 @@ func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest st
 		if err != nil {
 			return s, "", err
 		}
+
 		out.WriteString(token)
 		text = text[n:]
 	}
+
 	s.text = strings.TrimSpace(out.String())
 	return s, strings.TrimPrefix(text, ";"), nil
 }
@@ -95,6 +98,7 @@ func commentLength(text string) int {
 	default:
 		return 0
 	}
+
 	if i := strings.Index(text[start:], end); i >= 0 {
 		return start + i + len(end)
 	}
@@ -121,6 +125,7 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 	if strings.Contains(body, passwordPlaceholder) && v.Password == "" {
 		return "", refusal("only creation and rotation statements can use {{password}}")
 	}
+
 	if placeholder.FindString(body) == body && body != "" {
 		if body == passwordPlaceholder && quote == '"' {
 			quote = '\'' // under ANSI_QUOTES it would be an identifier
@@ -131,6 +136,7 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 		}
 		return q + strings.ReplaceAll(text, q, q+q) + q, nil
 	}
+
 	// A longer string may be a statement for PREPARE, where one level of escaping is not enough.
 	var err error
 	return placeholder.ReplaceAllStringFunc(quoted, func(name string) string {

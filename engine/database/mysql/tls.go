@@ -25,6 +25,7 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 		}
 		mode = "true"
 	}
+
 	enabled := true
 	switch mode {
 	case "", "false", "0":
@@ -37,12 +38,14 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 	default:
 		return errors.New("connection_url: the option tls must be true, false, skip-verify or preferred. For a private CA, set tls_ca")
 	}
+
 	if c.AllowCleartextPasswords && (!enabled || c.AllowFallbackToPlaintext) {
 		return errors.New("connection_url: allowCleartextPasswords needs TLS with no fallback to plaintext: add tls=true, or set tls_ca")
 	}
 	if !enabled {
 		return nil
 	}
+
 	host, _, _ := net.SplitHostPort(c.Addr) // parseEndpoint joined it
 	c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: cmp.Or(s.MySQL.ServerName, host), InsecureSkipVerify: skipVerify}
 	if s.CA != "" {
@@ -54,6 +57,7 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 			c.TLS.VerifyConnection = dbms.VerifyChain(roots)
 		}
 	}
+
 	if s.Key != "" {
 		pair, err := usertext.ParseKeyPair(string(s.Key), string(s.Key))
 		if err != nil {

@@ -23,6 +23,7 @@ func Mask(text string) string {
 	if !isURL(text) {
 		return maskOptions(text, keywordPair)
 	}
+
 	if m := userPassword.FindStringSubmatch(text); m != nil && m[2] != "{{password}}" {
 		text = m[1] + "*****@" + text[len(m[0]):]
 	}

@@ -55,6 +55,7 @@ func Open(s dbms.Settings) (*Server, error) {
 	case !slices.Contains([]string{"", PersistAuto, PersistACLFile, PersistRewrite, PersistNone}, r.Persistence):
 		return nil, errors.New("persistence_mode must be auto, aclfile, rewrite or none")
 	}
+
 	config, err := tlsConfig(s)
 	if err != nil {
 		return nil, err
@@ -69,12 +70,14 @@ func tlsConfig(s dbms.Settings) (config *tls.Config, err error) {
 		}
 		return nil, nil
 	}
+
 	config = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.Redis.Host, InsecureSkipVerify: s.Redis.InsecureTLS}
 	if s.CA != "" && !s.Redis.InsecureTLS { // Vault demands a ca_cert even with insecure_tls, so it may be a placeholder
 		if config.RootCAs, err = usertext.CertPool(string(s.CA), usertext.Servers); err != nil {
 			return nil, fmt.Errorf("ca_cert: %w", err)
 		}
 	}
+
 	if s.Certificate != "" || s.Key != "" {
 		pair, err := usertext.ParseKeyPair(string(s.Certificate), string(s.Key))
 		if err != nil {
@@ -110,6 +113,7 @@ func (s *Server) connect(ctx context.Context, client string, use func(*session) 
 	case <-ctx.Done():
 		return connectFailure(ctx.Err())
 	}
+
 	dial := (&net.Dialer{Timeout: dialTimeout}).DialContext
 	if s.tls != nil {
 		dial = (&tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: s.tls}).DialContext
@@ -120,6 +124,7 @@ func (s *Server) connect(ctx context.Context, client string, use func(*session) 
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { socket.Close() })()
+
 	c := &session{conn: redis.NewConn(limitReplies(socket), 0, 0), settings: s.settings.Redis, maySave: &s.maySave}
 	c.deadline, _ = ctx.Deadline()
 	// Unlike AUTH and CLIENT SETNAME, HELLO needs no permission and reports whether the server is in a cluster.
@@ -144,10 +149,12 @@ func (c *session) runPipeline(command string, args ...string) ([]any, error) {
 	if !c.deadline.IsZero() && time.Now().After(c.deadline) {
 		return nil, commandFailure(command, context.DeadlineExceeded)
 	}
+
 	words := strings.Fields(command)
 	if err := c.conn.Send(words[0], redis.Args{}.AddFlat(words[1:]).AddFlat(args)...); err != nil {
 		return nil, commandFailure(command, err)
 	}
+
 	replies, err := redis.Values(c.conn.Do(""))
 	if err != nil {
 		return nil, commandFailure(command, err)

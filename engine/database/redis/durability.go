@@ -34,12 +34,14 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 		if topology != "" {
 			d.Warnings = append(d.Warnings, "the database "+topology+": users are created, changed and deleted on this database node only")
 		}
+
 		if err := c.fence(""); err != nil { // few revocations need this permission, so test it now
 			return err
 		}
 		if _, err := c.runCommand("ACL GETUSER", s.settings.Username); c.ignoreDenial(err) != nil {
 			return err
 		}
+
 		saved, err := c.save()
 		if c.skipped {
 			d.Warnings = append(d.Warnings, skippedWarning)
@@ -74,19 +76,23 @@ func (c *session) save() (saved bool, err error) {
 	if mode == PersistNone {
 		return false, nil
 	}
+
 	_, err = c.runCommand("ACL SAVE")
 	if err == nil || errors.Is(err, errNoACLFile) {
 		c.maySave.Store(true)
 	}
+
 	if isDenied(err) && (mode == "" || mode == PersistAuto) && c.settings.SaveOptional && !c.maySave.Load() {
 		return false, c.ignoreDenial(err)
 	}
+
 	if errors.Is(err, errNoACLFile) && mode != PersistACLFile {
 		if mode != PersistRewrite {
 			return false, nil
 		}
 		_, err = c.runCommand("CONFIG REWRITE")
 	}
+
 	if f, ok := errors.AsType[*dbms.Failure](err); ok && !f.Doubt {
 		return false, &dbms.Failure{Text: f.Text + saveAdvice, Doubt: true}
 	}
@@ -100,6 +106,7 @@ func (c *session) checkTopology() (string, error) {
 	if c.ignoreDenial(err) != nil {
 		return "", err
 	}
+
 	role, _ := reply.([]any) // of a primary: "master", the offset, the replicas
 	topology := ""
 	switch {
@@ -112,6 +119,7 @@ func (c *session) checkTopology() (string, error) {
 			topology = "has replicas"
 		}
 	}
+
 	if topology != "" && !c.settings.SingleNode {
 		return "", &dbms.Failure{Text: "the database " + topology + ", but ACL users are not replicated between nodes: set single_node=true to manage users on this database node only"}
 	}

@@ -80,6 +80,7 @@ func describeCause(err error) string {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return "the host name cannot be resolved"
 	}
+
 	timeout, _ := errors.AsType[net.Error](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):

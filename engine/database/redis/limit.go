@@ -36,11 +36,13 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	if len(c.line) > 0 {
 		n := copy(p, c.line)
 		c.line = c.line[n:]
 		return n, nil
 	}
+
 	n, err := c.reader.Read(p[:min(len(p), c.body)])
 	c.body -= n
 	return n, err
@@ -52,11 +54,13 @@ func (c *limitedConn) nextLine() error {
 	if err != nil {
 		return err
 	}
+
 	if line[0] == '$' || line[0] == '*' {
 		left := &c.items
 		if line[0] == '$' {
 			left = &c.bytes
 		}
+
 		n, err := strconv.Atoi(string(bytes.TrimSpace(line[1:])))
 		if err != nil || n > *left {
 			return errReplyTooLarge
@@ -66,6 +70,7 @@ func (c *limitedConn) nextLine() error {
 			c.body = n + len("\r\n")
 		}
 	}
+
 	c.line = line
 	return nil
 }

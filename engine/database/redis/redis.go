@@ -53,6 +53,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, which would make the database's configuration file unreadable after CONFIG REWRITE: " +
 			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
 	}
+
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
 		user, err := c.runCommand("ACL GETUSER", v.Name)
 		if c.ignoreDenial(err) != nil {
@@ -64,6 +65,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		if _, err := c.checkTopology(); err != nil {
 			return err
 		}
+
 		if _, err := c.runCommand("ACL SETUSER", slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))...); err != nil {
 			return err
 		}
@@ -86,8 +88,12 @@ func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool,
 			return err
 		}
 		found = deleted != int64(0)
+
 		if _, err := c.save(); err != nil {
-			return &dbms.Failure{Text: "the deletion was not saved to disk, so the user would reappear after a restart: " + err.Error(), Doubt: true}
+			return &dbms.Failure{
+				Text:  "the deletion was not saved to disk, so the user would reappear after a restart: " + err.Error(),
+				Doubt: true,
+			}
 		}
 		return nil
 	})
@@ -102,6 +108,7 @@ func (c *session) setPassword(v dbms.Values) error {
 	if _, err := c.checkTopology(); err != nil {
 		return err
 	}
+
 	before, err := c.credentials(v.Name)
 	if err != nil {
 		return err
@@ -109,6 +116,7 @@ func (c *session) setPassword(v dbms.Values) error {
 	if _, err := c.save(); err != nil { // leave the password alone if the new one could not be saved
 		return err
 	}
+
 	// There is no command that changes a user only if it exists. The server runs these two back to back.
 	if err := c.conn.Send("ACL", "GETUSER", v.Name); err != nil {
 		return commandFailure("ACL GETUSER", err)
@@ -123,6 +131,7 @@ func (c *session) setPassword(v dbms.Values) error {
 		}
 		return missingUser(v.Name)
 	}
+
 	if _, err = c.save(); err != nil {
 		// Clients get the old password until a retry succeeds, so put it back. If that fails too, the retry repairs it.
 		_, _ = c.runCommand("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
@@ -139,6 +148,7 @@ func (c *session) credentials(name string) ([]string, error) {
 	if reply == nil {
 		return nil, missingUser(name)
 	}
+
 	if slices.Contains(stringList(replyField(reply, "flags")), "nopass") {
 		return []string{"nopass"}, nil
 	}
@@ -174,6 +184,7 @@ func (c *session) fence(user string) error {
 	if err != nil {
 		return c.ignoreDenial(err)
 	}
+
 	name := " name=" + clientName(user) + " "
 	for line := range strings.Lines(stringOf(reply)) {
 		if !strings.Contains(line, name) {

@@ -15,6 +15,7 @@ func ParseRules(statements []string) ([]string, error) {
 	if len(statements) == 0 {
 		return []string{"~*", "+@read"}, nil
 	}
+
 	if slices.ContainsFunc(statements, func(s string) bool { return strings.HasPrefix(strings.TrimSpace(s), "[") }) {
 		var list []string
 		if len(statements) > 1 || json.Unmarshal([]byte(statements[0]), &list) != nil {
@@ -22,6 +23,7 @@ func ParseRules(statements []string) ([]string, error) {
 		}
 		statements = list
 	}
+
 	rules := strings.Fields(strings.Join(statements, " ")) // the server joins the parts of a selector again
 	for i, rule := range rules {
 		switch bare := strings.ToLower(strings.Trim(rule, "()")); {
