@@ -28,12 +28,16 @@ func requireSaving(ctx context.Context, req *engine.Request, c *connection) erro
 		return nil
 	}
 
-	now, err := loadConnection(ctx, req.Storage, c.name)
-	if err != nil || now == nil {
+	stored, err := loadConnection(ctx, req.Storage, c.name)
+	if err != nil {
 		return err
 	}
-	now.Redis.SaveOptional = false
-	return now.save(req.Storage)
+	if stored == nil {
+		return nil
+	}
+
+	stored.Redis.SaveOptional = false
+	return stored.save(req.Storage)
 }
 
 // probeSaving checks whether c may save. It runs before a user is created, because the creation cannot write to storage.
@@ -47,13 +51,19 @@ func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connec
 		defer cancel()
 
 		srv, _, err := b.server(ctx, c)
-		if v, ok := srv.(volatileServer); ok && err == nil {
+		if err != nil {
+			return maySave(srv), err
+		}
+		if v, ok := srv.(volatileServer); ok {
 			err = v.Save(ctx)
 		}
 		return maySave(srv), err
 	})
-	if err != nil || !allowed {
+	if err != nil {
 		return err
+	}
+	if !allowed {
+		return nil
 	}
 	return requireSaving(ctx, req, c)
 }
@@ -68,10 +78,13 @@ func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Dura
 	defer cancel()
 
 	srv, _, err := b.server(ctx, c)
-	if v, ok := srv.(volatileServer); ok && err == nil {
+	if err != nil {
+		return dbms.Durability{}, err
+	}
+	if v, ok := srv.(volatileServer); ok {
 		return v.Check(ctx)
 	}
-	return dbms.Durability{}, err
+	return dbms.Durability{}, nil
 }
 
 // warnOfDurability returns the warnings for a successful rotation, or nil.

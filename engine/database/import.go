@@ -36,8 +36,13 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 			into.ReportLoss("roles/"+name, "not imported, because its connection was not imported")
 			return nil
 		}
-		return into.Write(ctx, "roles/"+name, convertCredentialType(r.Flatten("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
-			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account", "skip_import_rotation"))
+
+		r = r.Flatten("statements").Rename(
+			"creation", "creation_statements",
+			"revocation", "revocation_statements",
+			"rollback", "rollback_statements",
+			"renewal", "renew_statements")
+		return into.Write(ctx, "roles/"+name, convertCredentialType(r).Drop("static_account", "skip_import_rotation"))
 	}); err != nil {
 		return err
 	}
@@ -52,14 +57,16 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 func (i importer) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
 	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
-	details, external := r["connection_details"], !builtin && i.plugins != nil
+	external := !builtin && i.plugins != nil
+	details := r["connection_details"]
 	if external {
 		r.Drop("connection_details")
 	}
 	r.Flatten("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
 
 	verify := !r.IsBlank("verify_connection")
-	scheduled := r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy"))
+	hasSchedule := !r.IsBlank("rotation_period") || !r.IsBlank("rotation_schedule") || !r.IsBlank("rotation_policy")
+	scheduled := hasSchedule && r.IsBlank("disable_automated_rotation")
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy",
 		"disable_automated_rotation", "skip_static_role_import_rotation")
 
@@ -72,7 +79,8 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	}
 
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores the client's raw input: seconds, not nanoseconds
+	// Vault stores the client's raw input: seconds, not nanoseconds.
+	if err := json.Unmarshal(r["max_connection_lifetime"], &seconds); err == nil {
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 
@@ -87,12 +95,15 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		return false, err
 	}
 	if !stored {
-		into.Alert(path, "this server cannot drop the database users that the old server created: revoke their leases on the old server before you switch to this server")
+		into.Alert(path, "this server cannot drop the database users that the old server created: "+
+			"revoke their leases on the old server before you switch to this server")
 		return false, nil
 	}
 
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
-		into.Note(path, "revoking an imported lease drops the accounts for the host % and for the hosts that its role names. It fails if none of them exists. In that case, or if a role named other hosts when it issued a lease, GRANT SELECT (User, Host) ON mysql.user to the connection's user")
+		into.Note(path, "revoking an imported lease drops the accounts for the host % and for the hosts that its role names. "+
+			"It fails if none of them exists. In that case, or if a role named other hosts when it issued a lease, "+
+			"GRANT SELECT (User, Host) ON mysql.user to the connection's user")
 	}
 	if scheduled {
 		into.Alert(path, "imported without scheduled rotation of the root password: call the rotate-root endpoint on your own schedule")
@@ -104,17 +115,24 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(path, "this server runs ACL SAVE after every change to a database user. If the connection's user has never been allowed to run it, users are not saved. Otherwise, if ACL SAVE fails, the change fails too. If the database cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "this server runs ACL SAVE after every change to a database user. "+
+				"If the connection's user has never been allowed to run it, users are not saved. "+
+				"Otherwise, if ACL SAVE fails, the change fails too. "+
+				"If the database cannot write its ACL file, set persistence_mode=none")
 		}
 
-		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
+		c.Verify = verify
+		c.Rotation = importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})
 }
 
 func convertCredentialType(r takeover.Record) takeover.Record {
 	var kind int
-	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {
+	if err := json.Unmarshal(r["credential_type"], &kind); err != nil {
+		return r
+	}
+	if kind >= 0 && kind < len(credentialTypes) {
 		r.Set("credential_type", credentialTypes[kind])
 	}
 	return r

@@ -15,20 +15,18 @@ import (
 func (i importer) importPluginConnection(
 	ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage,
 ) (stored bool, err error) {
-	path, plugin := "config/"+name, r.Text("plugin_name")
+	path := "config/" + name
 	body, unknown := r.RequestBody(commonFields())
 	if len(unknown) > 0 {
 		into.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
 	}
 
-	c, config := &connection{name: name, AllowedRoles: []string{}}, map[string]any{}
-	d, _, err := engine.Decode(commonFields(), body, nil, nil)
-	if err == nil {
-		err = c.readPlugin(ctx, i.plugins, d)
-	}
-	if engine.KindOf(err) == engine.Invalid && err != nil {
-		into.ReportLoss(path, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
+	c, err := i.decodePluginConnection(ctx, name, body)
+	if engine.KindOf(err) == engine.Invalid {
+		into.ReportLoss(path, fmt.Sprintf("not imported: %v. "+
+			"Without %s, the connection's roles are not imported either, and its leases cannot be revoked",
+			err, describePlugin(r.Text("plugin_name"), r.Text("plugin_version"))))
 		return false, nil
 	}
 	if err != nil {
@@ -36,13 +34,30 @@ func (i importer) importPluginConnection(
 	}
 
 	var given map[string]any
-	if len(details) > 0 && json.Unmarshal(details, &given) != nil {
-		return false, takeover.Malformed("the stored connection %s", name)
+	if len(details) > 0 {
+		if err := json.Unmarshal(details, &given); err != nil {
+			return false, takeover.Malformed("the stored connection %s", name)
+		}
 	}
 
+	config := map[string]any{}
 	maps.Copy(config, given)
 	c.setPluginConfig(config)
 	return true, into.Do(ctx, func(_ context.Context, req *engine.Request) error { return c.save(req.Storage) })
+}
+
+// decodePluginConnection returns a new connection with the server's own parameters from a request body.
+func (i importer) decodePluginConnection(ctx context.Context, name string, body []byte) (*connection, error) {
+	d, _, err := engine.Decode(commonFields(), body, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	c := &connection{name: name, AllowedRoles: []string{}}
+	if err := c.readPlugin(ctx, i.plugins, d); err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 func describePlugin(name, version string) string {

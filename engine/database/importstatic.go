@@ -37,23 +37,30 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
 		old := &oldStatic{name: name, Record: convertCredentialType(r)}
-		if json.Unmarshal(r["static_account"], &old.account) != nil {
+		if err := json.Unmarshal(r["static_account"], &old.account); err != nil {
 			return takeover.Malformed("the stored static role %s", name)
 		}
 
 		const advice = ": read the role's credentials on the old server before you switch to this server"
-		path, c := "static-roles/"+name, refused[r.Text("db_name")]
-		switch {
-		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
-			into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
-			return nil
-		case !old.IsBlank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
+		path := "static-roles/" + name
+		c := refused[r.Text("db_name")]
+		if c != nil {
+			isBuiltin := kinds()[c.Plugin].open != nil
+			if !isBuiltin || !c.allows(name) {
+				into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
+				return nil
+			}
+		}
+
+		usesPassword := old.IsBlank("credential_type") || old.Text("credential_type") == "password"
+		if !usesPassword || old.account.SelfManaged != "" {
 			into.ReportLoss(path, "not imported, because the role is self-managed or its credential is not a password"+advice)
 			return nil
-		case c != nil:
-			into.Alert(path, "imported with its password. The role's connection was not imported, so the password is not rotated until you write that connection")
 		}
+
 		if c != nil {
+			into.Alert(path, "imported with its password. "+
+				"The role's connection was not imported, so the password is not rotated until you write that connection")
 			old.plugin = c.Plugin
 		}
 		all = append(all, old)
@@ -77,19 +84,23 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
-	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < rotation.MinPeriod) {
+	usesPeriod := a.Cron == "" && a.Period >= rotation.MinPeriod
+	if _, err := parseCron(a.Cron); err != nil && !usesPeriod {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
-		into.ReportLoss("static-roles/"+old.name, "the value of rotation_schedule is not supported, so the role was imported with a rotation_period instead: write a new rotation_schedule to the role")
+		into.ReportLoss("static-roles/"+old.name, "the value of rotation_schedule is not supported, "+
+			"so the role was imported with a rotation_period instead: write a new rotation_schedule to the role")
 	}
 
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
 	_ = json.Unmarshal(old.Record["statements"], &statements) // the value may be missing or null
-	plugin := old.plugin
-	if c, err := loadConnection(ctx, req.Storage, s.Connection); err != nil {
+	c, err := loadConnection(ctx, req.Storage, s.Connection)
+	if err != nil {
 		return err
-	} else if c != nil {
+	}
+	plugin := old.plugin
+	if c != nil {
 		plugin = c.Plugin
 	}
 	s.Rotation = importedRotation(plugin, statements.Rotation)
@@ -100,7 +111,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	_ = json.Unmarshal(old.Record["credential_config"], &config) // the value may be null
 	s.PasswordPolicy = config.Policy
 
-	err := s.keep(ctx, req)
+	err = s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
 		into.ReportLoss("static-roles/"+old.name, duplicateReason(plugin))
 		return nil
@@ -112,7 +123,8 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	if !a.Last.IsZero() {
 		s.Rotated = a.Last.UnixMilli()
 	}
-	if s.Planned = a.Next.Unix(); s.Planned <= 0 { // older servers do not store the next rotation time
+	s.Planned = a.Next.Unix()
+	if s.Planned <= 0 { // older servers do not store the next rotation time
 		s.Planned = s.Schedule.next(time.UnixMilli(cmp.Or(s.Rotated, time.Now().UnixMilli())))
 	}
 	return s.save(req, s.Planned)
@@ -122,8 +134,10 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 // can share a username, so the second role may manage a different account.
 func duplicateReason(plugin string) string {
 	if paramsOf(plugin) == (mysqlParams{}) {
-		return "not imported, because another static role has the same connection and username. If this role manages a different MySQL account (same user, different host), " +
-			"read the role's credentials on the old server before you switch to this server. Then recreate the role on a separate connection"
+		return "not imported, because another static role has the same connection and username. " +
+			"If this role manages a different MySQL account (same user, different host), " +
+			"read the role's credentials on the old server before you switch to this server. " +
+			"Then recreate the role on a separate connection"
 	}
 	return "not imported: another static role rotated the same user's password more recently. Read that role's credentials instead"
 }
@@ -147,7 +161,10 @@ func importRotations(ctx context.Context, from takeover.Source, into takeover.Ta
 	var all []*oldRotation
 	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
 		old := &oldRotation{}
-		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" && old.Connection == "" {
+		dataErr := json.Unmarshal(r["data"], old)
+		timeErr := json.Unmarshal(r["created_at"], &old.created)
+		hasTarget := old.Role != "" || old.Connection != ""
+		if dataErr != nil || timeErr != nil || !hasTarget {
 			return from.MarkUnread("wal/" + id)
 		}
 		all = append(all, old)
@@ -171,18 +188,33 @@ func importRotations(ctx context.Context, from takeover.Source, into takeover.Ta
 
 func (old *oldRotation) resumeStatic(ctx context.Context, req *engine.Request) error {
 	s, err := loadStatic(ctx, req.Storage, old.Role)
-	if err != nil || s == nil || s.Username != old.Username || old.Password == "" || old.Password == s.Password || s.Rotated > max(old.Last.UnixMilli(), 0) {
+	if err != nil {
 		return err
 	}
+	if s == nil || s.Username != old.Username {
+		return nil
+	}
 
-	s.Pending, s.Doubt = old.Password, 1
+	hasNewPassword := old.Password != "" && old.Password != s.Password
+	rotatedSince := s.Rotated > max(old.Last.UnixMilli(), 0)
+	if !hasNewPassword || rotatedSince {
+		return nil
+	}
+
+	s.Pending = old.Password
+	s.Doubt = 1
 	return s.save(req, time.Now().Unix())
 }
 
 func (old *oldRotation) resumeRoot(ctx context.Context, req *engine.Request) error {
 	c, err := loadConnection(ctx, req.Storage, old.Connection)
-	if err != nil || c == nil || c.Username != old.Username || old.NewPassword == "" || c.Password != old.OldPassword {
+	if err != nil {
 		return err
+	}
+
+	sameLogin := c != nil && c.Username == old.Username && c.Password == old.OldPassword
+	if !sameLogin || old.NewPassword == "" {
+		return nil
 	}
 
 	c.Root.Pending = old.NewPassword

@@ -16,11 +16,13 @@ var errFixedLogin = errors.New("connection_url lacks {{username}} or {{password}
 func (k kind) login(ctx context.Context, c *connection, user, password string) error {
 	settings := c.settings(password)
 	if user != c.Username {
-		if c.External == nil && c.URL != "" && (!strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}")) {
+		hasPlaceholders := strings.Contains(c.URL, "{{username}}") && strings.Contains(c.URL, "{{password}}")
+		if c.External == nil && c.URL != "" && !hasPlaceholders {
 			return errFixedLogin
 		}
 
-		if settings.Username = user; c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
+		settings.Username = user
+		if c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
 			settings.Certificate, settings.Key = "", ""
 		}
 		if isMySQL(c) { // the user may have no access to the connection's database
@@ -38,5 +40,11 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 
 // acceptsPassword reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
 func (k kind) acceptsPassword(ctx context.Context, c *connection, user, password string) bool {
-	return k.login(ctx, c, user, password) == nil && (c.External == nil || refused(k.login(ctx, c, user, rand.Text())))
+	if err := k.login(ctx, c, user, password); err != nil {
+		return false
+	}
+	if c.External == nil {
+		return true
+	}
+	return refused(k.login(ctx, c, user, rand.Text()))
 }

@@ -29,6 +29,7 @@ func (r *role) accounts(c *connection) *mysql.Accounts {
 func (r *role) leaseAccounts(c *connection, k kind, displayName, user string) *mysql.Accounts {
 	accounts := r.accounts(c)
 	if accounts != nil {
+		// The name is random only if the template yields another one this time.
 		again, err := c.username(k, displayName, r.name)
 		accounts.FixedName = err != nil || again == user
 	}
@@ -83,8 +84,11 @@ func roleAccounts(ctx context.Context, v storage.View, name string) (*mysql.Acco
 // saveFormerAccounts records the accounts of a role that is about to be overwritten or deleted.
 func saveFormerAccounts(ctx context.Context, req *engine.Request, name string) error {
 	all, err := roleAccounts(ctx, req.Storage, name)
-	if err != nil || all == nil {
+	if err != nil {
 		return err
+	}
+	if all == nil {
+		return nil
 	}
 	return storage.PutJSON(req.Storage, formerAccountsPrefix+name, all)
 }
@@ -112,30 +116,50 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 // chooseAccounts pins the MySQL accounts that the default rotation changes, so that accounts added later are not affected.
 // A new role gets one account. A role from an earlier release gets all, because clients of any of them may read its password.
 // Missing accounts are removed, but never replaced: the user's other accounts may belong to someone else.
-func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) (err error) {
+func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) error {
 	m, ok := srv.(*mysql.Server)
 	if !ok || len(s.Rotation) > 0 {
 		return nil
 	}
 
-	var chosen []string
-	if len(s.Accounts) == 0 {
-		chosen, err = m.ChooseAccounts(ctx, s.Username, s.Password != "")
-	} else if chosen, err = m.RemainingAccounts(ctx, s.Username, s.Accounts); err == nil && len(chosen) == 0 {
-		err = &dbms.Failure{Text: fmt.Sprintf("the database no longer has %s: create it again, or name another account in rotation_statements", mysql.Describe(s.Username, s.Accounts))}
-	}
-	if err != nil || slices.Equal(chosen, s.Accounts) {
+	chosen, err := s.accountsToRotate(ctx, m)
+	if err != nil {
 		return err
 	}
+	if slices.Equal(chosen, s.Accounts) {
+		return nil
+	}
 	return s.saveAccounts(ctx, committer, chosen)
+}
+
+// accountsToRotate returns the pinned accounts that still exist, or chooses some if none are pinned.
+func (s *static) accountsToRotate(ctx context.Context, m *mysql.Server) ([]string, error) {
+	if len(s.Accounts) == 0 {
+		fromEarlierRelease := s.Password != ""
+		return m.ChooseAccounts(ctx, s.Username, fromEarlierRelease)
+	}
+
+	remaining, err := m.RemainingAccounts(ctx, s.Username, s.Accounts)
+	if err != nil {
+		return nil, err
+	}
+	if len(remaining) == 0 {
+		text := fmt.Sprintf("the database no longer has %s: create it again, or name another account in rotation_statements",
+			mysql.Describe(s.Username, s.Accounts))
+		return nil, &dbms.Failure{Text: text}
+	}
+	return remaining, nil
 }
 
 func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, chosen []string) error {
 	s.Accounts = chosen
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		stored, err := loadStatic(ctx, req.Storage, s.name)
-		if err != nil || stored == nil {
+		if err != nil {
 			return err
+		}
+		if stored == nil {
+			return nil
 		}
 
 		stored.Accounts = chosen
@@ -154,7 +178,8 @@ func warnOfOtherAccounts(
 
 	warnings, err := rotationWarnings(ctx, b, req.Committer, c.name, staticRole)
 	if err != nil {
-		warnings = []string{fmt.Sprintf("The password was rotated. The user's other accounts, if any, keep their passwords, and could not be listed: %v.", err)}
+		warnings = []string{fmt.Sprintf("The password was rotated. "+
+			"The user's other accounts, if any, keep their passwords, and could not be listed: %v.", err)}
 	}
 
 	if resp == nil {
@@ -168,7 +193,11 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	var c *connection
 	var s *static
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
-		if c, err = needConnection(ctx, req.Storage, name); err == nil && staticRole != "" {
+		c, err = needConnection(ctx, req.Storage, name)
+		if err != nil {
+			return err
+		}
+		if staticRole != "" {
 			s, err = loadStatic(ctx, req.Storage, staticRole)
 		}
 		return err
@@ -177,9 +206,11 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 		return nil, err
 	}
 
-	user, statements := dbms.Values{Name: c.Username}, c.Rotation
+	user := dbms.Values{Name: c.Username}
+	statements := c.Rotation
 	if s != nil {
-		user, statements = dbms.Values{Name: s.Username, Accounts: s.Accounts}, s.Rotation
+		user = dbms.Values{Name: s.Username, Accounts: s.Accounts}
+		statements = s.Rotation
 	}
 	if len(statements) > 0 {
 		return nil, nil
@@ -189,8 +220,11 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	defer cancel()
 
 	srv, _, err := b.server(ctx, c)
-	if m, ok := srv.(*mysql.Server); ok && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	if m, ok := srv.(*mysql.Server); ok {
 		return m.RotationWarnings(ctx, user)
 	}
-	return nil, err
+	return nil, nil
 }

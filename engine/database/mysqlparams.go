@@ -89,5 +89,6 @@ func (mysqlParams) apply(c *connection, s *dbms.Settings) { s.MySQL = dbms.MySQL
 
 func (p mysqlParams) addDetails(c *connection, d *Details) {
 	p.sqlParams.addDetails(c, d)
-	d.URL, d.MySQLDetails = mysql.Mask(c.URL), MySQLDetails(c.MySQL)
+	d.URL = mysql.Mask(c.URL)
+	d.MySQLDetails = MySQLDetails(c.MySQL)
 }

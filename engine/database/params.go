@@ -83,12 +83,13 @@ func (c *connection) readKind(kinds map[string]kind, d engine.Data) (kind, error
 	readStrings(d, map[string]*string{"plugin_name": &c.Plugin})
 
 	k, ok := kinds[c.Plugin]
+	changesKind := before != "" && paramsOf(before) != c.params()
 	switch {
 	case c.Plugin == "":
 		return k, engine.Invalidf("plugin_name is required: use one of %s", pluginNames(kinds))
 	case !ok:
 		return k, engine.Invalidf("unknown plugin_name %q: this server supports only %s", c.Plugin, pluginNames(kinds))
-	case before != "" && paramsOf(before) != c.params() || c.External != nil:
+	case changesKind || c.External != nil:
 		return k, c.otherKind(before)
 	}
 	return k, nil
@@ -96,7 +97,8 @@ func (c *connection) readKind(kinds map[string]kind, d engine.Data) (kind, error
 
 // otherKind is the error for a write that would change the type of database of c.
 func (c *connection) otherKind(before string) error {
-	return engine.Invalidf("the connection %q uses %s and cannot switch to this plugin: delete the connection first, or choose another connection name", c.name, before)
+	return engine.Invalidf("the connection %q uses %s and cannot switch to this plugin: "+
+		"delete the connection first, or choose another connection name", c.name, before)
 }
 
 // readCommonParams copies the parameters that the server itself uses, whatever the kind is.
@@ -123,12 +125,14 @@ func (c *connection) readParams(d engine.Data) (warnings []string, err error) {
 	case d.String("plugin_version") != "":
 		return nil, engine.Invalidf("plugin_version must be empty, because %s is built in", c.Plugin)
 	case d.String("auth_type") != "" || d.String("service_account_json") != "":
-		return nil, engine.Invalidf("auth_type and service_account_json are not supported: use username and password, or a client certificate")
+		return nil, engine.Invalidf("auth_type and service_account_json are not supported: " +
+			"use username and password, or a client certificate")
 	case unquotable(c.Username):
 		return nil, engine.Invalidf("username: %s", quotable)
 	}
 
-	if warnings, err = c.checkForeign(d); err != nil {
+	warnings, err = c.checkForeign(d)
+	if err != nil {
 		return nil, err
 	}
 	return warnings, c.params().readParams(c, d)
@@ -143,7 +147,8 @@ func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) 
 			continue
 		}
 
-		if strings.HasPrefix(f.Name, "tls") && f.Name != "tls_skip_verify" || f.Name == "ca_cert" || f.Name == "private_key" {
+		tightensTLS := strings.HasPrefix(f.Name, "tls") && f.Name != "tls_skip_verify"
+		if tightensTLS || f.Name == "ca_cert" || f.Name == "private_key" {
 			return nil, engine.Invalidf("%s does not accept %s: its parameters are %s", c.Plugin, f.Name, strings.Join(own, ", "))
 		}
 		warnings = append(warnings, fmt.Sprintf("%s is ignored, because %s does not use it", f.Name, c.Plugin))

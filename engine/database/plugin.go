@@ -49,8 +49,9 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 			return errors.New("the plugin's configuration cannot be encoded") // err may quote a value
 		}
 
+		in := &pluginwire.DatabaseConfig{Config: config, Verify: verify}
 		var out pluginwire.DatabaseConfig
-		if err := conn.Call(ctx, pluginwire.DatabaseInitialize, &pluginwire.DatabaseConfig{Config: config, Verify: verify}, &out); err != nil {
+		if err := conn.Call(ctx, pluginwire.DatabaseInitialize, in, &out); err != nil {
 			if e, ok := errors.AsType[*engine.PluginError](err); ok { // the host may log it
 				return &engine.PluginError{Text: redact(e.Text, s), NotSent: e.NotSent, Responded: e.Responded}
 			}
@@ -77,7 +78,9 @@ func (p *pluginServer) call(ctx context.Context, method string, in, out any, pas
 	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
 	if e, ok := errors.AsType[*engine.PluginError](err); ok {
 		setup, _ := errors.AsType[*engine.PluginError](e.Err)
-		f.NotStarted, f.Doubt, f.Rejected = e.NotSent, !e.NotSent, e.Responded && !e.NotSent
+		f.NotStarted = e.NotSent
+		f.Doubt = !e.NotSent
+		f.Rejected = e.Responded && !e.NotSent
 		f.Login = e.NotSent && setup != nil && setup.Responded
 	}
 	return f
@@ -99,7 +102,8 @@ func (p *pluginServer) login(ctx context.Context, user, password string) error {
 
 // Run sets the password or expiration in v. Without a username, it only logs in.
 func (p *pluginServer) Run(ctx context.Context, statements []string, v dbms.Values) error {
-	in, commands := &pluginwire.UpdateUser{Username: v.Name}, &pluginwire.Statements{Commands: statements}
+	in := &pluginwire.UpdateUser{Username: v.Name}
+	commands := &pluginwire.Statements{Commands: statements}
 	switch {
 	case v.Name == "":
 		return p.login(ctx, p.settings.Username, string(p.settings.Password))
@@ -121,10 +125,13 @@ func (p *pluginServer) newUser(ctx context.Context, r *role, displayName string,
 		Creation:   &pluginwire.Statements{Commands: r.Creation},
 		Rollback:   &pluginwire.Statements{Commands: r.Rollback},
 	}, &name, v.Password)
-	if err == nil && name.Value == "" {
-		err = &dbms.Failure{Text: "the plugin returned no username", Doubt: true}
+	if err != nil {
+		return name.Value, err
 	}
-	return name.Value, err
+	if name.Value == "" {
+		return "", &dbms.Failure{Text: "the plugin returned no username", Doubt: true}
+	}
+	return name.Value, nil
 }
 
 // Drop deletes a user. The plugin does not say whether it existed.
@@ -141,7 +148,8 @@ func (p *pluginServer) update(change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if change(); p.closed && p.calls == 0 {
+	change()
+	if p.closed && p.calls == 0 {
 		p.instance.Close()
 	}
 }

@@ -33,13 +33,16 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 		return nil, err
 	}
 
-	u := &pluginUser{b.backend, c, r, lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}}
-	creds, displayName := &Credentials{Password: secret}, req.Caller.DisplayName
+	record := lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}
+	u := &pluginUser{backend: b.backend, connection: c, role: r, record: record}
+	creds := &Credentials{Password: secret}
+	displayName := req.Caller.DisplayName
 
 	lease := &engine.Lease{Renewable: true, Completes: true, Undo: u.deleteUnrecorded}
 	lease.TTL, lease.MaxTTL = r.lives(req.Mount)
 	lease.Act = func(ctx context.Context) (err error) {
-		if err := u.create(ctx, displayName, dbms.Values{Password: dbms.Secret(secret), Expiration: time.Now().Add(lease.TTL + grace)}); err != nil {
+		values := dbms.Values{Password: dbms.Secret(secret), Expiration: time.Now().Add(lease.TTL + grace)}
+		if err := u.create(ctx, displayName, values); err != nil {
 			return engine.NothingDone{Err: err} // without a name, there is nothing that a revocation could delete
 		}
 		creds.Username = u.record.Name
@@ -56,32 +59,45 @@ func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Valu
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), newUserTimeout)
 	defer cancel()
 
+	notCreated := fmt.Sprintf("no user was created for the role %q", u.role.name)
 	srv, _, err := u.backend.server(ctx, u.connection)
-	if err == nil {
-		u.record.Name, err = srv.(*pluginServer).newUser(ctx, u.role, displayName, v)
-		if err != nil && doubtful(err) {
-			u.record.logUnknown(u.backend, "display_name", displayName, "error", err)
-			return upstream(fmt.Sprintf("failed to create a user for the role %q; the database may now have a user without a lease", u.role.name), err)
-		}
+	if err != nil {
+		return upstream(notCreated, err)
 	}
-	return upstream(fmt.Sprintf("no user was created for the role %q", u.role.name), err)
+
+	u.record.Name, err = srv.(*pluginServer).newUser(ctx, u.role, displayName, v)
+	if err == nil {
+		return nil
+	}
+	if doubtful(err) {
+		u.record.logUnknown(u.backend, "display_name", displayName, "error", err)
+		return upstream(fmt.Sprintf("failed to create a user for the role %q; "+
+			"the database may now have a user without a lease", u.role.name), err)
+	}
+	return upstream(notCreated, err)
 }
 
 // deleteUnrecorded deletes the user if its name could not be stored in the lease.
 func (u *pluginUser) deleteUnrecorded(ctx context.Context) {
-	srv, _, err := u.backend.server(ctx, u.connection)
-	if err == nil {
-		_, err = srv.Drop(ctx, u.role.Revocation, u.record.Name)
-	}
-	if err != nil {
+	if err := u.drop(ctx); err != nil {
 		u.backend.logger.Error("cannot delete a database user that was left without a lease: delete the user in the database",
 			"connection", u.record.Connection, "role", u.record.Role, "username", u.record.Name, "error", err)
 	}
 }
 
+func (u *pluginUser) drop(ctx context.Context) error {
+	srv, _, err := u.backend.server(ctx, u.connection)
+	if err != nil {
+		return err
+	}
+	_, err = srv.Drop(ctx, u.role.Revocation, u.record.Name)
+	return err
+}
+
 // logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
 func (l lent) logUnknown(b *backend, details ...any) {
 	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
-	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. The 'role' and 'requested' fields show the user's role and approximate creation time",
+	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. "+
+		"The 'role' and 'requested' fields show the user's role and approximate creation time",
 		append([]any{"connection", l.Connection, "role", l.Role, "requested", requested}, details...)...)
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"strings"
 
@@ -48,7 +47,8 @@ func serverParameters() []string {
 // setPluginConfig stores the whole configuration of the plugin of c, and takes ownership of the map.
 func (c *connection) setPluginConfig(config map[string]any) {
 	for name, field := range map[string]*string{"connection_url": &c.URL, "username": &c.Username, "password": &c.Password} {
-		if *field, _ = config[name].(string); *field != "" {
+		*field, _ = config[name].(string)
+		if *field != "" {
 			delete(config, name)
 		}
 	}
@@ -68,7 +68,7 @@ func (c *connection) pluginSettings(password string) dbms.Settings {
 // pluginConfigOf returns the whole configuration that a plugin gets.
 func pluginConfigOf(s dbms.Settings) map[string]any {
 	var config map[string]any
-	if json.Unmarshal([]byte(s.Plugin.Config), &config) != nil || config == nil {
+	if err := json.Unmarshal([]byte(s.Plugin.Config), &config); err != nil || config == nil {
 		config = map[string]any{}
 	}
 
@@ -85,11 +85,11 @@ func pluginConfigOf(s dbms.Settings) map[string]any {
 func (c *connection) pluginDetails() map[string]any {
 	details := pluginConfigOf(c.pluginSettings(""))
 	for name, value := range details {
-		switch text, isString := value.(string); strings.ToLower(name) { // plugins ignore case
+		switch strings.ToLower(name) { // plugins ignore case
 		case "password", "private_key", "service_account_json":
 			delete(details, name)
 		case "connection_url":
-			if isString {
+			if text, isString := value.(string); isString {
 				details[name] = maskAny(text)
 			}
 		}
@@ -104,8 +104,13 @@ func (b pluginConnections) needsPlugin(c *connection, d engine.Data) bool {
 		name = d.String("plugin_name")
 	}
 
+	if b.plugins == nil || name == "" {
+		return false
+	}
+
 	_, builtin := b.kinds[name]
-	return b.plugins != nil && name != "" && (!builtin || c.External != nil && name == c.Plugin)
+	keepsPlugin := c.External != nil && name == c.Plugin
+	return !builtin || keepsPlugin
 }
 
 // write lets the plugin validate the parameters, and stores the configuration that it returns.
@@ -123,7 +128,8 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 		return nil, err
 	}
 	if repeatsPassword && !isStoredPassword(c, req.Data) {
-		return nil, engine.Invalidf("the connection's password has just been changed by a rotation or another request, so nothing was written: repeat the request without the password parameter")
+		return nil, engine.Invalidf("the connection's password has just been changed by a rotation or another request, " +
+			"so nothing was written: repeat the request without the password parameter")
 	}
 
 	warnings := c.cancelRotation(req)
@@ -139,7 +145,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	defer cancel()
 	config, err := initialize(ctx, b.plugins, c, c.Password)
 	if refused(err) && c.Root.Pending != "" {
-		if _, perr := initialize(ctx, b.plugins, c, c.Root.Pending); perr == nil {
+		if _, pendingErr := initialize(ctx, b.plugins, c, c.Root.Pending); pendingErr == nil {
 			err = nil // the returned configuration is not stored: it has the pending password
 		}
 	}
@@ -175,7 +181,8 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 	}
 
 	c.External = cmp.Or(c.External, &externalConfig{})
-	if readStrings(d, map[string]*string{"plugin_name": &c.Plugin}); c.Plugin != before {
+	readStrings(d, map[string]*string{"plugin_name": &c.Plugin})
+	if c.Plugin != before {
 		c.External.Version = ""
 	}
 	if c.Plugin == before && !d.Has("plugin_version") {
@@ -183,8 +190,9 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 	}
 
 	readStrings(d, map[string]*string{"plugin_version": &c.External.Version})
-	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
-		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
+	c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version)
+	if err != nil {
+		if engine.KindOf(err) == engine.Invalid && c.Plugin != before {
 			return engine.Invalidf("plugin_name %q is not one of the built-in plugins (%s): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err
@@ -195,8 +203,10 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 // readPluginConfig adds the request's other parameters to the plugin's configuration.
 func (c *connection) readPluginConfig(req *engine.Request) error {
 	var given map[string]any
-	if len(bytes.TrimSpace(req.Body)) > 0 && json.Unmarshal(req.Body, &given) != nil {
-		return engine.Invalidf("a numeric parameter is too large: send it as a string")
+	if len(bytes.TrimSpace(req.Body)) > 0 {
+		if err := json.Unmarshal(req.Body, &given); err != nil {
+			return engine.Invalidf("a numeric parameter is too large: send it as a string")
+		}
 	}
 	for _, name := range serverParameters() {
 		delete(given, name)
@@ -208,7 +218,8 @@ func (c *connection) readPluginConfig(req *engine.Request) error {
 	if err := c.readURL(req.Data, maskAny); err != nil {
 		return err
 	}
-	for name, value := range map[string]string{"connection_url": c.URL, "username": req.Data.String("username"), "password": req.Data.String("password")} {
+	login := map[string]string{"connection_url": c.URL, "username": req.Data.String("username"), "password": req.Data.String("password")}
+	for name, value := range login {
 		if req.Data.Has(name) { // as strings, also if the client sent a number
 			config[name] = value
 		}

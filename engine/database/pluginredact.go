@@ -33,7 +33,10 @@ const doubledQuotes = `(?:'[^']*')+|(?:"[^"]*")+|\{(?:[^}]|\}\})*\}`
 
 // passwordPair matches a key such as "pwd" after separator. Its group is the quoted or plain value.
 func passwordPair(separator, quoted, plainValue string) *regexp.Regexp {
-	return regexp.MustCompile(`(?is)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}[^\s;,&)]*|(?:` + quoted + `)?(?:` + plainValue + `))`)
+	const key = `[\w.-]*(?:password|passwd|pwd)`
+	const placeholder = `['"]?\{\{password\}\}[^\s;,&)]*`
+	literal := `(?:` + quoted + `)?(?:` + plainValue + `)`
+	return regexp.MustCompile(`(?is)` + separator + key + `\s*=\s*(` + placeholder + `|` + literal + `)`)
 }
 
 // findPasswords returns the start and end of each password in a connection_url of unknown syntax, sorted by start.
@@ -85,7 +88,8 @@ func redact(text string, s dbms.Settings, others ...string) string {
 
 	var forms []string
 	for _, secret := range secrets {
-		if quoted, _ := json.Marshal(secret); secret != "" {
+		if secret != "" {
+			quoted, _ := json.Marshal(secret) // a string always encodes
 			forms = append(forms, secret, url.QueryEscape(secret), url.PathEscape(secret), string(quoted[1:len(quoted)-1]))
 		}
 	}

@@ -30,7 +30,8 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 	if err != nil {
 		return false, false, err
 	}
-	p, change := srv.(*pluginServer), dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
+	p := srv.(*pluginServer)
+	change := dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
 	if already && kindOf(b.backend, c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
@@ -45,20 +46,31 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 		return false, false, err
 	}
 
-	newLogin := p.login(ctx, c.Username, c.Root.Pending)
-	unchanged := refused(newLogin) && p.login(ctx, c.Username, c.Password) == nil
+	newLoginErr := p.login(ctx, c.Username, c.Root.Pending)
+	unchanged := false
+	if refused(newLoginErr) {
+		oldLoginErr := p.login(ctx, c.Username, c.Password)
+		unchanged = oldLoginErr == nil
+	}
 
-	switch {
-	case err != nil && unchanged:
-		return false, false, err
-	case err != nil: // an earlier attempt may have set it; only a change that logs in with the new password can tell
-		if setWith(c.Root.Pending) != nil {
+	if err != nil {
+		if unchanged {
 			return false, false, err
 		}
-	case unchanged:
-		return false, false, &dbms.Failure{Text: "the plugin reported success, but only the old password works: check root_rotation_statements"}
-	case newLogin != nil && c.Verify:
-		return false, false, newLogin
+		// An earlier attempt may have set it. Only a change that logs in with the new password can tell.
+		if retryErr := setWith(c.Root.Pending); retryErr != nil {
+			return false, false, err
+		}
+		return true, true, nil
+	}
+
+	if unchanged {
+		return false, false, &dbms.Failure{
+			Text: "the plugin reported success, but only the old password works: check root_rotation_statements",
+		}
+	}
+	if newLoginErr != nil && c.Verify {
+		return false, false, newLoginErr
 	}
 	return true, true, nil
 }

@@ -65,9 +65,20 @@ func redisFields() []engine.Field {
 		{Name: "tls", Type: engine.Bool, Help: "Redis and Valkey: connect with TLS."},
 		{Name: "insecure_tls", Type: engine.Bool, Help: "Redis and Valkey: do not verify the server's certificate."},
 		{Name: "ca_cert", Help: "Redis and Valkey: CA of the server's certificate, in PEM."},
-		{Name: "persistence_mode", Enum: []string{"auto", "aclfile", "rewrite", "none"},
-			Help: "Redis and Valkey: how users are saved to disk. With \"auto\", ACL SAVE runs if the database has an ACL file. With \"aclfile\", ACL SAVE always runs. With \"rewrite\", ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. With \"none\", users are not saved."},
-		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow connecting to a node that has replicas or is in a cluster. Users are created only on the node that this connection points to."},
+		{
+			Name: "persistence_mode",
+			Enum: []string{"auto", "aclfile", "rewrite", "none"},
+			Help: "Redis and Valkey: how users are saved to disk. " +
+				"With \"auto\", ACL SAVE runs if the database has an ACL file. With \"aclfile\", ACL SAVE always runs. " +
+				"With \"rewrite\", ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. " +
+				"With \"none\", users are not saved.",
+		},
+		{
+			Name: "single_node",
+			Type: engine.Bool,
+			Help: "Redis and Valkey: allow connecting to a node that has replicas or is in a cluster. " +
+				"Users are created only on the node that this connection points to.",
+		},
 	}
 }
 
@@ -100,7 +111,8 @@ func (redisParams) readParams(c *connection, d engine.Data) error {
 		"persistence_mode": &r.Persistence,
 	})
 	readBools(d, map[string]*bool{"tls": &r.TLS, "insecure_tls": &r.InsecureTLS, "single_node": &r.SingleNode})
-	r.SaveOptional = (isNew || r.SaveOptional) && r.savesIfPossible()
+	neverSaved := isNew || r.SaveOptional
+	r.SaveOptional = neverSaved && r.savesIfPossible()
 	if d.Has("port") {
 		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
 	}
@@ -120,8 +132,9 @@ func (redisParams) readParams(c *connection, d engine.Data) error {
 // It never turns TLS off.
 func readRedisURL(c *connection, raw string) error {
 	u, err := url.Parse(strings.Replace(raw, "{{username}}:{{password}}@", "", 1))
-	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" {
-		return engine.Invalidf("connection_url must have the form valkey://user:password@host:6379, without options; use valkeys:// or rediss:// for TLS")
+	if err != nil || !isRedisURL(u) {
+		return engine.Invalidf("connection_url must have the form valkey://user:password@host:6379, without options; " +
+			"use valkeys:// or rediss:// for TLS")
 	}
 
 	c.Redis.Host = u.Hostname()
@@ -139,6 +152,12 @@ func readRedisURL(c *connection, raw string) error {
 	return nil
 }
 
+// isRedisURL reports whether u has a Redis or Valkey scheme, and at most a database number after its address.
+func isRedisURL(u *url.URL) bool {
+	hasExtras := u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != ""
+	return slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) && !hasExtras
+}
+
 // checkRandomNames rejects a username_template that could collide with an existing user. Redis has no create-if-absent,
 // and revoking an interrupted creation deletes whichever user has that name.
 func checkRandomNames(c *connection) error {
@@ -154,7 +173,7 @@ func checkRandomNames(c *connection) error {
 func checkRandomNamesFor(c *connection, displayName, role string) error {
 	const samples, minRandom = 16, 10
 	var first string
-	varies := map[int]bool{}
+	varies := map[int]bool{} // the positions at which a name differs from the first
 	for n := 0; n < samples && len(varies) < minRandom; n++ {
 		name, err := c.username(redisKind(), displayName, role)
 		if err != nil {
@@ -169,7 +188,8 @@ func checkRandomNamesFor(c *connection, displayName, role string) error {
 	}
 
 	if len(varies) < minRandom || strings.Contains(first, " ") {
-		return engine.Invalidf("username_template must generate names with at least %d random characters and no spaces for every role, even if its name is long: use {{random 20}}", minRandom)
+		return engine.Invalidf("username_template must generate names with at least %d random characters and no spaces for every role, "+
+			"even if its name is long: use {{random 20}}", minRandom)
 	}
 	return nil
 }
@@ -178,7 +198,7 @@ func checkRandomNamesFor(c *connection, displayName, role string) error {
 // If "[]" were unpacked like SQL statements, it would select the default, which allows reading all keys.
 func readRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	var rules string
-	if json.Unmarshal(d.Raw("creation_statements"), &rules) == nil && strings.TrimSpace(rules) != "" {
+	if err := json.Unmarshal(d.Raw("creation_statements"), &rules); err == nil && strings.TrimSpace(rules) != "" {
 		r.Creation = []string{rules}
 	}
 	if _, err := redis.ParseRules(r.Creation); err != nil {
@@ -186,7 +206,8 @@ func readRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	}
 
 	if len(r.Revocation)+len(r.Rollback)+len(r.Renewal) > 0 {
-		warnings = append(warnings, "Redis and Valkey use only creation_statements and ignore the other statements. A revocation always deletes the user")
+		warnings = append(warnings, "Redis and Valkey use only creation_statements and ignore the other statements. "+
+			"A revocation always deletes the user")
 	}
 	return warnings, nil
 }

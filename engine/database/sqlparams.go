@@ -79,13 +79,17 @@ func (sqlParams) readSQLParams(c *connection, d engine.Data, masked func(string)
 func (c *connection) readURL(d engine.Data, masked func(string) string) error {
 	const stars = "*****"
 	url := d.String("connection_url")
-	switch {
-	case !d.Has("connection_url") || url == masked(c.URL):
-	case strings.Contains(url, stars) && c.URL != "" && !strings.Contains(c.URL, stars): // a copy from another server starts with the mask
-		return engine.Invalidf("connection_url contains *****, the mask that responses show instead of the password: replace the asterisks with the real password. Or replace them with {{password}}, and set the password parameter")
-	default:
-		c.URL = url
+	if !d.Has("connection_url") || url == masked(c.URL) {
+		return nil
 	}
+
+	hasUnmaskedURL := c.URL != "" && !strings.Contains(c.URL, stars) // a copy from another server starts with the mask
+	if hasUnmaskedURL && strings.Contains(url, stars) {
+		return engine.Invalidf("connection_url contains *****, the mask that responses show instead of the password: " +
+			"replace the asterisks with the real password. Or replace them with {{password}}, and set the password parameter")
+	}
+
+	c.URL = url
 	return nil
 }
 
@@ -93,7 +97,10 @@ func (sqlParams) apply(*connection, *dbms.Settings) {}
 
 func (sqlParams) addDetails(c *connection, d *Details) {
 	d.CA = c.CA
-	d.MaxOpen, d.MaxIdle, d.MaxLifetime, d.Escaped = &c.MaxOpen, &c.MaxIdle, (time.Duration(c.MaxLifetime) * time.Second).String(), &c.Escaped
+	d.MaxOpen = &c.MaxOpen
+	d.MaxIdle = &c.MaxIdle
+	d.MaxLifetime = (time.Duration(c.MaxLifetime) * time.Second).String()
+	d.Escaped = &c.Escaped
 }
 
 type postgresParams struct{ sqlParams }
@@ -116,14 +123,17 @@ func (p postgresParams) readParams(c *connection, d engine.Data) error {
 	}
 
 	if c.URL == "" {
-		return engine.Invalidf("connection_url is required: use a URL such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
+		return engine.Invalidf("connection_url is required: " +
+			"use a URL such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
 	}
 	return nil
 }
 
 func (p postgresParams) addDetails(c *connection, d *Details) {
 	p.sqlParams.addDetails(c, d)
-	d.URL, d.Authentication, d.Certificate = postgres.Mask(c.URL), c.authentication(), c.Certificate
+	d.URL = postgres.Mask(c.URL)
+	d.Authentication = c.authentication()
+	d.Certificate = c.Certificate
 }
 
 func (c *connection) authentication() string {
@@ -138,7 +148,8 @@ func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
 
 // maxIdle returns the limit on idle connections. A stored 0 means the open limit, and reads back as 0.
 func (c *connection) maxIdle() int {
-	if c.MaxIdle == 0 || c.open() > 0 && c.MaxIdle > c.open() {
+	exceedsOpen := c.open() > 0 && c.MaxIdle > c.open()
+	if c.MaxIdle == 0 || exceedsOpen {
 		return max(c.open(), 0)
 	}
 	return c.MaxIdle

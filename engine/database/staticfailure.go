@@ -43,9 +43,14 @@ func isSampledAttempt(a rotation.Attempt, tries int) bool {
 
 // diagnose finds out which password works after a failure, and whether to replace the pending one.
 func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *static) {
-	retry, due := s.Doubt > 1, isSampledAttempt(f.Attempt, s.Tries)
-	if !f.doubt && !retry && len(s.Earlier) == 0 || s.Probed && !due {
-		f.replace = f.rejected && retry && !f.doubt
+	isRetry := s.Doubt > 1
+	rejectedRetry := f.rejected && isRetry
+	sampled := isSampledAttempt(f.Attempt, s.Tries)
+
+	mayHaveChanged := f.doubt || isRetry || len(s.Earlier) > 0
+	rateLimited := s.Probed && !sampled
+	if !mayHaveChanged || rateLimited {
+		f.replace = rejectedRetry && !f.doubt
 		return
 	}
 
@@ -53,19 +58,24 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	defer cancel()
 
 	// A plugin reports outages, rejections and wrong passwords alike, so rule out an outage first.
-	if c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil {
-		f.replace = f.rejected && retry && f.Manual
-		return
+	if c.External != nil {
+		if err := k.login(ctx, c, c.Username, c.Password); err != nil {
+			f.replace = rejectedRetry && f.Manual
+			return
+		}
 	}
-	f.replace = f.rejected && retry && (!f.doubt || due)
+	mayReplace := !f.doubt || sampled
+	f.replace = rejectedRetry && mayReplace
 
 	// The current password goes first, so that no login fails while clients have a valid one.
 	current := s.currentPassword()
 	if current != "" {
-		if err := k.login(ctx, c, s.Username, current); !refused(err) {
-			if err == nil {
-				f.working = current
-			}
+		err := k.login(ctx, c, s.Username, current)
+		if err == nil {
+			f.working = current
+			return
+		}
+		if !refused(err) {
 			return
 		}
 	}
@@ -76,7 +86,10 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 		others = append(others, s.Earlier[rand.N(len(s.Earlier))]) // trying all would lock the account
 	}
 	for _, password := range others {
-		if password != "" && password != current && k.acceptsPassword(ctx, c, s.Username, password) {
+		if password == "" || password == current {
+			continue
+		}
+		if k.acceptsPassword(ctx, c, s.Username, password) {
 			f.working = password
 			return
 		}
@@ -87,27 +100,42 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 // The account may not allow logins from this node.
 func (f *staticFailure) assumePending(err error) {
 	if e, ok := errors.AsType[*dbms.Failure](err); ok && e.Applied && f.working == "" {
-		f.working, f.assumed, f.replace = f.pending, true, false
+		f.working = f.pending
+		f.assumed = true
+		f.replace = false
 	}
 }
 
 // alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to repeat the password.
 // A built-in database needs a single statement for this, because a login does not prove that later statements ran.
 func (f *staticFailure) alreadySet(c *connection, s *static) bool {
-	single := len(s.Rotation) <= 1 && !strings.Contains(strings.TrimRight(strings.Join(s.Rotation, ""), "; \t\r\n"), ";")
-	return f.working == s.Pending && f.rejected && s.Doubt > 1 && (c.External != nil || !f.doubt && single)
+	rejectedRetry := f.rejected && s.Doubt > 1
+	if f.working != s.Pending || !rejectedRetry {
+		return false
+	}
+	if c.External != nil {
+		return true
+	}
+
+	statements := strings.TrimRight(strings.Join(s.Rotation, ""), "; \t\r\n")
+	isSingleStatement := len(s.Rotation) <= 1 && !strings.Contains(statements, ";")
+	return !f.doubt && isSingleStatement
 }
 
 // record stores the failure, and queues the retry.
 func (f *staticFailure) record(ctx context.Context, committer engine.Committer, name string) error {
 	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)
-		if err != nil || s == nil || s.Pending != f.pending {
+		if err != nil {
 			return err
+		}
+		if s == nil || s.Pending != f.pending {
+			return nil
 		}
 
 		before := s.currentPassword()
-		if f.apply(s); s.currentPassword() != before {
+		f.apply(s)
+		if s.currentPassword() != before {
 			req.Emit(rotated(name))
 		}
 		return s.scheduleRetry(req, f.Attempt)
@@ -124,17 +152,23 @@ func (f *staticFailure) apply(s *static) {
 		s.Probed = f.working == "" || f.assumed
 	}
 	if f.working != "" {
-		if s.Applied = f.working == s.Pending; !s.Applied {
+		s.Applied = f.working == s.Pending
+		if !s.Applied {
 			s.Password = f.working
 		}
 	}
 
+	if !f.replace {
+		return
+	}
 	switch {
-	case !f.replace:
 	case !s.Applied:
-		s.Earlier, s.Doubt = append(s.Earlier, s.Pending), 0
+		s.Earlier = append(s.Earlier, s.Pending)
+		s.Doubt = 0
 	case !f.doubt || f.refused: // the database refuses to set it twice, so only a new password can finish the rotation
-		s.Password, s.Applied, s.Doubt = s.Pending, false, 0
+		s.Password = s.Pending
+		s.Applied = false
+		s.Doubt = 0
 	}
 }
 

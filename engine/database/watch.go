@@ -40,8 +40,14 @@ func (b watcher) login(ctx context.Context, c *connection, user, password string
 		return rotation.Accepted
 	case errors.Is(err, errFixedLogin):
 		return rotation.Refused
-	case !refused(err), c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil: // a plugin reports an outage like a wrong password
+	case !refused(err):
 		return rotation.Unknown
+	}
+
+	if c.External != nil { // a plugin reports an outage like a wrong password
+		if err := k.login(ctx, c, c.Username, c.Password); err != nil {
+			return rotation.Unknown
+		}
 	}
 	return rotation.Refused
 }
@@ -51,13 +57,17 @@ func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, na
 	var s *static
 	var c *connection
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
-		if s, err = loadStatic(ctx, req.Storage, name); s != nil {
+		s, err = loadStatic(ctx, req.Storage, name)
+		if s != nil {
 			c, err = loadConnection(ctx, req.Storage, s.Connection)
 		}
 		return err
 	})
-	if err != nil || s == nil || !s.Watch.Due() {
+	if err != nil {
 		return err
+	}
+	if s == nil || !s.Watch.Due() {
+		return nil
 	}
 
 	login := rotation.Unknown
@@ -70,22 +80,27 @@ func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, na
 	}
 
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
-		now, err := loadStatic(ctx, req.Storage, name)
-		if err != nil || now == nil || !now.Watch.Due() {
+		stored, err := loadStatic(ctx, req.Storage, name)
+		if err != nil {
 			return err
 		}
-
-		if now.Watch.Record(req.Work, staticWork+name, login); login == rotation.Refused {
-			now.Planned = time.Now().Unix()
-			return now.save(req, now.Planned)
+		if stored == nil || !stored.Watch.Due() {
+			return nil
 		}
-		return now.save(req, now.Next)
+
+		stored.Watch.Record(req.Work, staticWork+name, login)
+		if login == rotation.Refused {
+			stored.Planned = time.Now().Unix()
+			return stored.save(req, stored.Planned)
+		}
+		return stored.save(req, stored.Next)
 	})
 }
 
 // watchRoot starts watching the passwords of a root rotation that took several attempts.
 func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
-	if unfenced(c) && (!last.Manual || last.Queued != 0) {
+	wasRetried := !last.Manual || last.Queued != 0
+	if unfenced(c) && wasRetried {
 		c.Watch.Extend(c.Root.Earlier...)
 		c.Watch.Extend(c.Root.Pending)
 		c.Watch.Schedule(req.Work, rootWork+c.name)
@@ -96,8 +111,11 @@ func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
 // That keeps both stored until Redis has saved one.
 func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name string) error {
 	c, err := currentConnection(ctx, committer, name)
-	if err != nil || c == nil || !c.Watch.Due() {
+	if err != nil {
 		return err
+	}
+	if c == nil || !c.Watch.Due() {
+		return nil
 	}
 
 	working, login := b.findRoot(ctx, c)
@@ -106,30 +124,35 @@ func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name
 	}
 
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
-		now, err := loadConnection(ctx, req.Storage, name)
-		if err != nil || now == nil {
+		stored, err := loadConnection(ctx, req.Storage, name)
+		if err != nil {
 			return err
 		}
+		if stored == nil {
+			return nil
+		}
 
-		if working != "" && now.sameLogin(c) {
-			if now.Root.Pending == "" {
-				now.Root.Pending = now.Password
+		if working != "" && stored.sameLogin(c) {
+			if stored.Root.Pending == "" {
+				stored.Root.Pending = stored.Password
 			}
-			now.Password = working
-			now.Watch.Schedule(req.Work, rootWork+name)
-			return now.later(req, time.Now())
+			stored.Password = working
+			stored.Watch.Schedule(req.Work, rootWork+name)
+			return stored.later(req, time.Now())
 		}
 
-		if now.Watch.Record(req.Work, rootWork+name, login); login == rotation.Refused { // more logins would only lock the account
-			now.Watch = rotation.Watch{}
+		stored.Watch.Record(req.Work, rootWork+name, login)
+		if login == rotation.Refused { // more logins would only lock the account
+			stored.Watch = rotation.Watch{}
 		}
-		return now.save(req.Storage)
+		return stored.save(req.Storage)
 	})
 }
 
 // findRoot returns the result of a login with the connection's password, and the delayed password that works instead, if any.
 func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _ rotation.Login) {
-	others, k := c.Watch.Others(c.Password), kindOf(b.backend, c)
+	others := c.Watch.Others(c.Password)
+	k := kindOf(b.backend, c)
 	if len(others) == 0 || k.open == nil {
 		return "", rotation.Accepted
 	}
@@ -137,16 +160,26 @@ func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 
-	if err := k.login(ctx, c, c.Username, c.Password); err == nil {
+	err := k.login(ctx, c, c.Username, c.Password)
+	if err == nil {
 		return "", rotation.Accepted
-	} else if !refused(err) || c.Root.Pending != "" && !refused(k.login(ctx, c, c.Username, c.Root.Pending)) {
+	}
+	if !refused(err) {
 		return "", rotation.Unknown
 	}
 
+	if c.Root.Pending != "" {
+		if err := k.login(ctx, c, c.Username, c.Root.Pending); !refused(err) {
+			return "", rotation.Unknown
+		}
+	}
+
 	for _, password := range others {
-		if err := k.login(ctx, c, c.Username, password); err == nil {
+		err := k.login(ctx, c, c.Username, password)
+		if err == nil {
 			return password, rotation.Refused
-		} else if !refused(err) {
+		}
+		if !refused(err) {
 			return "", rotation.Unknown
 		}
 	}

@@ -37,18 +37,20 @@ func NetworkCause(err error) string {
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		err = e.Err
 	}
-	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, named := errors.AsType[x509.HostnameError](err)
+	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, wrongHost := errors.AsType[x509.HostnameError](err)
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
-	timeout, _ := errors.AsType[net.Error](err)
+	netErr, _ := errors.AsType[net.Error](err)
+	timedOut := netErr != nil && netErr.Timeout()
+
 	switch {
-	case unknown:
+	case unknownCA:
 		return "the database's TLS certificate is not signed by a trusted CA: set tls_ca"
-	case named:
+	case wrongHost:
 		return "the database's TLS certificate is for another host name"
 	case invalid:
 		return "the database's TLS certificate is invalid or has expired"
-	case errors.Is(err, context.DeadlineExceeded) || timeout != nil && timeout.Timeout():
+	case errors.Is(err, context.DeadlineExceeded) || timedOut:
 		return "the request timed out"
 	case errors.Is(err, context.Canceled):
 		return "the request was cancelled"

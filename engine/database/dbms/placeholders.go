@@ -16,7 +16,8 @@ func (v Values) CheckPlaceholders(templates ...string) error {
 	}
 
 	if count*max(len(v.Name), len(v.Password)) > maxFilled {
-		return &Failure{NotStarted: true, Text: fmt.Sprintf("the placeholders expand to more than %d MiB: use fewer of them, or a shorter name and password", maxFilled>>20)}
+		text := fmt.Sprintf("the placeholders expand to more than %d MiB: use fewer of them, or a shorter name and password", maxFilled>>20)
+		return &Failure{NotStarted: true, Text: text}
 	}
 	return nil
 }

@@ -55,7 +55,12 @@ func AccountsOf(creation []string, others ...[]string) Accounts {
 
 // Merge returns the accounts of both a and b.
 func (a Accounts) Merge(b Accounts) Accounts {
-	return Accounts{union(a.Names, b.Names), a.Incomplete || b.Incomplete, a.Inferred || b.Inferred, a.FixedName || b.FixedName}
+	return Accounts{
+		Names:      union(a.Names, b.Names),
+		Incomplete: a.Incomplete || b.Incomplete,
+		Inferred:   a.Inferred || b.Inferred,
+		FixedName:  a.FixedName || b.FixedName,
+	}
 }
 
 // namedAccounts returns the accounts in texts whose user contains {{name}}. indirect reports whether the statements
@@ -83,8 +88,11 @@ func parseStatements(texts []string) (statements []statement, indirect bool) {
 	for _, text := range texts {
 		for text != "" {
 			s, rest, err := dialect{}.nextStatement(text, dbms.Values{Name: nameMarker, Password: "password"})
-			text, indirect = rest, indirect || err != nil || indirectStart.MatchString(s.text)
+			if err != nil || indirectStart.MatchString(s.text) { // an unparsable statement could do anything
+				indirect = true
+			}
 			statements = append(statements, s)
+			text = rest
 		}
 	}
 	return statements, indirect
@@ -93,9 +101,12 @@ func parseStatements(texts []string) (statements []statement, indirect bool) {
 // accounts returns the accounts whose user contains {{name}}, in a statement from parseStatements.
 func (s statement) accounts() (names []string) {
 	for _, m := range accountName.FindAllStringSubmatch(s.text, -1) {
-		user, host := m[2], m[3]
-		if host == "" && (m[1] == "" || !s.simple() && !strings.HasPrefix(s.text, "/*")) {
-			continue // a database, a table or a value
+		keyword, user, host := m[1], m[2], m[3]
+		if host == "" {
+			mayNameAccounts := s.simple() || strings.HasPrefix(s.text, "/*")
+			if keyword == "" || !mayNameAccounts {
+				continue // a database, a table or a value
+			}
 		}
 
 		name := "'" + user + "'" + hostSuffix(unquote(host))
@@ -106,8 +117,12 @@ func (s statement) accounts() (names []string) {
 
 // setsPasswordOf reports whether s sets the password for an account whose user is exactly user.
 func (s statement) setsPasswordOf(user string) bool {
-	return s.password && slices.ContainsFunc(passwordTarget.FindAllStringSubmatch(s.text, -1), func(m []string) bool {
-		return m[2] != "" && unquote(m[1]) == user
+	if !s.password {
+		return false
+	}
+	return slices.ContainsFunc(passwordTarget.FindAllStringSubmatch(s.text, -1), func(m []string) bool {
+		name, assignment := m[1], m[2]
+		return assignment != "" && unquote(name) == user
 	})
 }
 
@@ -115,7 +130,8 @@ func unquote(s string) string {
 	if s == "" || !strings.Contains("'\"`", s[:1]) {
 		return s
 	}
-	return strings.ReplaceAll(s[1:len(s)-1], s[:1]+s[:1], s[:1])
+	quote, body := s[:1], s[1:len(s)-1]
+	return strings.ReplaceAll(body, quote+quote, quote)
 }
 
 func account(host string) string { return "'{{name}}'" + hostSuffix(host) }

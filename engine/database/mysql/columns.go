@@ -39,7 +39,9 @@ type columnLimitConn struct {
 
 // Write starts a new response. The driver writes only when it has no unread bytes.
 func (c *columnLimitConn) Write(p []byte) (int, error) {
-	c.header, c.skip, c.checked = c.header[:0], 0, false
+	c.header = c.header[:0]
+	c.skip = 0
+	c.checked = false
 	return c.Conn.Write(p)
 }
 
@@ -57,7 +59,8 @@ func (c *columnLimitConn) Read(p []byte) (int, error) {
 			return 0, errTooLarge
 		case b == okPacket: // a result set may follow
 			length := int(c.header[0]) | int(c.header[1])<<8 | int(c.header[2])<<16
-			c.header, c.skip = c.header[:0], length-1
+			c.header = c.header[:0]
+			c.skip = length - 1
 		default:
 			c.checked = true
 		}

@@ -79,7 +79,7 @@ type boundedConn struct {
 
 func (c *boundedConn) Read(p []byte) (int, error) {
 	n, err := c.TCPConn.Read(p)
-	if c.received.Add(int64(n)) > maxResponse {
+	if total := c.received.Add(int64(n)); total > maxResponse {
 		return 0, errTooLarge
 	}
 	return n, err

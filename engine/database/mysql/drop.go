@@ -69,13 +69,16 @@ func (r *revocation) remove(ctx context.Context) error {
 		return err
 	}
 
-	if r.visible, r.unknown = l.visible, l.unknown; r.exact() && r.accounts.FixedName {
+	r.visible = l.visible
+	r.unknown = l.unknown
+	if r.exact() && r.accounts.FixedName {
 		r.foreign = without(l.existing, r.accounts.Names)
 	}
 	existing := without(l.existing, r.foreign)
 	r.found = r.found || len(existing) > 0
 
-	targets, statements := union(existing, l.unknown), r.statements
+	targets := union(existing, l.unknown)
+	statements := r.statements
 	if len(statements) == 0 {
 		// With skip-name-resolve, MariaDB's ALTER USER does not find an account for a host name, but DROP USER does.
 		for _, name := range union(targets, r.accounts.Names) {
@@ -109,8 +112,11 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 		skipped = err
 		return true
 	})
-	if err != nil || skipped == nil && len(locked) == len(targets) {
+	if err != nil {
 		return err
+	}
+	if skipped == nil && len(locked) == len(targets) {
+		return nil
 	}
 
 	l, err := r.findAccounts(ctx, targets)
@@ -137,7 +143,9 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
 	err := r.run(ctx, statements, alreadyGone)
 	_, malformed := errors.AsType[*dbms.Failure](err)
-	if n := errorNumber(err); malformed || n != 0 && !isInterrupted(n) {
+	number := errorNumber(err)
+	rejected := number != 0 && !isInterrupted(number)
+	if malformed || rejected {
 		r.stateful = true // a transaction may be open
 		r.cleanUpFailed = true
 		return nil
@@ -149,10 +157,14 @@ func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
 func (r *revocation) checkComplete() error {
 	const force = "revoke the lease with -force"
 	if len(r.foreign) > 0 { // it was renamed, or belongs to someone else
-		return refusal("the account %s has the user's name, but the role does not name it, and it may be older than the lease: drop that account, or keep it and %s", r.describe(r.foreign...), force)
+		return refusal("the account %s has the user's name, but the role does not name it, and it may be older than the lease: "+
+			"drop that account, or keep it and %s", r.describe(r.foreign...), force)
 	}
 
-	if r.exact() || r.visible || r.found || r.dropped || r.indirect && !r.cleanUpFailed {
+	knowsAllAccounts := r.exact() || r.visible
+	foundAccount := r.found || r.dropped
+	trustsProcedure := r.indirect && !r.cleanUpFailed
+	if knowsAllAccounts || foundAccount || trustsProcedure {
 		return nil
 	}
 

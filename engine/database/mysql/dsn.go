@@ -71,7 +71,8 @@ func WithoutDatabase(text string) string {
 // registries, reads time zone files, and quotes values in errors.
 func driverConfig(s dbms.Settings) (*mysql.Config, error) {
 	c := mysql.NewConfig()
-	c.Logger, c.Timeout = &mysql.NopLogger{}, connectTimeout
+	c.Logger = &mysql.NopLogger{}
+	c.Timeout = connectTimeout
 
 	if err := parseDSN(c, s); err != nil {
 		return nil, fmt.Errorf("connection_url: %w", err)
@@ -89,14 +90,18 @@ func driverConfig(s dbms.Settings) (*mysql.Config, error) {
 // parseDSN copies connection_url into c. It substitutes the username and password after splitting, so they need no escaping.
 func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	d, ok := splitDSN(s.URL)
-	if !ok || d.user == "" || strings.HasPrefix(d.password, "//") && strings.Contains(d.password, ":") || strings.Contains(d.user+d.database, passwordPlaceholder) {
+	isURL := strings.HasPrefix(d.password, "//") && strings.Contains(d.password, ":") // scheme://user:password@
+	hasMisplacedPassword := strings.Contains(d.user+d.database, passwordPlaceholder)
+	if !ok || d.user == "" || isURL || hasMisplacedPassword {
 		return errMalformed
 	}
 
-	if c.Net, c.Addr, err = parseEndpoint(d.endpoint); err != nil {
+	c.Net, c.Addr, err = parseEndpoint(d.endpoint)
+	if err != nil {
 		return err
 	}
-	if c.DBName, err = url.PathUnescape(d.database); err != nil {
+	c.DBName, err = url.PathUnescape(d.database)
+	if err != nil {
 		return errMalformed
 	}
 
@@ -120,7 +125,9 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 
 		name, escaped, ok := strings.Cut(option, "=")
 		value, err := url.QueryUnescape(escaped)
-		if !ok || err != nil || len(name) > 64 || !optionName.MatchString(name) || strings.Contains(value, "{{") {
+		validName := len(name) <= 64 && optionName.MatchString(name)
+		validValue := err == nil && !strings.Contains(value, "{{")
+		if !ok || !validName || !validValue {
 			return errors.New("options must have the form ?name=value&name=value, with URL-encoded values and no placeholders")
 		}
 		if err := setOption(c, name, value); err != nil {
@@ -135,7 +142,8 @@ func parseEndpoint(text string) (network, addr string, err error) {
 	network, addr, _ = strings.Cut(text, "(")
 	addr, closed := strings.CutSuffix(addr, ")")
 	if network == "unix" {
-		return "", "", errors.New("a Unix socket is not allowed, because the database may allow local logins without a password: use tcp(host:port)")
+		return "", "", errors.New("a Unix socket is not allowed, because the database may allow local logins without a password: " +
+			"use tcp(host:port)")
 	}
 
 	host, port, err := net.SplitHostPort(addr)
@@ -143,7 +151,10 @@ func parseEndpoint(text string) (network, addr string, err error) {
 		host, port = strings.Trim(addr, "[]"), "3306"
 	}
 
-	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || !closed || !hostName.MatchString(host) || !slices.Contains([]string{"", "tcp", "tcp4", "tcp6"}, network) {
+	n, err := strconv.ParseUint(port, 10, 16)
+	validPort := err == nil && n != 0
+	isTCP := slices.Contains([]string{"", "tcp", "tcp4", "tcp6"}, network)
+	if !validPort || !closed || !hostName.MatchString(host) || !isTCP {
 		return "", "", errMalformed
 	}
 	return cmp.Or(network, "tcp"), net.JoinHostPort(host, port), nil
@@ -164,14 +175,17 @@ func setOption(c *mysql.Config, name, value string) error {
 	var err error
 	switch {
 	case flags[name] != nil:
-		if *flags[name], err = strconv.ParseBool(value); err != nil {
+		*flags[name], err = strconv.ParseBool(value)
+		if err != nil {
 			return errors.New("must be true or false")
 		}
 		if refused {
-			return errors.New("is not allowed, because it would expose the password, or this server's files, to the database: remove the option")
+			return errors.New("is not allowed, because it would expose the password, or this server's files, to the database: " +
+				"remove the option")
 		}
 	case durations[name] != nil:
-		if *durations[name], err = time.ParseDuration(value); err != nil || *durations[name] < 0 {
+		*durations[name], err = time.ParseDuration(value)
+		if err != nil || *durations[name] < 0 {
 			return errors.New("must be a duration such as 5s")
 		}
 	case name == "tls":

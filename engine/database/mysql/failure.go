@@ -66,7 +66,11 @@ func connectFailure(err error) error {
 	case !ok:
 		return refusal("cannot connect to the database: %s", describeCause(err))
 	case e.Number == errAccessDenied || e.Number == errAccessDeniedNoPassword:
-		return &dbms.Failure{Login: true, Text: fmt.Sprintf("the database rejected the connection's username and password, or requires TLS for that user (error %d)", e.Number)}
+		return &dbms.Failure{
+			Login: true,
+			Text: fmt.Sprintf("the database rejected the connection's username and password, "+
+				"or requires TLS for that user (error %d)", e.Number),
+		}
 	}
 	return refusal("the database refused the connection: %.500s (error %d)", e.Message, e.Number)
 }
@@ -81,14 +85,23 @@ func (c *session) explainFailure(err error) error {
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
 		f.Rejected = !isInterrupted(e.Number)
-		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
-		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
-			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
+		if mayRevealPassword(e, string(c.values.Password)) {
+			f.Text = fmt.Sprintf("the database rejected a statement (error %d). "+
+				"The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
 		}
 	}
 
-	f.Doubt, f.Applied = c.changed, c.applied
+	f.Doubt = c.changed
+	f.Applied = c.applied
 	return f
+}
+
+func mayRevealPassword(e *mysql.MySQLError, password string) bool {
+	if password == "" {
+		return false
+	}
+	// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
+	return e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)
 }
 
 // describeCause describes a driver or network error without quoting it, because it may contain connection settings.

@@ -37,7 +37,8 @@ type lookup struct {
 
 // findAccounts looks for the candidates, and for the user's other accounts if the connection may list them.
 func (c *session) findAccounts(ctx context.Context, candidates []string) (l lookup, err error) {
-	if l.existing, l.visible, err = c.listAccounts(ctx); err != nil {
+	l.existing, l.visible, err = c.listAccounts(ctx)
+	if err != nil {
 		return l, err
 	}
 
@@ -66,9 +67,11 @@ func (c *session) alterUser(ctx context.Context, arguments string) error {
 		return err
 	}
 	s, _, err := d.nextStatement("ALTER USER "+arguments, c.values)
-	if err == nil {
-		_, err = c.conn.ExecContext(ctx, s.text)
+	if err != nil {
+		return err
 	}
+
+	_, err = c.conn.ExecContext(ctx, s.text)
 	return err
 }
 

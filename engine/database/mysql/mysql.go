@@ -5,7 +5,6 @@
 package mysql
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -51,7 +50,10 @@ func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) er
 		}
 
 		if v.Password != "" {
-			if err := cmp.Or(c.lockRotation(ctx), checkDeadline(ctx)); err != nil {
+			if err := c.lockRotation(ctx); err != nil {
+				return err
+			}
+			if err := checkDeadline(ctx); err != nil {
 				return err
 			}
 		}
@@ -86,11 +88,15 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		err = c.run(ctx, statements, nil)
 
 		// The statements may have collided with an account that findAccounts could not see. It must not be revoked as ours.
-		if blind := len(l.unknown) > 0 || s.accounts.Incomplete && !l.visible; blind && accountExists(err, v.Name) {
-			return refusal("the database could not create the user %q, which may already exist: add {{random 8}} to username_template, and drop any account that the creation statements left", v.Name)
+		mayHaveUnlisted := s.accounts.Incomplete && !l.visible
+		mayHaveUnseen := len(l.unknown) > 0 || mayHaveUnlisted
+		if mayHaveUnseen && accountExists(err, v.Name) {
+			return refusal("the database could not create the user %q, which may already exist: "+
+				"add {{random 8}} to username_template, and drop any account that the creation statements left", v.Name)
 		}
 
-		started = c.changed || !slices.Contains([]uint16{errCannotUser, errNoMatchingUser}, errorNumber(err))
+		accountRejected := slices.Contains([]uint16{errCannotUser, errNoMatchingUser}, errorNumber(err))
+		started = c.changed || !accountRejected
 		return err
 	})
 
@@ -110,12 +116,22 @@ func (s *Server) withSession(ctx context.Context, v dbms.Values, do func(*sessio
 	defer conn.Close()
 
 	c := &session{conn: conn, values: v}
-	err = do(c)
-	if err != nil || c.stateful || c.unlock(ctx) != nil {
-		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // closes it
-	}
-	if err != nil {
+	if err := do(c); err != nil {
+		c.discard()
 		return c.explainFailure(err)
 	}
+
+	if c.stateful {
+		c.discard()
+		return nil
+	}
+	if err := c.unlock(ctx); err != nil {
+		c.discard()
+	}
 	return nil
+}
+
+// discard closes the connection, instead of returning it to the pool. That also releases its lock.
+func (c *session) discard() {
+	_ = c.conn.Raw(func(any) error { return driver.ErrBadConn })
 }

@@ -54,9 +54,10 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 	}
 
 	accounts, err := c.alterableAccounts(ctx, listed)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	switch {
 	case len(accounts) == 0 && visible:
 		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address",
 			c.describe(listed...))
@@ -103,8 +104,11 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 
 	parameter = "root_rotation_statements"
 	own, err := c.ownAccount(ctx)
-	if err != nil || own == AnyHost {
+	if err != nil {
 		return []string{own}, parameter, err
+	}
+	if own == AnyHost {
+		return []string{own}, parameter, nil
 	}
 	if own == "" {
 		accounts, err = c.chooseAccounts(ctx, false, parameter)
@@ -116,10 +120,14 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 		return nil, parameter, err
 	}
 	remote, err := c.alterableAccounts(ctx, without(listed, []string{own, account("localhost"), account("127.0.0.1"), account("::1")}))
-	if err == nil && len(remote) > 0 {
-		err = refusal("this node logs in to %s, and other nodes that log in to %s would be locked out: %s", c.describe(own), c.describe(remote...), rotationAdvice(parameter, own))
+	if err != nil {
+		return []string{own}, parameter, err
 	}
-	return []string{own}, parameter, err
+	if len(remote) > 0 {
+		return []string{own}, parameter, refusal("this node logs in to %s, and other nodes that log in to %s would be locked out: %s",
+			c.describe(own), c.describe(remote...), rotationAdvice(parameter, own))
+	}
+	return []string{own}, parameter, nil
 }
 
 // rotationAdvice says how to replace the default rotation. example is an account that exists, or "".
@@ -156,13 +164,20 @@ func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user str
 	var named []string
 	for _, text := range texts {
 		statements, indirect := parseStatements([]string{strings.ReplaceAll(text, "'"+user+"'", "'{{name}}'")})
+		if indirect {
+			return nil
+		}
+
 		for _, st := range statements {
-			if indirect || st.password && (!st.simple() || len(st.accounts()) == 0 || currentUser.MatchString(st.text)) {
+			if !st.password {
+				continue
+			}
+			accounts := st.accounts()
+			mayChangeOwnAccount := !st.simple() || len(accounts) == 0 || currentUser.MatchString(st.text)
+			if mayChangeOwnAccount {
 				return nil
 			}
-			if st.password {
-				named = union(named, st.accounts())
-			}
+			named = union(named, accounts)
 		}
 	}
 	if len(named) == 0 {
@@ -171,8 +186,11 @@ func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user str
 
 	return s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
 		own, err := c.ownAccount(ctx)
-		if err != nil || own == "" || slices.Contains(named, own) {
+		if err != nil {
 			return err
+		}
+		if own == "" || slices.Contains(named, own) {
+			return nil
 		}
 		return refusal("the statements change %s, but the connection logs in to %s: %s",
 			c.describe(named...), c.describe(own), rotationAdvice("root_rotation_statements", own))
@@ -188,7 +206,8 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 		}
 
 		listed, visible, err := c.listAccounts(ctx)
-		only, remedy := "Only the account "+c.describe(rotated...)+" is rotated", rotationAdvice(parameter, rotated[0])
+		remedy := rotationAdvice(parameter, rotated[0])
+		only := "Only the account " + c.describe(rotated...) + " is rotated"
 		if len(rotated) > 1 {
 			only = "Only the accounts " + c.describe(rotated...) + " are rotated"
 		}
@@ -196,7 +215,8 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 		if others := without(listed, rotated); len(others) > 0 {
 			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", only, c.describe(others...), remedy)}
 		} else if !visible && !slices.Equal(rotated, []string{AnyHost}) { // Vault rotates that one without a warning
-			warnings = []string{fmt.Sprintf("%s. If the user has accounts for other hosts, they keep their passwords. To remove this warning, %s.", only, remedy)}
+			warnings = []string{fmt.Sprintf("%s. If the user has accounts for other hosts, they keep their passwords. "+
+				"To remove this warning, %s.", only, remedy)}
 		}
 		return err
 	})

@@ -40,10 +40,14 @@ func lockName(user string) string {
 // So a CREATE USER that the network delivers late has run by then, or never will.
 func (c *session) lock(ctx context.Context, wait time.Duration) error {
 	name := lockName(c.values.Name)
-	if got, err := c.getLock(ctx, name, wait); got || err != nil {
+	got, err := c.getLock(ctx, name, wait)
+	if err != nil {
 		return err
 	}
-	return refusal("another session holds the lock %q, and may still be creating the user: try again", name)
+	if !got {
+		return refusal("another session holds the lock %q, and may still be creating the user: try again", name)
+	}
+	return nil
 }
 
 // lockRotation takes the lock that all attempts to set one password share. So when an attempt succeeds, no earlier one
@@ -51,8 +55,11 @@ func (c *session) lock(ctx context.Context, wait time.Duration) error {
 // whose name it knows, and could otherwise block its own rotation. For the same reason, no error contains the name.
 func (c *session) lockRotation(ctx context.Context) error {
 	got, err := c.getLock(ctx, lockName(c.values.Name+"\x00"+string(c.values.Password)), lockWait)
-	if got || err != nil {
+	if err != nil {
 		return err
+	}
+	if got {
+		return nil
 	}
 
 	c.changed = true // the attempt that holds the lock may have changed it
@@ -62,8 +69,11 @@ func (c *session) lockRotation(ctx context.Context) error {
 func (c *session) getLock(ctx context.Context, name string, wait time.Duration) (bool, error) {
 	var got sql.NullInt64
 	err := c.conn.QueryRowContext(ctx, fmt.Sprintf("SELECT GET_LOCK('%s', %d)", name, wait/time.Second)).Scan(&got)
-	if err != nil || got.Int64 != 1 {
+	if err != nil {
 		return false, err
+	}
+	if got.Int64 != 1 {
+		return false, nil
 	}
 
 	c.locked = name
@@ -93,8 +103,10 @@ func (c *session) dialect(ctx context.Context) (dialect, error) {
 		return dialect{}, err
 	}
 
-	if c.values.Password != "" && slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, charset) { // a backslash can be half of a character
-		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: use a different character set for this connection", charset)
+	// In these character sets, a backslash can be half of a character.
+	if c.values.Password != "" && slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, charset) {
+		return dialect{}, refusal("passwords cannot be quoted safely in the character set %s: "+
+			"use a different character set for this connection", charset)
 	}
 	return parseSQLMode(mode), nil
 }
@@ -117,17 +129,22 @@ func (c *session) run(ctx context.Context, texts []string, skip func(error) bool
 	for _, text := range texts {
 		for text != "" {
 			var s statement
-			if s, text, err = d.nextStatement(text, c.values); err != nil {
+			s, text, err = d.nextStatement(text, c.values)
+			if err != nil {
 				return err
 			}
 
-			if err := c.exec(ctx, s); err != nil && (skip == nil || !skip(err)) {
-				return err
+			if err := c.exec(ctx, s); err != nil {
+				skipped := skip != nil && skip(err)
+				if !skipped {
+					return err
+				}
 			}
 
 			if s.text != "" && !s.simple() { // it may have changed sql_mode
 				c.stateful = true
-				if d, err = c.dialect(ctx); err != nil {
+				d, err = c.dialect(ctx)
+				if err != nil {
 					return err
 				}
 			}
@@ -145,10 +162,14 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	}
 
 	_, err := c.conn.ExecContext(ctx, s.text)
-	n := errorNumber(err)
+
+	number := errorNumber(err)
+	rejected := number != 0 && !isInterrupted(number)
 	// MariaDB applies a statement for several accounts to those that it can.
-	noEffect := n == errSyntax || n != 0 && !isInterrupted(n) && s.simple() && !s.list
-	c.changed = c.changed || !noEffect
+	rejectedEntirely := rejected && s.simple() && !s.list
+	if number != errSyntax && !rejectedEntirely {
+		c.changed = true
+	}
 
 	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
 		c.applied = c.applied || s.setsPasswordOf(c.values.Name)

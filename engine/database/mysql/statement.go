@@ -33,7 +33,13 @@ func parseSQLMode(mode string) dialect {
 
 // escapes reports whether a backslash is an escape character between these quotes.
 func (d dialect) escapes(quote byte) bool {
-	return !d.noBackslashEscapes && (quote == '\'' || quote == '"' && !d.ansiQuotes)
+	switch quote {
+	case '\'':
+		return !d.noBackslashEscapes
+	case '"':
+		return !d.noBackslashEscapes && !d.ansiQuotes
+	}
+	return false
 }
 
 // statement is one statement with its values filled in. Its text is "" if it had only comments.
@@ -51,33 +57,40 @@ func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest st
 	var out strings.Builder
 	versioned := false // within /*! … */, which the server runs or skips, depending on its version
 	for text != "" && text[0] != ';' {
-		n, token := 1, text[:1]
+		n, token := 1, text[:1] // consume n bytes, and write token in their place
 		switch {
 		case strings.HasPrefix(text, "/*!") || strings.HasPrefix(text, "/*M!"):
-			n, token, versioned = 2, "/*", true
+			n, token = 2, "/*"
+			versioned = true
 		case versioned && strings.HasPrefix(text, "*/"):
-			n, token, versioned = 2, "*/", false
+			n, token = 2, "*/"
+			versioned = false
 		case commentLength(text) > 0:
 			n, token = commentLength(text), " "
 		case strings.IndexByte("'\"`", text[0]) >= 0:
-			if n = d.quotedLength(text); n == 0 {
+			n = d.quotedLength(text)
+			if n == 0 {
 				return s, "", refusal("a statement has an unclosed quote")
 			}
 			s.password = s.password || strings.Contains(text[:n], passwordPlaceholder)
-			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
-				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
+
+			token, err = d.fillQuoted(text[:n], v)
+			if err != nil {
+				return s, "", err
+			}
+			hasCommentMarker := strings.Contains(token, "*/") || strings.Contains(token, "/*")
+			if versioned && hasCommentMarker {
+				return s, "", refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
 			}
 		case text[0] == ',':
 			s.list = true
 		case text[0] == '{':
-			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {
-				if n, token = len(name), placeholderValue(name, v); name == passwordPlaceholder || !bareWord.MatchString(token) {
-					err = refusal("a statement has %s without quotes: write '%[1]s'", name)
+			if name := leadingPlaceholder(text); name != "" {
+				n, token = len(name), placeholderValue(name, v)
+				if name == passwordPlaceholder || !bareWord.MatchString(token) {
+					return s, "", refusal("a statement has %s without quotes: write '%[1]s'", name)
 				}
 			}
-		}
-		if err != nil {
-			return s, "", err
 		}
 
 		out.WriteString(token)
@@ -88,13 +101,24 @@ func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest st
 	return s, strings.TrimPrefix(text, ";"), nil
 }
 
+// leadingPlaceholder returns the placeholder that text starts with, or "".
+func leadingPlaceholder(text string) string {
+	const longest = len("{{expiration}}")
+	name := placeholder.FindString(text[:min(len(text), longest)])
+	if !strings.HasPrefix(text, name) {
+		return ""
+	}
+	return name
+}
+
 // commentLength returns the length of the comment that text starts with, or 0.
 func commentLength(text string) int {
 	start, end := 1, "\n"
 	switch {
 	case strings.HasPrefix(text, "/*"):
 		start, end = 2, "*/"
-	case text[0] == '#', strings.HasPrefix(text, "--") && (len(text) == 2 || text[2] <= ' '):
+	case text[0] == '#', text == "--":
+	case strings.HasPrefix(text, "--") && text[2] <= ' ': // a space or control character must follow
 	default:
 		return 0
 	}
@@ -109,8 +133,10 @@ func commentLength(text string) int {
 func (d dialect) quotedLength(text string) int {
 	quote := text[0]
 	for i := 1; i < len(text); i++ {
+		isEscape := text[i] == '\\' && d.escapes(quote)
+		isDoubledQuote := text[i] == quote && i+1 < len(text) && text[i+1] == quote
 		switch {
-		case text[i] == '\\' && d.escapes(quote), text[i] == quote && i+1 < len(text) && text[i+1] == quote:
+		case isEscape || isDoubledQuote:
 			i++
 		case text[i] == quote:
 			return i + 1
@@ -126,11 +152,13 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 		return "", refusal("only creation and rotation statements can use {{password}}")
 	}
 
-	if placeholder.FindString(body) == body && body != "" {
+	isLonePlaceholder := body != "" && placeholder.FindString(body) == body
+	if isLonePlaceholder {
 		if body == passwordPlaceholder && quote == '"' {
 			quote = '\'' // under ANSI_QUOTES it would be an identifier
 		}
-		q, text := string(quote), placeholderValue(body, v)
+		q := string(quote)
+		text := placeholderValue(body, v)
 		if d.escapes(quote) {
 			text = strings.ReplaceAll(text, `\`, `\\`)
 		}
@@ -139,12 +167,14 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 
 	// A longer string may be a statement for PREPARE, where one level of escaping is not enough.
 	var err error
-	return placeholder.ReplaceAllStringFunc(quoted, func(name string) string {
+	filled := placeholder.ReplaceAllStringFunc(quoted, func(name string) string {
 		if strings.ContainsAny(placeholderValue(name, v), "'\"`\\") {
-			err = refusal("a value that contains a quote or backslash cannot be inserted into a longer SQL string: put the placeholder alone in its quotes, as in '%s', or change the password policy", name)
+			err = refusal("a value that contains a quote or backslash cannot be inserted into a longer SQL string: "+
+				"put the placeholder alone in its quotes, as in '%s', or change the password policy", name)
 		}
 		return placeholderValue(name, v)
-	}), err
+	})
+	return filled, err
 }
 
 func placeholderValue(placeholder string, v dbms.Values) string {

@@ -17,16 +17,18 @@ import (
 // configureTLS sets c.TLS from the DSN's tls option and the tls_* parameters. A CA, a client certificate or a server
 // name requires TLS, whatever the option says.
 func configureTLS(c *mysql.Config, s dbms.Settings) error {
-	mode, skipVerify := strings.ToLower(c.TLSConfig), s.MySQL.SkipVerify
+	mode := strings.ToLower(c.TLSConfig)
 	c.TLSConfig = "" // the driver would look it up in its registry
 	if s.CA != "" || s.Key != "" || s.MySQL.ServerName != "" {
 		if c.AllowFallbackToPlaintext {
-			return errors.New("connection_url: remove allowFallbackToPlaintext, because tls_ca, tls_certificate_key and tls_server_name require TLS")
+			return errors.New("connection_url: remove allowFallbackToPlaintext, " +
+				"because tls_ca, tls_certificate_key and tls_server_name require TLS")
 		}
 		mode = "true"
 	}
 
 	enabled := true
+	skipVerify := s.MySQL.SkipVerify
 	switch mode {
 	case "", "false", "0":
 		enabled = false
@@ -34,12 +36,14 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 	case "skip-verify":
 		skipVerify = true
 	case "preferred":
-		skipVerify, c.AllowFallbackToPlaintext = true, true
+		skipVerify = true
+		c.AllowFallbackToPlaintext = true
 	default:
 		return errors.New("connection_url: the option tls must be true, false, skip-verify or preferred. For a private CA, set tls_ca")
 	}
 
-	if c.AllowCleartextPasswords && (!enabled || c.AllowFallbackToPlaintext) {
+	mayBePlaintext := !enabled || c.AllowFallbackToPlaintext
+	if c.AllowCleartextPasswords && mayBePlaintext {
 		return errors.New("connection_url: allowCleartextPasswords needs TLS with no fallback to plaintext: add tls=true, or set tls_ca")
 	}
 	if !enabled {
@@ -53,7 +57,8 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 		if err != nil {
 			return fmt.Errorf("tls_ca: %w", err)
 		}
-		if c.TLS.RootCAs = roots; skipVerify { // a CA is never ignored: only the host name goes unchecked
+		c.TLS.RootCAs = roots
+		if skipVerify { // a CA is never ignored: only the host name goes unchecked
 			c.TLS.VerifyConnection = dbms.VerifyChain(roots)
 		}
 	}

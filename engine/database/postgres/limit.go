@@ -28,7 +28,7 @@ type boundedConn struct {
 
 func (c *boundedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if c.received.Add(int64(n)) > maxReceived {
+	if total := c.received.Add(int64(n)); total > maxReceived {
 		return 0, errTooLarge
 	}
 	return n, err

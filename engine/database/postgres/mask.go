@@ -36,10 +36,14 @@ func Mask(text string) string {
 func maskOptions(text string, pair *regexp.Regexp) string {
 	return pair.ReplaceAllStringFunc(text, func(option string) string {
 		m := pair.FindStringSubmatch(option)
-		name, _ := url.QueryUnescape(m[1])
-		if !strings.HasSuffix(strings.ToLower(strings.TrimSpace(name)), "password") || m[2] == "{{password}}" || m[2] == "'{{password}}'" {
+		key, value := m[1], m[2]
+		name, _ := url.QueryUnescape(key)
+
+		isPassword := strings.HasSuffix(strings.ToLower(strings.TrimSpace(name)), "password")
+		isPlaceholder := value == "{{password}}" || value == "'{{password}}'"
+		if !isPassword || isPlaceholder {
 			return option
 		}
-		return m[1] + "=*****"
+		return key + "=*****"
 	})
 }

@@ -40,11 +40,13 @@ type Server struct {
 // Open validates the settings. It does no I/O.
 func Open(s dbms.Settings) (*Server, error) {
 	r := s.Redis
-	_, notIP := netip.ParseAddr(r.Host)
+	_, err := netip.ParseAddr(r.Host)
+	isIP := err == nil
+	isHostName := len(r.Host) <= 253 && hostName.MatchString(r.Host)
 	switch {
 	case r.Host == "":
 		return nil, errors.New("host cannot be empty: specify the database's host name or IP address")
-	case notIP != nil && (len(r.Host) > 253 || !hostName.MatchString(r.Host)):
+	case !isIP && !isHostName:
 		return nil, errors.New("host must be a host name or an IP address, without scheme or port")
 	case r.Port < 1 || r.Port > 65535:
 		return nil, errors.New("port must be between 1 and 65535; the usual port is 6379")
@@ -73,7 +75,8 @@ func tlsConfig(s dbms.Settings) (config *tls.Config, err error) {
 
 	config = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.Redis.Host, InsecureSkipVerify: s.Redis.InsecureTLS}
 	if s.CA != "" && !s.Redis.InsecureTLS { // Vault demands a ca_cert even with insecure_tls, so it may be a placeholder
-		if config.RootCAs, err = usertext.CertPool(string(s.CA), usertext.Servers); err != nil {
+		config.RootCAs, err = usertext.CertPool(string(s.CA), usertext.Servers)
+		if err != nil {
 			return nil, fmt.Errorf("ca_cert: %w", err)
 		}
 	}
@@ -123,12 +126,14 @@ func (s *Server) connect(ctx context.Context, client string, use func(*session) 
 		return connectFailure(err)
 	}
 	defer socket.Close()
-	defer context.AfterFunc(ctx, func() { socket.Close() })()
+	stop := context.AfterFunc(ctx, func() { socket.Close() })
+	defer stop()
 
 	c := &session{conn: redis.NewConn(limitReplies(socket), 0, 0), settings: s.settings.Redis, maySave: &s.maySave}
 	c.deadline, _ = ctx.Deadline()
 	// Unlike AUTH and CLIENT SETNAME, HELLO needs no permission and reports whether the server is in a cluster.
-	if c.hello, err = c.conn.Do("HELLO", 2, "AUTH", s.settings.Username, string(s.settings.Password), "SETNAME", client); err != nil {
+	c.hello, err = c.conn.Do("HELLO", 2, "AUTH", s.settings.Username, string(s.settings.Password), "SETNAME", client)
+	if err != nil {
 		return connectFailure(err)
 	}
 	return use(c)

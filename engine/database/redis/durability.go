@@ -16,11 +16,13 @@ const (
 )
 
 const (
-	unsavedWarning = "the database does not save its users to disk: after a restart, dynamic users are lost and rotated passwords revert. " +
+	unsavedWarning = "the database does not save its users to disk: " +
+		"after a restart, dynamic users are lost and rotated passwords revert. " +
 		"Configure an aclfile on the database, or set persistence_mode=rewrite"
 	skippedWarning = "the connection's user may not run all of ACL GETUSER, ACL SAVE, CLIENT LIST, CLIENT KILL and ROLE. " +
 		"So the server may not save users to disk, or notice replicas, existing users and delayed commands: grant that user +@admin"
-	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none if you accept losing all changes to users on a restart"
+	saveAdvice = "; let the database write its users to disk, " +
+		"or set persistence_mode=none if you accept losing all changes to users on a restart"
 )
 
 // Check saves the server's users, and reports what a restart or a failover would lose.
@@ -38,7 +40,8 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 		if err := c.fence(""); err != nil { // few revocations need this permission, so test it now
 			return err
 		}
-		if _, err := c.runCommand("ACL GETUSER", s.settings.Username); c.ignoreDenial(err) != nil {
+		_, err = c.runCommand("ACL GETUSER", s.settings.Username)
+		if err := c.ignoreDenial(err); err != nil {
 			return err
 		}
 
@@ -50,7 +53,8 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 			d.Warnings = append(d.Warnings, unsavedWarning)
 		}
 		if !saved && c.settings.Persistence != PersistNone {
-			d.RootRisk = "the database has no ACL file, or the connection's user may not run ACL SAVE. A restart would restore the old password, and this connection could no longer log in. " +
+			d.RootRisk = "the database has no ACL file, or the connection's user may not run ACL SAVE. " +
+				"A restart would restore the old password, and this connection could no longer log in. " +
 				"Configure an aclfile, set persistence_mode=rewrite, or accept the risk with persistence_mode=none"
 		}
 		return err
@@ -82,7 +86,8 @@ func (c *session) save() (saved bool, err error) {
 		c.maySave.Store(true)
 	}
 
-	if isDenied(err) && (mode == "" || mode == PersistAuto) && c.settings.SaveOptional && !c.maySave.Load() {
+	isAuto := mode == "" || mode == PersistAuto
+	if isDenied(err) && isAuto && c.settings.SaveOptional && !c.maySave.Load() {
 		return false, c.ignoreDenial(err)
 	}
 
@@ -103,7 +108,7 @@ func (c *session) save() (saved bool, err error) {
 // It rejects such a server unless single_node is set, because other nodes would not get the users.
 func (c *session) checkTopology() (string, error) {
 	reply, err := c.runCommand("ROLE")
-	if c.ignoreDenial(err) != nil {
+	if err := c.ignoreDenial(err); err != nil {
 		return "", err
 	}
 
@@ -121,7 +126,8 @@ func (c *session) checkTopology() (string, error) {
 	}
 
 	if topology != "" && !c.settings.SingleNode {
-		return "", &dbms.Failure{Text: "the database " + topology + ", but ACL users are not replicated between nodes: set single_node=true to manage users on this database node only"}
+		return "", &dbms.Failure{Text: "the database " + topology + ", but ACL users are not replicated between nodes: " +
+			"set single_node=true to manage users on this database node only"}
 	}
 	return topology, nil
 }

@@ -48,14 +48,16 @@ func connectFailure(err error) error {
 	case !ok:
 		return &dbms.Failure{Text: "cannot connect to the database: " + describeCause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
-		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. If rotate-root has just run, try again. " +
+		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. " +
+			"If rotate-root has just run, try again. " +
 			"If a database restart or failover has restored an earlier password, update the connection with that password"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
 		return &dbms.Failure{Text: "the database runs in protected mode: set a password for the database user named default"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
 		return &dbms.Failure{Text: "the database has reached maxclients"}
 	}
-	return &dbms.Failure{Text: "the database rejected the HELLO command: the database must be Redis 6 or later, or Valkey, and must not be behind a proxy that blocks HELLO"}
+	return &dbms.Failure{Text: "the database rejected the HELLO command: " +
+		"the database must be Redis 6 or later, or Valkey, and must not be behind a proxy that blocks HELLO"}
 }
 
 // commandFailure explains a failed command. No command after the login contains a password.
@@ -81,13 +83,14 @@ func describeCause(err error) string {
 		return "the host name cannot be resolved"
 	}
 
-	timeout, _ := errors.AsType[net.Error](err)
+	netErr, _ := errors.AsType[net.Error](err)
+	timedOut := netErr != nil && netErr.Timeout()
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH):
 		return "the host is unreachable"
-	case errors.Is(err, net.ErrClosed) || errors.Is(err, context.Canceled) || timeout != nil && timeout.Timeout():
+	case errors.Is(err, net.ErrClosed) || errors.Is(err, context.Canceled) || timedOut:
 		return "timed out"
 	case errors.Is(err, errReplyTooLarge):
 		return err.Error()

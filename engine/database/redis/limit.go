@@ -55,9 +55,10 @@ func (c *limitedConn) nextLine() error {
 		return err
 	}
 
-	if line[0] == '$' || line[0] == '*' {
+	isString, isArray := line[0] == '$', line[0] == '*'
+	if isString || isArray {
 		left := &c.items
-		if line[0] == '$' {
+		if isString {
 			left = &c.bytes
 		}
 
@@ -66,7 +67,7 @@ func (c *limitedConn) nextLine() error {
 			return errReplyTooLarge
 		}
 		*left -= max(n, 0)
-		if line[0] == '$' && n >= 0 {
+		if isString && n >= 0 {
 			c.body = n + len("\r\n")
 		}
 	}

@@ -50,13 +50,14 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		return &dbms.Failure{Text: err.Error()}
 	}
 	if s.settings.Redis.Persistence == PersistRewrite && strings.ContainsAny(strings.Join(rules, ""), `"'`) {
-		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, which would make the database's configuration file unreadable after CONFIG REWRITE: " +
+		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, " +
+			"which would make the database's configuration file unreadable after CONFIG REWRITE: " +
 			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
 	}
 
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
 		user, err := c.runCommand("ACL GETUSER", v.Name)
-		if c.ignoreDenial(err) != nil {
+		if err := c.ignoreDenial(err); err != nil {
 			return err
 		}
 		if user != nil { // ACL SETUSER would merge the two
@@ -79,13 +80,18 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool, err error) {
 	err = s.connect(ctx, defaultClient, func(c *session) error {
 		deleted, err := c.runCommand("ACL DELUSER", name)
-		if err == nil && deleted == int64(0) { // its creation may be in flight
-			if err = c.fence(name); err == nil {
-				deleted, err = c.runCommand("ACL DELUSER", name)
-			}
-		}
 		if err != nil {
 			return err
+		}
+
+		if deleted == int64(0) { // its creation may be in flight
+			if err := c.fence(name); err != nil {
+				return err
+			}
+			deleted, err = c.runCommand("ACL DELUSER", name)
+			if err != nil {
+				return err
+			}
 		}
 		found = deleted != int64(0)
 
@@ -132,11 +138,12 @@ func (c *session) setPassword(v dbms.Values) error {
 		return missingUser(v.Name)
 	}
 
-	if _, err = c.save(); err != nil {
+	if _, err := c.save(); err != nil {
 		// Clients get the old password until a retry succeeds, so put it back. If that fails too, the retry repairs it.
 		_, _ = c.runCommand("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
+		return err
 	}
-	return err
+	return nil
 }
 
 // credentials returns the ACL rules that describe the passwords of a user. It fails if the user does not exist.
@@ -160,7 +167,8 @@ func (c *session) credentials(name string) ([]string, error) {
 }
 
 func missingUser(name string) error {
-	return &dbms.Failure{Text: fmt.Sprintf("the database has no user %q: the user was never created, was deleted, or was lost in a restart or failover", name)}
+	return &dbms.Failure{Text: fmt.Sprintf("the database has no user %q: "+
+		"the user was never created, was deleted, or was lost in a restart or failover", name)}
 }
 
 // onlyPassword returns the ACL rules that make password a user's only one. They also clear nopass.

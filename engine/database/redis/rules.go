@@ -18,7 +18,8 @@ func ParseRules(statements []string) ([]string, error) {
 
 	if slices.ContainsFunc(statements, func(s string) bool { return strings.HasPrefix(strings.TrimSpace(s), "[") }) {
 		var list []string
-		if len(statements) > 1 || json.Unmarshal([]byte(statements[0]), &list) != nil {
+		err := json.Unmarshal([]byte(statements[0]), &list)
+		if err != nil || len(statements) > 1 {
 			return nil, errors.New(`creation_statements must be one JSON list of ACL rules, such as ["~cache:*", "+@read"]`)
 		}
 		statements = list
@@ -30,7 +31,8 @@ func ParseRules(statements []string) ([]string, error) {
 		case strings.ContainsFunc(rule, unicode.IsControl):
 			return nil, fmt.Errorf("creation_statements: rule %d contains a control character", i+1)
 		case bare == "nopass" || bare == "resetpass" || bare == "reset" || strings.IndexAny(bare, "><#!") == 0:
-			return nil, fmt.Errorf("creation_statements: remove rule %d, because it changes passwords. Each user has one password, which this server generates", i+1)
+			return nil, fmt.Errorf("creation_statements: remove rule %d, because it changes passwords. "+
+				"Each user has one password, which this server generates", i+1)
 		}
 	}
 	return rules, nil
