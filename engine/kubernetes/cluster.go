@@ -65,6 +65,7 @@ func (b *backend) resolveCluster(c *config) (endpoint, error) {
 	if err != nil {
 		return endpoint{}, err
 	}
+
 	e := endpoint{url: host, ca: c.CACert, jwt: c.JWT}
 	if c.DisableLocal || !b.isOwnCluster(host) {
 		if c.JWT == "" {
@@ -93,18 +94,22 @@ func (b *backend) configuredCluster(ctx context.Context, v storage.View) (*clust
 	if found, err := storage.GetJSON(ctx, v, configKey, &c); err != nil || !found {
 		return nil, cmp.Or(err, engine.Invalidf("the engine is not configured: write its config first"))
 	}
+
 	e, err := b.resolveCluster(&c)
 	if err != nil {
 		return nil, err
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.cluster != nil {
 		if b.cluster.endpoint == e {
 			return b.cluster, nil
 		}
 		b.cluster.Close()
 	}
+
 	token := func() (string, error) { return string(e.jwt), nil }
 	if e.jwt == "" {
 		token = kube.TokenFile(b.pod.TokenFile)
@@ -128,15 +133,18 @@ func (c *cluster) explain(err error) error {
 	var text string
 	status, _ := errors.AsType[*kube.StatusError](err)
 	_, file := errors.AsType[*fs.PathError](err)
+
 	switch {
 	case status != nil && status.Status == http.StatusUnauthorized:
 		text = c.URL() + " does not accept the engine's token, which may have expired or belong to another cluster: write the config with a valid service_account_jwt"
 	case status != nil && status.Status == http.StatusForbidden:
-		text = fmt.Sprintf("%s does not allow the engine to %s: check the engine's RBAC permissions. Kubernetes returned: %s", c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
+		text = fmt.Sprintf("%s does not allow the engine to %s: check the engine's RBAC permissions. Kubernetes returned: %s",
+			c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
 	case status != nil && status.Message != "":
 		text = fmt.Sprintf("%s failed to %s (status %d): %s", c.URL(), status.What, status.Status, status.Message)
 	case status != nil:
-		text = fmt.Sprintf("%s responded with status %d to the request to %s: check that kubernetes_host is a healthy API server", c.URL(), status.Status, status.What)
+		text = fmt.Sprintf("%s responded with status %d to the request to %s: check that kubernetes_host is a healthy API server",
+			c.URL(), status.Status, status.What)
 	case errors.Is(err, kube.ErrNotKube):
 		text = c.URL() + " did not respond like a Kubernetes API server: check kubernetes_host"
 	case file:
@@ -144,5 +152,6 @@ func (c *cluster) explain(err error) error {
 	default:
 		text = kube.Unreachable(c.URL(), err)
 	}
+
 	return &engine.Error{Kind: engine.Upstream, Text: text, Err: err}
 }

@@ -51,6 +51,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if err := param.Update(req.Data, &c); err != nil {
 		return nil, err
 	}
+
 	host, err := b.host(&c)
 	if err != nil {
 		return nil, err
@@ -58,6 +59,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if err := kube.CheckSettings(host, c.CACert, string(c.JWT), "service_account_jwt"); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
+
 	// Otherwise anyone who can write the config could send the stored token to their own host.
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
 		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: provide the token again, or set service_account_jwt="" to remove it`)

@@ -36,6 +36,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil || r == nil {
 		return nil, cmp.Or(err, engine.Invalidf("role %q does not exist", name))
 	}
+
 	in, err := param.Decode[credsRequest](req.Data)
 	if err != nil {
 		return nil, err
@@ -43,6 +44,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err := r.applyRestrictions(in); err != nil {
 		return nil, err
 	}
+
 	lease, warnings, err := r.newLease(in, req.Mount)
 	if err != nil {
 		return nil, err
@@ -51,15 +53,21 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+
 	is := &issuance{cluster: c, role: r, request: in, lease: lease, creds: &Credentials{Name: r.ServiceAccount, Namespace: in.Namespace}}
 	if r.ServiceAccount == "" {
 		if is.creds.Name, err = r.generateName(req.Caller.DisplayName, name); err != nil {
 			return nil, err
 		}
 		is.record = leaseRecord{
-			Objects: r.objects(in, is.creds.Name), Cluster: c.id, Mark: uuid.NewString(), Creator: b.id, Deadline: b.now().Add(b.timeout).Unix() + 1,
+			Objects:  r.objects(in, is.creds.Name),
+			Cluster:  c.id,
+			Mark:     uuid.NewString(),
+			Creator:  b.id,
+			Deadline: b.now().Add(b.timeout).Unix() + 1,
 		}
 	}
+
 	if lease.Revoke, err = json.Marshal(is.record); err != nil {
 		return nil, err
 	}
@@ -75,6 +83,7 @@ func (r *role) applyRestrictions(in *credsRequest) error {
 	if len(in.Audiences) == 0 {
 		in.Audiences = r.Audiences
 	}
+
 	switch {
 	case in.Namespace == "":
 		return engine.Invalidf("kubernetes_namespace is required, because the role allows more than one namespace")
@@ -105,11 +114,14 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 	if r.MaxTTL > 0 {
 		limit = min(limit, time.Duration(r.MaxTTL)*time.Second)
 	}
+
 	ttl := cmp.Or(time.Duration(cmp.Or(in.TTL, r.DefaultTTL))*time.Second, min(m.DefaultTTL, limit))
 	if ttl > limit {
-		warnings = append(warnings, fmt.Sprintf("the TTL is capped at %s instead of %s, because of the maximum TTL of the role or mount", limit, ttl))
+		warnings = append(warnings,
+			fmt.Sprintf("the TTL is capped at %s instead of %s, because of the maximum TTL of the role or mount", limit, ttl))
 		ttl = limit
 	}
+
 	if r.ServiceAccount != "" && ttl < kube.MinTokenTTL {
 		return nil, nil, engine.Invalidf("a TTL of %s is too short: a Kubernetes token is valid for at least 10 minutes. Revoking a token early requires deleting its service account, and this role uses an existing account", ttl)
 	}

@@ -28,6 +28,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := b.recordImportedCluster(ctx, into); err != nil {
 		return err
 	}
+
 	generates := false
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
@@ -44,9 +45,11 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if generates {
 		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
 	}
+
 	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
 		r.Flatten("data")
-		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete that object in Kubernetes if no lease uses it")
+		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+
+			": delete that object in Kubernetes if no lease uses it")
 		return nil
 	})
 }
@@ -59,6 +62,7 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		if version, err := req.Storage.Version(ctx, configKey); err != nil || version == 0 {
 			return err
 		}
+
 		c, err := b.configuredCluster(ctx, req.Storage)
 		if engine.KindOf(err) == engine.Invalid {
 			unusable = err
@@ -67,9 +71,11 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		if err != nil {
 			return err
 		}
+
 		inPod = b.isOwnCluster(c.endpoint.url)
 		return storage.PutJSON(req.Storage, importedKey, c.id)
 	})
+
 	if unusable != nil {
 		into.Alert("config", "tokens cannot be issued or revoked yet: "+unusable.Error())
 	}
@@ -86,6 +92,7 @@ func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	if namespace == "" || !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
 		return nil, errors.New("the lease does not identify its Kubernetes objects")
 	}
+
 	objects := slices.DeleteFunc([]kube.Ref{
 		kube.NewRef(roleType, namespace, internal.Text("created_role")),
 		kube.NewRef(kube.ServiceAccount, namespace, internal.Text("created_service_account")),

@@ -34,21 +34,25 @@ type issuance struct {
 func (b *backend) issue(ctx context.Context, is *issuance) error {
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()
+
 	if err := is.checkNamespace(ctx); err != nil {
 		return engine.NothingDone{Err: err}
 	}
 	if err := is.checkNamesFree(ctx); err != nil {
 		return engine.NothingDone{Err: err}
 	}
+
 	if err := b.createObjects(ctx, is); err != nil {
 		return err
 	}
+
 	// A shorter lease is still enforced: revocation deletes the generated account, which invalidates the token.
 	ttl := max(is.lease.TTL, kube.MinTokenTTL)
 	token, granted, err := is.cluster.CreateAccountToken(ctx, kube.Account{Namespace: is.creds.Namespace, Name: is.creds.Name}, ttl, is.request.Audiences)
 	if err != nil {
 		return is.cluster.explain(err)
 	}
+
 	is.creds.Token, is.lease.TTL = token, min(is.lease.TTL, granted)
 	return nil
 }
@@ -59,10 +63,12 @@ func (is *issuance) checkNamespace(ctx context.Context) error {
 	if is.role.listsNamespace(namespace) {
 		return nil
 	}
+
 	selector, err := kube.ParseSelector(is.role.Selector, namespacesParam)
 	if err != nil {
 		return errNamespace(namespace)
 	}
+
 	set, err := is.cluster.NamespaceLabels(ctx, "", namespace)
 	if err != nil && !errors.Is(err, kube.ErrNotFound) {
 		return is.cluster.explain(err)
@@ -99,10 +105,12 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 		if first := is.record.Objects[0]; first.Namespace == "" || ref.Namespace != "" {
 			m.Metadata.Owners = owners
 		}
+
 		// The wall clock, unlike the context's timer, advances while a machine is suspended.
 		if b.now().Unix() >= is.record.Deadline {
 			return engine.Errorf(engine.Unavailable, "the request took too long, so the %s was not created: try again", ref)
 		}
+
 		b.markInFlight(&is.record)
 		uid, err := is.cluster.Create(ctx, ref, m)
 		if err == nil || isRefusal(err) {
@@ -111,6 +119,7 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 		if err != nil {
 			return is.cluster.explain(err)
 		}
+
 		if i == 0 {
 			owners = []kube.Object{{APIVersion: ref.APIVersion(), Kind: ref.Kind, Name: ref.Name, UID: uid}}
 		}
@@ -128,6 +137,7 @@ func (is *issuance) manifest(ref kube.Ref) (m kube.Manifest, err error) {
 	m.Metadata = kube.Metadata{Labels: map[string]string{}, Annotations: is.role.Annotations}
 	maps.Copy(m.Metadata.Labels, is.role.Labels)
 	m.Metadata.Labels[managedByLabel], m.Metadata.Labels[markLabel] = "strongroom", is.record.Mark
+
 	switch ref.Kind {
 	case kube.Role, kube.ClusterRole:
 		m.Rules, err = kube.ParseRules(is.role.Rules)
@@ -142,6 +152,7 @@ func (is *issuance) manifest(ref kube.Ref) (m kube.Manifest, err error) {
 func (b *backend) markInFlight(l *leaseRecord) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	now := b.now()
 	maps.DeleteFunc(b.inFlight, func(_ string, until time.Time) bool { return now.After(until) })
 	b.inFlight[l.Mark] = l.lastArrival()

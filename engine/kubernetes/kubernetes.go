@@ -39,8 +39,12 @@ func Factory(engine.Env) (engine.Engine, error) { return newBackend(kube.InPod()
 
 func newBackend(pod kube.Pod) *backend {
 	return &backend{
-		id: uuid.NewString(), pod: pod, roles: auth.NewStored(rolePrefix, "name", auth.FromJSON[role]("kubernetes role")),
-		timeout: operationTimeout, now: time.Now, inFlight: map[string]time.Time{},
+		id:       uuid.NewString(),
+		pod:      pod,
+		roles:    auth.NewStored(rolePrefix, "name", auth.FromJSON[role]("kubernetes role")),
+		timeout:  operationTimeout,
+		now:      time.Now,
+		inFlight: map[string]time.Time{},
 	}
 }
 
@@ -49,21 +53,51 @@ func (b *backend) Routes() []engine.Route {
 	const nameHelp = "Name of the role."
 	return []engine.Route{
 		{
-			Path: "config", Help: "How to reach the Kubernetes API server.", Fields: param.Fields[config](),
-			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    readConfig, Write: b.writeConfig, Delete: deleteConfig,
+			Path:   "config",
+			Help:   "How to reach the Kubernetes API server.",
+			Fields: param.Fields[config](),
+			Answers: engine.Answers{
+				engine.Read:   param.Answer[engineConfig]{},
+				engine.Update: engine.Nothing{},
+				engine.Delete: engine.Nothing{},
+			},
+			Read:   readConfig,
+			Write:  b.writeConfig,
+			Delete: deleteConfig,
 		},
-		{Path: "check", Help: "Check that this server's environment variables specify a Kubernetes API server, as they do in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.checkEnvironment},
-		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: b.roles.List},
 		{
-			Path: "roles/{name}", Help: "A role. It defines which service account the generated tokens belong to, and in which namespaces callers may request tokens.", Fields: b.roles.Fields(nameHelp),
-			Answers: engine.Answers{engine.Read: param.Answer[engineRole]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Exists:  b.roles.Exists, Read: b.readRole, Write: b.writeRole, Delete: b.roles.Delete,
+			Path:    "check",
+			Help:    "Check that this server's environment variables specify a Kubernetes API server, as they do in a pod.",
+			Answers: engine.Answers{engine.Read: engine.Nothing{}},
+			Read:    b.checkEnvironment,
 		},
 		{
-			Path: "creds/{name}", Help: "Generate a service account token.",
+			Path:    "roles",
+			Help:    "List the roles.",
+			Fields:  auth.ListFields(),
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    b.roles.List,
+		},
+		{
+			Path:   "roles/{name}",
+			Help:   "A role. It defines which service account the generated tokens belong to, and in which namespaces callers may request tokens.",
+			Fields: b.roles.Fields(nameHelp),
+			Answers: engine.Answers{
+				engine.Read:   param.Answer[engineRole]{},
+				engine.Update: engine.Nothing{},
+				engine.Delete: engine.Nothing{},
+			},
+			Exists: b.roles.Exists,
+			Read:   b.readRole,
+			Write:  b.writeRole,
+			Delete: b.roles.Delete,
+		},
+		{
+			Path:    "creds/{name}",
+			Help:    "Generate a service account token.",
 			Fields:  append([]engine.Field{{Name: "name", Type: engine.Name, Help: nameHelp}}, param.Fields[credsRequest]()...),
-			Answers: engine.Answers{engine.Update: Credentials{}}, Write: b.creds,
+			Answers: engine.Answers{engine.Update: Credentials{}},
+			Write:   b.creds,
 		},
 	}
 }

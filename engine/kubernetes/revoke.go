@@ -45,6 +45,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	if len(l.Objects) == 0 {
 		return nil
 	}
+
 	if l.Imported {
 		if _, err := storage.GetJSON(ctx, req.Storage, importedKey, &l.Cluster); err != nil {
 			return err
@@ -54,6 +55,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	if err != nil {
 		return err
 	}
+
 	pending := b.mayStillCreate(&l) // before the reads: a create could arrive between a read and a later check
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()
@@ -88,6 +90,7 @@ func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []ku
 func (b *backend) mayStillCreate(l *leaseRecord) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	_, inFlight := b.inFlight[l.Mark]
 	return (inFlight || l.Creator != b.id) && b.now().Before(l.lastArrival())
 }

@@ -58,6 +58,7 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 			return nil, err
 		}
 		r.normalize()
+
 		return nil, cmp.Or(r.validate(), r.validateDocuments(), r.validateMetadata())
 	})
 }
@@ -71,6 +72,7 @@ func (r *role) normalize() {
 	slices.Sort(namespaces)
 	r.Namespaces = slices.Compact(namespaces)
 	r.Audiences = slices.Compact(slices.Sorted(slices.Values(r.Audiences)))
+
 	switch strings.ToLower(r.RoleType) {
 	case "", "role":
 		r.RoleType = kube.Role
@@ -139,6 +141,7 @@ func (r *role) generateName(displayName, roleName string) (string, error) {
 	if err != nil {
 		return "", engine.Invalidf("the role's name_template failed: %v", err)
 	}
+
 	if len(content.IsDNS1123Subdomain(name)) > 0 {
 		return "", engine.Invalidf("the role's name_template generates the invalid name %.300q: %s", name, nameRule)
 	}

@@ -56,6 +56,7 @@ func (r *role) storeClaims(ctx context.Context, req *engine.Request, aliases ...
 			return engine.Invalidf("the LDAP entry of the user %q is already managed by the static role %q: use that role, or delete that role first", r.Username, owner)
 		}
 	}
+
 	for _, key := range r.claims() {
 		if err := storage.PutJSON(req.Storage, key, claim{r.name}); err != nil {
 			return err
@@ -69,13 +70,16 @@ func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, e
 	if r.Entry == entry.DN {
 		return nil
 	}
+
 	if r.Entry != "" {
 		req.Storage.Delete(dnClaim(r.Entry))
 	}
 	r.Entry = entry.DN
+
 	if r.Next != 0 { // two stored roles would block each other, and the entry would never be rotated
 		return r.storeClaims(ctx, req)
 	}
+
 	var aliases []string
 	for _, name := range c.usernames(entry) {
 		aliases = append(aliases, usernameClaim(name))

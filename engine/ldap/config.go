@@ -114,6 +114,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 		return nil, err
 	}
 	defer release()
+
 	data := req.Data
 	var warnings []string
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
@@ -122,6 +123,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 			return err
 		}
 		c = cmp.Or(c, param.New[config]())
+
 		before := *c
 		if err := c.update(data); err != nil {
 			return err
@@ -130,9 +132,11 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 			c.clearRoot(req)
 			c.Watch = rotation.Watch{}
 		}
+
 		if owner, err := claimOwner(ctx, req, dnClaim(c.BindDN)); err != nil || owner != "" {
 			return cmp.Or(err, engine.Invalidf("the static role %q rotates this binddn's password, and a rotation would lock the engine out: delete that role first", owner))
 		}
+
 		c.Rejected, warnings = 0, c.Warnings()
 		return storage.PutJSON(req.Storage, configKey, c)
 	})
@@ -148,6 +152,7 @@ func (b *backend) deleteConfig(ctx context.Context, req *engine.Request) (*engin
 		return nil, err
 	}
 	defer release()
+
 	return nil, req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := loadConfig(ctx, req)
 		if c != nil {
@@ -168,6 +173,7 @@ func (c *config) update(d engine.Data) error {
 	if !c.ExplicitUserAttr && d.Has("schema") {
 		c.UserAttr = ""
 	}
+
 	if err := param.Update(d, c); err != nil {
 		return err
 	}
@@ -179,6 +185,7 @@ func (c *config) update(d engine.Data) error {
 	if err := c.Complete(); err != nil {
 		return err
 	}
+
 	_, badUserDN := ldap.ParseDN(c.UserDN)
 	_, badLength := c.defaultPolicy()
 	switch {
@@ -234,6 +241,7 @@ func (c *config) generatePassword(ctx context.Context, req *engine.Request) (aut
 		generated, err := req.Passwords.Generate(ctx, c.PasswordPolicy)
 		return auth.Secret(generated), err
 	}
+
 	policy, err := c.defaultPolicy()
 	if err != nil {
 		return "", err

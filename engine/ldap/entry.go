@@ -15,6 +15,7 @@ func normalizeDN(dn string) string {
 	if err != nil {
 		return strings.ToLower(dn)
 	}
+
 	for _, rdn := range parsed.RDNs {
 		for _, a := range rdn.Attributes {
 			a.Value = normalizeName(a.Value)
@@ -67,12 +68,14 @@ func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
 			return entry, err
 		}
 	}
+
 	if r.DN != "" {
 		if entry, err = s.entryAt(r.DN); entry == nil && err == nil {
 			err = engine.Invalidf("the entry %q does not exist in the directory, or binddn lacks permission to read it", r.DN)
 		}
 		return entry, err
 	}
+
 	if entry, err = s.entryNamed(s.config.UserAttr, r.Username); entry == nil && err == nil {
 		err = engine.Invalidf("no entry below %q has its %s attribute set to %q: check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
 	}
@@ -111,6 +114,7 @@ func (s *session) checkNotBindAccount(entry *ldap.Entry) error {
 	} else if !same {
 		same = strings.EqualFold(entry.GetEqualFoldAttributeValue("sAMAccountName"), accountName(name))
 	}
+
 	if same {
 		return errBindAccount
 	}

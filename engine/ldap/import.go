@@ -28,18 +28,21 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := importPending(ctx, from, into); err != nil {
 		return err
 	}
+
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, _ takeover.Record) error {
 		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before you switch to this server")
 		return nil
 	}); err != nil {
 		return err
 	}
+
 	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
 		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Before you switch to this server, use the old server to check in the library's accounts. Then create a static role for each account")
 		return nil
 	}); err != nil {
 		return err
 	}
+
 	return cmp.Or(from.Skip("checkout/"), from.Skip("password/"))
 }
 
@@ -53,20 +56,27 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		return err
 	}
 	r = ldapconn.ImportServer(r.Flatten("LDAP"))
+
 	if r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy")) {
 		into.Alert(configKey, "imported, but this server does not rotate bindpass on a schedule: call the rotate-root endpoint regularly instead")
 	}
-	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
+	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation",
+		"last_bind_password", "last_bind_password_rotation")
+
 	// Vault also stores parameters of the LDAP auth method here, but ignores them.
 	// credential_type matters only with schema=racf, which is not supported.
-	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
-		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
+	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias",
+		"userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
+		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size",
+		"CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
+
 	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
 	if old.ignoresCertificates() { // fix the config instead of rejecting it, because it may hold the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because the config's certificate needs TLS but its URL uses ldap://; check that the directory supports StartTLS")
 	}
+
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
 		into.Alert(configKey, "this mount rotates no passwords until you write its config. If the old server has rotated bindpass, reset that password in the LDAP directory, because you cannot read the rotated value")
@@ -116,6 +126,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 	}); err != nil {
 		return err
 	}
+
 	// If two roles manage the same entry, the role that rotated last has the valid password.
 	slices.SortStableFunc(all, func(a, b *vaultRole) int { return b.Last.Compare(a.Last) })
 	for _, old := range all {
@@ -127,8 +138,17 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 }
 
 func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
-	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
-		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}
+	r := &role{
+		name:         old.name,
+		Username:     old.Username,
+		DN:           old.DN,
+		Period:       int64(old.Period / time.Second),
+		Password:     old.Password,
+		LastPassword: old.LastPassword,
+		Skipped:      old.Password == "",
+		Planned:      old.Next.Unix(),
+	}
+
 	since := time.Now()
 	if !old.Last.IsZero() {
 		since, r.Rotated = old.Last, old.Last.UnixMilli()
@@ -136,6 +156,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 	if old.Next.IsZero() { // older Vault versions do not store the next rotation time
 		r.Planned = since.Unix() + r.Period
 	}
+
 	c, err := loadConfig(ctx, req)
 	if err != nil {
 		return err
@@ -144,6 +165,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		into.Alert("static-role/"+old.name, "not imported: this role manages the engine's own bind account. Read that account's password on the old server, and write it to the config as bindpass")
 		return nil
 	}
+
 	if err := r.storeClaims(ctx, req); engine.KindOf(err) == engine.Invalid {
 		into.ReportLoss("static-role/"+old.name, "not imported: another static role manages the same LDAP entry and rotated its password more recently. Read that role's credentials instead")
 		return nil
@@ -176,6 +198,7 @@ func importPending(ctx context.Context, from takeover.Source, into takeover.Targ
 	}); err != nil {
 		return err
 	}
+
 	slices.SortStableFunc(all, func(a, b *vaultPending) int { return cmp.Compare(a.created, b.created) })
 	for _, old := range all {
 		if err := into.Do(ctx, old.resume); err != nil {
@@ -190,10 +213,12 @@ func (old *vaultPending) resume(ctx context.Context, req *engine.Request) error 
 	if err != nil || r == nil {
 		return err
 	}
+
 	finished := old.Password == r.Password || r.Rotated > max(old.Last.UnixMilli(), 0)
 	if finished || r.Username != old.Username || old.Password == "" {
 		return nil
 	}
+
 	r.Pending = old.Password
 	return r.save(req, time.Now().Unix())
 }

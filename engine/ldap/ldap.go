@@ -41,28 +41,69 @@ func Factory(env engine.Env) (engine.Engine, error) { return &backend{logger: en
 func (b *backend) Routes() []engine.Route {
 	name := engine.Field{Name: "name", Type: engine.Name, Help: "Name of the static role. It may contain slashes."}
 	done := engine.Answers{engine.Update: engine.Nothing{}}
+
 	return append([]engine.Route{
 		{
-			Path: "config", Help: "Configure the LDAP connection, and the bind account that the engine uses to change passwords.", Fields: param.Fields[config](), External: true,
-			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Exists:  configExists, Read: readConfig, Write: b.writeConfig, Delete: b.deleteConfig,
+			Path:     "config",
+			Help:     "Configure the LDAP connection, and the bind account that the engine uses to change passwords.",
+			Fields:   param.Fields[config](),
+			External: true,
+			Answers: engine.Answers{
+				engine.Read:   param.Answer[engineConfig]{},
+				engine.Update: engine.Nothing{},
+				engine.Delete: engine.Nothing{},
+			},
+			Exists: configExists,
+			Read:   readConfig,
+			Write:  b.writeConfig,
+			Delete: b.deleteConfig,
 		},
-		{Path: "rotate-root", Help: "Rotate the password of binddn. The new password cannot be read.", Answers: done, External: true, Write: b.rotateRoot},
+		{
+			Path:     "rotate-root",
+			Help:     "Rotate the password of binddn. The new password cannot be read.",
+			Answers:  done,
+			External: true,
+			Write:    b.rotateRoot,
+		},
 		{Path: "static-role", Help: "List the static roles.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listRoles},
 		{
-			Path: "static-role/{name...}", Help: "A static role, which stores and rotates the password of one LDAP entry.", External: true,
-			Fields: []engine.Field{name,
+			Path:     "static-role/{name...}",
+			Help:     "A static role, which stores and rotates the password of one LDAP entry.",
+			External: true,
+			Fields: []engine.Field{
+				name,
 				{Name: "username", Help: "Login name of the LDAP entry. If dn is not set, the engine finds the entry by this name. The name cannot be changed."},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
 				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
 				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. This parameter applies only when the role is created."},
 			},
-			Answers: engine.Answers{engine.Read: StaticRole{}, engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Exists:  roleExists, Read: readRole, List: listRoles, Write: b.writeRole, Delete: b.deleteRole,
+			Answers: engine.Answers{
+				engine.Read:   StaticRole{},
+				engine.List:   engine.Keys{},
+				engine.Update: engine.Nothing{},
+				engine.Delete: engine.Nothing{},
+			},
+			Exists: roleExists,
+			Read:   readRole,
+			List:   listRoles,
+			Write:  b.writeRole,
+			Delete: b.deleteRole,
 		},
-		{Path: "static-cred/{name...}", Help: "Read the current and previous passwords of a static role.", Fields: []engine.Field{name},
-			Answers: engine.Answers{engine.Read: StaticCredentials{}}, Read: readCredentials},
-		{Path: "rotate-role/{name...}", Help: "Rotate the password of a static role now.", Fields: []engine.Field{name}, Answers: done, External: true, Write: b.rotateRole},
+		{
+			Path:    "static-cred/{name...}",
+			Help:    "Read the current and previous passwords of a static role.",
+			Fields:  []engine.Field{name},
+			Answers: engine.Answers{engine.Read: StaticCredentials{}},
+			Read:    readCredentials,
+		},
+		{
+			Path:     "rotate-role/{name...}",
+			Help:     "Rotate the password of a static role now.",
+			Fields:   []engine.Field{name},
+			Answers:  done,
+			External: true,
+			Write:    b.rotateRole,
+		},
 	}, unsupportedRoutes()...)
 }
 
@@ -72,11 +113,18 @@ func unsupportedRoutes() []engine.Route {
 		refuse := func(context.Context, *engine.Request) (*engine.Response, error) {
 			return nil, engine.Invalidf("%s are not supported by the ldap engine: create the entry in the directory, and manage its password with static-role/NAME", feature)
 		}
+
 		never := engine.Never{}
 		return engine.Route{
-			Path: path + "/{name...}", Help: "Not supported: " + feature + ".", Fields: []engine.Field{{Name: "name", Help: "Any name."}}, FreeForm: true,
-			Answers: engine.Answers{engine.Read: never, engine.List: never, engine.Update: never, engine.Delete: never},
-			Read:    refuse, List: refuse, Write: refuse, Delete: refuse,
+			Path:     path + "/{name...}",
+			Help:     "Not supported: " + feature + ".",
+			Fields:   []engine.Field{{Name: "name", Help: "Any name."}},
+			FreeForm: true,
+			Answers:  engine.Answers{engine.Read: never, engine.List: never, engine.Update: never, engine.Delete: never},
+			Read:     refuse,
+			List:     refuse,
+			Write:    refuse,
+			Delete:   refuse,
 		}
 	}
 	return []engine.Route{route("role", "dynamic roles"), route("creds", "dynamic roles"), route("library", "service account libraries")}
@@ -90,6 +138,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 		return err
 	}
 	defer release()
+
 	if check {
 		return b.repairPassword(ctx, committer, id)
 	}

@@ -128,13 +128,16 @@ func readCredentials(ctx context.Context, req *engine.Request) (*engine.Response
 	if err != nil {
 		return nil, err
 	}
+
 	resp := &engine.Response{Data: StaticCredentials{Username: r.Username, DN: r.DN, Password: string(r.Password), LastPassword: string(r.LastPassword),
 		Period: r.Period, Rotated: r.lastRotation(), TTL: max(r.Planned-time.Now().Unix(), 0)}}
 	if r.Password == "" {
 		if !r.Skipped {
 			return nil, engine.Errorf(engine.Unavailable, "the first rotation of the static role %q has not finished: try again", r.name)
 		}
-		resp.Warnings = []string{"The password is unknown until the first rotation, because the role was created with skip_import_rotation."}
+		resp.Warnings = []string{
+			"The password is unknown until the first rotation, because the role was created with skip_import_rotation.",
+		}
 	}
 	return resp, nil
 }
@@ -146,6 +149,7 @@ func (b *backend) deleteRole(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
+
 	return nil, editRole(ctx, req.Committer, name, func(req *engine.Request, r *role) error {
 		r.erase(req)
 		return nil
@@ -170,6 +174,7 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 		return nil, err
 	}
 	defer release()
+
 	var existing *role
 	err = editRole(ctx, req.Committer, d.String("name"), func(req *engine.Request, r *role) error {
 		existing = r
@@ -181,6 +186,7 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 	if err != nil || existing != nil {
 		return nil, err
 	}
+
 	r, err := newRole(d)
 	if err != nil {
 		return nil, err
@@ -189,6 +195,7 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Skipped = d.Bool("skip_import_rotation") || c.SkipImport && !d.Has("skip_import_rotation"); r.Skipped {
 		return b.createWithoutRotation(ctx, req.Committer, r, c)
 	}
@@ -209,6 +216,7 @@ func newRole(d engine.Data) (*role, error) {
 	case !d.Has("rotation_period"):
 		return nil, engine.Invalidf("rotation_period is required: set it to a duration such as 24h")
 	}
+
 	r.Planned = time.Now().Unix()
 	return r, r.setPeriod(d.Duration("rotation_period"))
 }
@@ -218,6 +226,7 @@ func (r *role) setPeriod(period time.Duration) error {
 	if period < rotation.MinPeriod {
 		return engine.Invalidf("rotation_period must be 5 seconds or more")
 	}
+
 	seconds := int64(period / time.Second)
 	r.Planned, r.Period = r.Planned-r.Period+seconds, seconds
 	return nil
@@ -231,6 +240,7 @@ func (r *role) update(req *engine.Request, d engine.Data) error {
 	if !d.Has("rotation_period") {
 		return nil
 	}
+
 	if err := r.setPeriod(d.Duration("rotation_period")); err != nil {
 		return err
 	}
@@ -244,6 +254,7 @@ func (r *role) update(req *engine.Request, d engine.Data) error {
 func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Committer, r *role, c *config) (*engine.Response, error) {
 	attempt, cancel := context.WithTimeout(ctx, attemptTimeout/4)
 	defer cancel()
+
 	var entry *ldap.Entry
 	s, lookupErr := b.open(attempt, committer, byRequest)
 	if lookupErr == nil {
@@ -253,6 +264,7 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	if errors.Is(lookupErr, errBindAccount) || normalizeDN(r.DN) == normalizeDN(c.BindDN) {
 		return nil, errBindAccount
 	}
+
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		created := *r
 		err := created.storeClaims(ctx, req)

@@ -55,6 +55,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 	if err != nil || !due {
 		return err
 	}
+
 	err = b.changeRoot(ctx, committer, byWorker)
 	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid {
 		b.logger.Warn("the password of binddn was not rotated", "error", err)
@@ -68,6 +69,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by trigger) error {
 	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+
 	before, err := currentConfig(ctx, committer)
 	if err != nil {
 		return err
@@ -115,12 +117,14 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 	if entry == nil {
 		return false, engine.Invalidf("the bind account cannot read its own entry, so its password cannot be rotated: set binddn to an ordinary entry, not to the directory's rootdn")
 	}
+
 	resumed := c.Root.Pending != ""
 	if !resumed {
 		if err := s.storePendingRoot(ctx, committer); err != nil {
 			return false, err
 		}
 	}
+
 	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); hadNoEffect(err) {
 		return !resumed || c.Root.Tries >= rootRefusals, engine.Errorf(engine.Upstream,
 			"the directory refused to change the password of binddn: %s. Check that the account may change its own password, and that password_policy generates passwords that the directory accepts",
@@ -130,6 +134,7 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 			return false, nil
 		}
 	}
+
 	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed that the password of binddn was changed. The engine binds with the old or the new password, whichever works, and finishes the rotation in the background")
 }
 
@@ -142,6 +147,7 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 		if !c.sameCredentials(s.config) || c.Root.Pending != "" { // a replacement engine, with its own locks, got there first
 			return engine.Errorf(engine.Unavailable, "the config changed during the rotation: try again")
 		}
+
 		if c.Root.Pending, err = c.generatePassword(ctx, req); err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
+
 	var r *role
 	if err := req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
 		r, err = needRole(ctx, req, name)
@@ -26,6 +27,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 	}); err != nil {
 		return nil, err
 	}
+
 	return nil, b.rotate(ctx, req.Committer, r, byRequest)
 }
 
@@ -39,6 +41,7 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 	if err != nil || r == nil || r.Next > time.Now().Unix() {
 		return err
 	}
+
 	err = b.rotate(ctx, committer, r, byWorker)
 	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid { // the retry is in the queue
 		b.logger.Warn("failed to rotate a password; will retry", "role", name, "error", err)
@@ -61,6 +64,7 @@ type attempt struct {
 func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *role, by trigger) error {
 	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+
 	a := &attempt{role: r}
 	s, err := b.open(limited, committer, by)
 	if err == nil {
@@ -101,6 +105,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	if err != nil {
 		return err
 	}
+
 	var r *role
 	var resumed, probed bool
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
@@ -108,14 +113,17 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 			return err
 		}
 		if (r == nil) != (a.role.Next == 0) {
-			return engine.Errorf(engine.Unavailable, "the static role %q was created or deleted by a concurrent request: try again", a.role.name)
+			return engine.Errorf(engine.Unavailable,
+				"the static role %q was created or deleted by a concurrent request: try again", a.role.name)
 		}
 		if r == nil {
 			r = new(*a.role)
 		}
+
 		if err := r.claimEntry(ctx, req, s.config, entry); err != nil {
 			return err
 		}
+
 		if resumed, probed, r.Probed = r.Pending != "", r.Probed, false; !resumed {
 			if r.Pending, err = s.config.generatePassword(ctx, req); err != nil {
 				return err
@@ -125,6 +133,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 		}
 		return r.save(req, time.Now().Unix())
 	})
+
 	if err == nil {
 		a.dn, a.pending, a.resumed, a.probed = entry.DN, r.Pending, resumed, probed
 	}
@@ -144,6 +153,7 @@ func (a *attempt) set(s *session) error {
 		}
 		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describeError(err, a.pending))
 	}
+
 	// Password quality, history and minimum age are refused with these codes.
 	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultInvalidAttributeSyntax)
 	if a.resumed && (byPolicy || !a.probed) {
@@ -152,6 +162,7 @@ func (a *attempt) set(s *session) error {
 		}
 		a.probed = true
 	}
+
 	a.discard = !a.resumed || byPolicy
 	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
 		a.dn, describeError(err, a.pending))
@@ -167,9 +178,11 @@ func (a *attempt) appliedDespite(s *session, cause error) bool {
 	if a.probed {
 		return false
 	}
+
 	if valid, err := s.tryBind(a.dn, a.role.Password); valid || err != nil {
 		return false
 	}
+
 	valid, err := s.tryBind(a.dn, a.pending)
 	a.probed = !valid && err == nil
 	return valid
@@ -185,14 +198,22 @@ func (a *attempt) confirm(ctx context.Context, committer engine.Committer, login
 		if r.Pending != a.pending { // this node was paused, and may have overwritten a later password
 			return r.save(req, now.Unix())
 		}
+
 		r.LastPassword, r.Password, r.Pending, r.Probed, r.Skipped, r.Tries = r.Password, r.Pending, "", false, false, 0
 		r.Rotated, r.Planned = now.UnixMilli(), now.Unix()+r.Period
 		if r.Watch.Suspended() {
 			r.Watch.Resume(req.Work, rolePrefix+r.name, login)
 		}
+
 		credentials := "static-cred/" + r.name
-		req.Emit(engine.Event{Type: "ldap/rotate", Path: "rotate-role/" + r.name, DataPath: credentials, Subject: credentials,
-			Modified: true, Metadata: map[string]string{"name": r.name}})
+		req.Emit(engine.Event{
+			Type:     "ldap/rotate",
+			Path:     "rotate-role/" + r.name,
+			DataPath: credentials,
+			Subject:  credentials,
+			Modified: true,
+			Metadata: map[string]string{"name": r.name},
+		})
 		return r.save(req, r.Planned)
 	})
 	if err != nil {
@@ -213,6 +234,7 @@ func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer,
 				r.Pending, r.Probed = "", false
 			}
 		}
+
 		var next time.Time
 		r.Tries, next = rotation.Attempt{Manual: by == byRequest, Queued: a.role.Next}.Retry(r.Tries)
 		return r.save(req, next.Unix())

@@ -44,6 +44,7 @@ type session struct {
 func dial(ctx context.Context, c *config) (*session, error) {
 	server := c.Server
 	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
+
 	conn, err := server.Dial(ctx)
 	if err != nil {
 		return nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check the config's url, starttls and certificate parameters", err)
@@ -70,9 +71,11 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
 		s.Close()
-		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another request or rotation is still waiting for the LDAP server to respond: try again")
+		return nil, nil, engine.Errorf(engine.Upstream,
+			"timed out because another request or rotation is still waiting for the LDAP server to respond: try again")
 	}
 	if err := s.authenticate(ctx, committer, by); err != nil {
 		unlock()
@@ -94,6 +97,7 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so the engine retries only once an hour: write the correct bindpass to the config")
 	}
 	s.config = c
+
 	ok, err := s.tryBind(c.bindName(), c.Root.Pending)
 	if s.usedPending = ok; !ok && err == nil {
 		ok, err = s.tryBind(c.bindName(), c.BindPass)
@@ -101,6 +105,7 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	if err != nil || ok && c.Rejected == 0 {
 		return err
 	}
+
 	err = editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
 		if ok {
 			stored.Rejected = 0
@@ -120,6 +125,7 @@ func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
 	if name == "" || password == "" { // an anonymous bind succeeds, and proves nothing
 		return false, nil
 	}
+
 	err := s.Bind(name, string(password))
 	if err == nil || ldapconn.BindRefused(err) {
 		return err == nil, nil
@@ -134,11 +140,13 @@ func (s *session) setPassword(dn string, old, password auth.Secret) error {
 		modify.Replace("unicodePwd", []string{unicodePwd(password)})
 		return s.Modify(modify)
 	}
+
 	// The RFC 3062 operation makes the directory hash the password. A plain modify may store it in clear text.
 	_, err := s.PasswordModify(ldap.NewPasswordModifyRequest(dn, string(old), string(password)))
 	if !hasCode(err, ldap.LDAPResultProtocolError) { // the response to an unknown operation
 		return err
 	}
+
 	modify.Replace("userPassword", []string{string(password)})
 	return s.Modify(modify)
 }
@@ -171,10 +179,12 @@ func describeError(err error, passwords ...auth.Secret) string {
 	if !responded {
 		return "the connection broke or timed out"
 	}
+
 	text := fmt.Sprintf("result %d, %s", code, ldap.LDAPResultCodeMap[code])
 	if e.Err == nil || e.Err.Error() == "" {
 		return text
 	}
+
 	diagnostic := e.Err.Error()
 	for _, p := range passwords {
 		n := min(len(p), 4)

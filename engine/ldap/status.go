@@ -13,6 +13,7 @@ func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id st
 	if strings.HasPrefix(id, rotation.WatchPrefix) {
 		return &engine.RotationStatus{}, nil
 	}
+
 	if id == rootWork {
 		c, err := loadConfig(ctx, req)
 		if c == nil {
@@ -20,6 +21,7 @@ func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id st
 		}
 		return &engine.RotationStatus{Failed: c.Root.Tries > 0}, nil
 	}
+
 	r, err := loadRole(ctx, req, strings.TrimPrefix(id, rolePrefix))
 	if r == nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 func (b *backend) repairPassword(ctx context.Context, committer engine.Committer, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+
 	if id == rootWork {
 		return b.checkRoot(ctx, committer)
 	}
@@ -34,10 +35,14 @@ func (s *session) login(name string, password auth.Secret) rotation.Login {
 // checkRole queues a rotation if the role's password is refused.
 func (b *backend) checkRole(ctx context.Context, committer engine.Committer, name string) error {
 	var r *role
-	err := editRole(ctx, committer, name, func(_ *engine.Request, stored *role) error { r = stored; return nil })
+	err := editRole(ctx, committer, name, func(_ *engine.Request, stored *role) error {
+		r = stored
+		return nil
+	})
 	if err != nil || r == nil || !r.Watch.Due() {
 		return err
 	}
+
 	login := rotation.Unknown
 	if r.Pending == "" {
 		if s, err := b.open(ctx, committer, byWorker); err == nil {
@@ -46,12 +51,15 @@ func (b *backend) checkRole(ctx context.Context, committer engine.Committer, nam
 		}
 	}
 	if login == rotation.Refused {
-		b.logger.Warn("the directory refuses a static role's password, which a delayed change may have overwritten; rotating it again", "role", name)
+		b.logger.Warn("the directory refuses a static role's password, which a delayed change may have overwritten; rotating it again",
+			"role", name)
 	}
+
 	return editRole(ctx, committer, name, func(req *engine.Request, r *role) error {
 		if !r.Watch.Due() {
 			return nil
 		}
+
 		if r.Watch.Record(req.Work, rolePrefix+name, login); login == rotation.Refused {
 			r.Planned = time.Now().Unix()
 			return r.save(req, r.Planned)
@@ -75,10 +83,12 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 	if err != nil || !c.Watch.Due() {
 		return err
 	}
+
 	working, login := findRoot(ctx, c)
 	if working != "" {
 		b.logger.Warn("a delayed change has overwritten the password of binddn; using that password")
 	}
+
 	return editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if working != "" {
 			c.BindPass, c.Rejected, login = working, 0, rotation.Accepted
@@ -95,17 +105,20 @@ func findRoot(ctx context.Context, c *config) (working auth.Secret, _ rotation.L
 	if len(others) == 0 {
 		return "", rotation.Accepted
 	}
+
 	s, err := dial(ctx, c)
 	if err != nil {
 		return "", rotation.Unknown
 	}
 	defer s.Close()
+
 	if s.login(c.bindName(), c.Root.Pending) != rotation.Refused {
 		return "", rotation.Unknown
 	}
 	if login := s.login(c.bindName(), c.BindPass); login != rotation.Refused {
 		return "", login
 	}
+
 	for _, password := range others {
 		switch s.login(c.bindName(), auth.Secret(password)) {
 		case rotation.Accepted:
