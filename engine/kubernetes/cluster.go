@@ -46,7 +46,8 @@ func (b *backend) host(c *config) (string, error) {
 		host = b.pod.Host()
 	}
 	if host == "" {
-		return "", engine.Invalidf("kubernetes_host is missing, and this server is not in a pod: set kubernetes_host in the config to the URL of the API server")
+		return "", engine.Invalidf("kubernetes_host is missing, and this server is not in a pod: " +
+			"set kubernetes_host in the config to the URL of the API server")
 	}
 	return host, nil
 }
@@ -55,7 +56,8 @@ func (b *backend) host(c *config) (string, error) {
 func (b *backend) isOwnCluster(host string) bool {
 	const service = "https://kubernetes.default"
 	own := strings.TrimSuffix(b.pod.Host(), ":443")
-	return own != "" && slices.Contains([]string{own, service, service + ".svc", service + ".svc.cluster.local"}, strings.TrimSuffix(host, ":443"))
+	ownHosts := []string{own, service, service + ".svc", service + ".svc.cluster.local"}
+	return own != "" && slices.Contains(ownHosts, strings.TrimSuffix(host, ":443"))
 }
 
 // resolveCluster fills in the pod's token and CA, but only for the pod's own cluster. It then uses the address from the kubelet,
@@ -69,7 +71,8 @@ func (b *backend) resolveCluster(c *config) (endpoint, error) {
 	e := endpoint{url: host, ca: c.CACert, jwt: c.JWT}
 	if c.DisableLocal || !b.isOwnCluster(host) {
 		if c.JWT == "" {
-			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. This server uses its pod's token only for the cluster that it runs in, and only if disable_local_ca_jwt is false", host)
+			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. "+
+				"This server uses its pod's token only for the cluster that it runs in, and only if disable_local_ca_jwt is false", host)
 		}
 		return e, nil
 	}
@@ -91,8 +94,12 @@ func (b *backend) resolveCluster(c *config) (endpoint, error) {
 // configuredCluster returns the client for the mount's configuration. It sends nothing.
 func (b *backend) configuredCluster(ctx context.Context, v storage.View) (*cluster, error) {
 	var c config
-	if found, err := storage.GetJSON(ctx, v, configKey, &c); err != nil || !found {
-		return nil, cmp.Or(err, engine.Invalidf("the engine is not configured: write its config first"))
+	found, err := storage.GetJSON(ctx, v, configKey, &c)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, engine.Invalidf("the engine is not configured: write its config first")
 	}
 
 	e, err := b.resolveCluster(&c)
@@ -132,11 +139,12 @@ func (e endpoint) clusterID() clusterID {
 func (c *cluster) explain(err error) error {
 	var text string
 	status, _ := errors.AsType[*kube.StatusError](err)
-	_, file := errors.AsType[*fs.PathError](err)
+	_, isFileError := errors.AsType[*fs.PathError](err)
 
 	switch {
 	case status != nil && status.Status == http.StatusUnauthorized:
-		text = c.URL() + " does not accept the engine's token, which may have expired or belong to another cluster: write the config with a valid service_account_jwt"
+		text = c.URL() + " does not accept the engine's token, which may have expired or belong to another cluster: " +
+			"write the config with a valid service_account_jwt"
 	case status != nil && status.Status == http.StatusForbidden:
 		text = fmt.Sprintf("%s does not allow the engine to %s: check the engine's RBAC permissions. Kubernetes returned: %s",
 			c.URL(), status.What, cmp.Or(status.Message, "forbidden"))
@@ -147,7 +155,7 @@ func (c *cluster) explain(err error) error {
 			c.URL(), status.Status, status.What)
 	case errors.Is(err, kube.ErrNotKube):
 		text = c.URL() + " did not respond like a Kubernetes API server: check kubernetes_host"
-	case file:
+	case isFileError:
 		text = fmt.Sprintf("%v: mount the pod's token, or write the config with service_account_jwt", err)
 	default:
 		text = kube.Unreachable(c.URL(), err)

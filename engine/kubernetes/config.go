@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
@@ -32,8 +31,12 @@ type engineConfig config
 
 func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	var c config
-	if found, err := storage.GetJSON(ctx, req.Storage, configKey, &c); err != nil || !found {
-		return nil, cmp.Or(err, engine.ErrNotFound)
+	found, err := storage.GetJSON(ctx, req.Storage, configKey, &c)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: param.Show(&c)}, nil
 }
@@ -62,7 +65,8 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 
 	// Otherwise anyone who can write the config could send the stored token to their own host.
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
-		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: provide the token again, or set service_account_jwt="" to remove it`)
+		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: ` +
+			`provide the token again, or set service_account_jwt="" to remove it`)
 	}
 
 	// The pod's permissions in Kubernetes belong to the server's owner.
@@ -92,7 +96,8 @@ func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, err
 // checkEnvironment inspects only environment variables, as in Vault.
 func (b *backend) checkEnvironment(context.Context, *engine.Request) (*engine.Response, error) {
 	if b.pod.Host() == "" {
-		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: set kubernetes_host in the config")
+		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: " +
+			"set kubernetes_host in the config")
 	}
 	return nil, nil
 }

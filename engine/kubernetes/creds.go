@@ -33,8 +33,11 @@ type Credentials struct {
 func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	r, err := b.roles.Load(ctx, req, name)
-	if err != nil || r == nil {
-		return nil, cmp.Or(err, engine.Invalidf("role %q does not exist", name))
+	if err != nil {
+		return nil, err
+	}
+	if r == nil {
+		return nil, engine.Invalidf("role %q does not exist", name)
 	}
 
 	in, err := param.Decode[credsRequest](req.Data)
@@ -56,7 +59,8 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 
 	is := &issuance{cluster: c, role: r, request: in, lease: lease, creds: &Credentials{Name: r.ServiceAccount, Namespace: in.Namespace}}
 	if r.ServiceAccount == "" {
-		if is.creds.Name, err = r.generateName(req.Caller.DisplayName, name); err != nil {
+		is.creds.Name, err = r.generateName(req.Caller.DisplayName, name)
+		if err != nil {
 			return nil, err
 		}
 		is.record = leaseRecord{
@@ -68,7 +72,8 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 		}
 	}
 
-	if lease.Revoke, err = json.Marshal(is.record); err != nil {
+	lease.Revoke, err = json.Marshal(is.record)
+	if err != nil {
 		return nil, err
 	}
 	lease.Act = func(ctx context.Context) error { return b.issue(ctx, is) }
@@ -77,7 +82,8 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 
 // applyRestrictions applies the role's defaults and restrictions. The namespace selector needs an API call, so it is checked later.
 func (r *role) applyRestrictions(in *credsRequest) error {
-	if in.Namespace == "" && len(r.Namespaces) == 1 && r.Selector == "" && !r.listsNamespace("*") {
+	allowsOneNamespace := len(r.Namespaces) == 1 && r.Selector == "" && !r.listsNamespace("*")
+	if in.Namespace == "" && allowsOneNamespace {
 		in.Namespace = r.Namespaces[0]
 	}
 	if len(in.Audiences) == 0 {
@@ -94,7 +100,8 @@ func (r *role) applyRestrictions(in *credsRequest) error {
 	case in.ClusterWide && r.RoleType != kube.ClusterRole:
 		return engine.Invalidf("cluster_role_binding needs a role with kubernetes_role_type=ClusterRole")
 	case in.ClusterWide && r.restrictsClusterBinding():
-		return engine.Invalidf("cluster_role_binding grants permissions in every namespace, but the role allows only some namespaces: omit cluster_role_binding, or set allow_cluster_role_binding=true on the role")
+		return engine.Invalidf("cluster_role_binding grants permissions in every namespace, but the role allows only some namespaces: " +
+			"omit cluster_role_binding, or set allow_cluster_role_binding=true on the role")
 	}
 	return nil
 }
@@ -105,7 +112,8 @@ func (r *role) restrictsClusterBinding() bool {
 }
 
 func errNamespace(name string) error {
-	return engine.Invalidf("the role does not allow the namespace %q: see its allowed_kubernetes_namespaces and allowed_kubernetes_namespace_selector", name)
+	return engine.Invalidf("the role does not allow the namespace %q: "+
+		"see its allowed_kubernetes_namespaces and allowed_kubernetes_namespace_selector", name)
 }
 
 // newLease returns a lease with the requested lifetime, within the limits of the role and the mount.
@@ -115,7 +123,8 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 		limit = min(limit, time.Duration(r.MaxTTL)*time.Second)
 	}
 
-	ttl := cmp.Or(time.Duration(cmp.Or(in.TTL, r.DefaultTTL))*time.Second, min(m.DefaultTTL, limit))
+	requested := time.Duration(cmp.Or(in.TTL, r.DefaultTTL)) * time.Second
+	ttl := cmp.Or(requested, min(m.DefaultTTL, limit))
 	if ttl > limit {
 		warnings = append(warnings,
 			fmt.Sprintf("the TTL is capped at %s instead of %s, because of the maximum TTL of the role or mount", limit, ttl))
@@ -123,7 +132,8 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 	}
 
 	if r.ServiceAccount != "" && ttl < kube.MinTokenTTL {
-		return nil, nil, engine.Invalidf("a TTL of %s is too short: a Kubernetes token is valid for at least 10 minutes. Revoking a token early requires deleting its service account, and this role uses an existing account", ttl)
+		return nil, nil, engine.Invalidf("a TTL of %s is too short: a Kubernetes token is valid for at least 10 minutes. "+
+			"Revoking a token early requires deleting its service account, and this role uses an existing account", ttl)
 	}
 	return &engine.Lease{TTL: ttl, MaxTTL: limit, Completes: true}, warnings, nil
 }

@@ -36,14 +36,16 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers of this role can set cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless callers need those permissions")
+			into.Note("roles/"+name, "as in Vault, callers of this role can set cluster_role_binding to get permissions in every namespace: "+
+				"set allow_cluster_role_binding=false unless callers need those permissions")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
 		return err
 	}
 	if generates {
-		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
+		into.Note("config", "grant the engine's service account the \"get\" verb "+
+			"on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
 	}
 
 	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
@@ -59,8 +61,12 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 	var unusable error
 	var inPod bool
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-		if version, err := req.Storage.Version(ctx, configKey); err != nil || version == 0 {
+		version, err := req.Storage.Version(ctx, configKey)
+		if err != nil {
 			return err
+		}
+		if version == 0 {
+			return nil
 		}
 
 		c, err := b.configuredCluster(ctx, req.Storage)
@@ -80,7 +86,8 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		into.Alert("config", "tokens cannot be issued or revoked yet: "+unusable.Error())
 	}
 	if inPod {
-		into.Note("config", "the imported config refers to the Kubernetes cluster that this server runs in. If Vault ran in another cluster, immediately write that cluster's host, CA and token to the config. "+
+		into.Note("config", "the imported config refers to the Kubernetes cluster that this server runs in. "+
+			"If Vault ran in another cluster, immediately write that cluster's host, CA and token to the config. "+
 			"Until then, revoking an imported lease may succeed without deleting the lease's Kubernetes objects")
 	}
 	return err
@@ -88,8 +95,10 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 
 // ImportRevocation implements takeover.RevocationImporter.
 func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
-	namespace, roleType := internal.Text("service_account_namespace"), internal.Text("created_role_type")
-	if namespace == "" || !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
+	namespace := internal.Text("service_account_namespace")
+	roleType := internal.Text("created_role_type")
+	hasUnknownRoleType := !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole
+	if namespace == "" || hasUnknownRoleType {
 		return nil, errors.New("the lease does not identify its Kubernetes objects")
 	}
 

@@ -48,12 +48,14 @@ func (b *backend) issue(ctx context.Context, is *issuance) error {
 
 	// A shorter lease is still enforced: revocation deletes the generated account, which invalidates the token.
 	ttl := max(is.lease.TTL, kube.MinTokenTTL)
-	token, granted, err := is.cluster.CreateAccountToken(ctx, kube.Account{Namespace: is.creds.Namespace, Name: is.creds.Name}, ttl, is.request.Audiences)
+	account := kube.Account{Namespace: is.creds.Namespace, Name: is.creds.Name}
+	token, granted, err := is.cluster.CreateAccountToken(ctx, account, ttl, is.request.Audiences)
 	if err != nil {
 		return is.cluster.explain(err)
 	}
 
-	is.creds.Token, is.lease.TTL = token, min(is.lease.TTL, granted)
+	is.creds.Token = token
+	is.lease.TTL = min(is.lease.TTL, granted)
 	return nil
 }
 
@@ -70,10 +72,13 @@ func (is *issuance) checkNamespace(ctx context.Context) error {
 	}
 
 	set, err := is.cluster.NamespaceLabels(ctx, "", namespace)
-	if err != nil && !errors.Is(err, kube.ErrNotFound) {
+	if errors.Is(err, kube.ErrNotFound) {
+		return errNamespace(namespace)
+	}
+	if err != nil {
 		return is.cluster.explain(err)
 	}
-	if err != nil || !selector.Matches(labels.Set(set)) {
+	if !selector.Matches(labels.Set(set)) {
 		return errNamespace(namespace)
 	}
 	return nil
@@ -87,7 +92,8 @@ func (is *issuance) checkNamesFree(ctx context.Context) error {
 			return is.cluster.explain(err)
 		}
 		if existing != nil {
-			return engine.Invalidf("the %s already exists: use a name_template that generates unique names, for example one that includes {{random 8 | lowercase}}", ref)
+			return engine.Invalidf("the %s already exists: "+
+				"use a name_template that generates unique names, for example one that includes {{random 8 | lowercase}}", ref)
 		}
 	}
 	return nil
@@ -102,6 +108,7 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 		if err != nil {
 			return err
 		}
+		// A namespaced object cannot own a cluster-scoped one.
 		if first := is.record.Objects[0]; first.Namespace == "" || ref.Namespace != "" {
 			m.Metadata.Owners = owners
 		}
@@ -136,7 +143,8 @@ func isRefusal(err error) bool {
 func (is *issuance) manifest(ref kube.Ref) (m kube.Manifest, err error) {
 	m.Metadata = kube.Metadata{Labels: map[string]string{}, Annotations: is.role.Annotations}
 	maps.Copy(m.Metadata.Labels, is.role.Labels)
-	m.Metadata.Labels[managedByLabel], m.Metadata.Labels[markLabel] = "strongroom", is.record.Mark
+	m.Metadata.Labels[managedByLabel] = "strongroom"
+	m.Metadata.Labels[markLabel] = is.record.Mark
 
 	switch ref.Kind {
 	case kube.Role, kube.ClusterRole:

@@ -60,29 +60,42 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()
 	deleted, err := c.deleteOwned(ctx, &l)
-	switch {
-	case err != nil:
+	if err != nil {
 		return c.explain(err)
-	case len(deleted) == 0 && c.id != l.Cluster:
-		return engine.Errorf(engine.Upstream, "the lease's objects were not found. kubernetes_host or the CA has changed, so the objects may be in the previous cluster. Point the config at %s again. Alternatively, go to that cluster and delete the %s, its binding and its role, then revoke the lease with -force",
-			cmp.Or(l.Cluster.Host, "Vault's cluster"), l.Objects[max(len(l.Objects)-2, 0)])
-	case pending && !slices.Contains(deleted, l.Objects[len(l.Objects)-1]): // the last object proves that all creates have arrived
-		return engine.Errorf(engine.Unavailable, "Kubernetes may still be creating one of this lease's objects: the revocation will be retried, and will complete within about three minutes")
+	}
+
+	if len(deleted) == 0 && c.id != l.Cluster {
+		serviceAccount := l.Objects[max(len(l.Objects)-2, 0)] // it precedes the binding
+		return engine.Errorf(engine.Upstream, "the lease's objects were not found. "+
+			"kubernetes_host or the CA has changed, so the objects may be in the previous cluster. Point the config at %s again. "+
+			"Alternatively, go to that cluster and delete the %s, its binding and its role, then revoke the lease with -force",
+			cmp.Or(l.Cluster.Host, "Vault's cluster"), serviceAccount)
+	}
+	if pending && !slices.Contains(deleted, l.Objects[len(l.Objects)-1]) { // the last object proves that all creates have arrived
+		return engine.Errorf(engine.Unavailable, "Kubernetes may still be creating one of this lease's objects: "+
+			"the revocation will be retried, and will complete within about three minutes")
 	}
 	return nil
 }
 
 // deleteOwned deletes the lease's objects, binding first. It continues after an error, because deleting any one revokes access.
-func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []kube.Ref, first error) {
+func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []kube.Ref, firstErr error) {
 	for _, ref := range slices.Backward(l.Objects) {
 		m, err := c.Get(ctx, ref)
-		if err == nil && m != nil && l.owns(m) {
-			err = c.Delete(ctx, ref, m.UID)
-			deleted = append(deleted, ref)
+		if err != nil {
+			firstErr = cmp.Or(firstErr, err)
+			continue
 		}
-		first = cmp.Or(first, err)
+		if m == nil || !l.owns(m) {
+			continue
+		}
+
+		if err := c.Delete(ctx, ref, m.UID); err != nil {
+			firstErr = cmp.Or(firstErr, err)
+		}
+		deleted = append(deleted, ref)
 	}
-	return deleted, first
+	return deleted, firstErr
 }
 
 // mayStillCreate reports whether an object of l may still appear. This backend tracks its own requests,
@@ -92,5 +105,6 @@ func (b *backend) mayStillCreate(l *leaseRecord) bool {
 	defer b.mu.Unlock()
 
 	_, inFlight := b.inFlight[l.Mark]
-	return (inFlight || l.Creator != b.id) && b.now().Before(l.lastArrival())
+	mayBeInFlight := inFlight || l.Creator != b.id
+	return mayBeInFlight && b.now().Before(l.lastArrival())
 }

@@ -59,7 +59,13 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 		}
 		r.normalize()
 
-		return nil, cmp.Or(r.validate(), r.validateDocuments(), r.validateMetadata())
+		if err := r.validate(); err != nil {
+			return nil, err
+		}
+		if err := r.validateDocuments(); err != nil {
+			return nil, err
+		}
+		return nil, r.validateMetadata()
 	})
 }
 
@@ -85,9 +91,11 @@ func (r *role) validate() error {
 	modes := slices.DeleteFunc([]string{r.ServiceAccount, r.RoleName, r.Rules}, func(s string) bool { return s == "" })
 	switch {
 	case len(r.Namespaces) == 0 && r.Selector == "":
-		return engine.Invalidf("the role does not allow any namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector")
+		return engine.Invalidf("the role does not allow any namespace: " +
+			"set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector")
 	case len(modes) != 1:
-		return engine.Invalidf(`set exactly one of service_account_name, kubernetes_role_name and generated_role_rules; to switch an existing role to another of these fields, set the previous field to ""`)
+		return engine.Invalidf(`set exactly one of service_account_name, kubernetes_role_name and generated_role_rules; ` +
+			`to switch an existing role to another of these fields, set the previous field to ""`)
 	case r.RoleType != kube.Role && r.RoleType != kube.ClusterRole:
 		return engine.Invalidf("kubernetes_role_type must be Role or ClusterRole")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
@@ -105,7 +113,8 @@ func (r *role) validateDocuments() error {
 		return engine.Invalidf(`invalid allowed_kubernetes_namespace_selector: %v; an example is {"matchLabels":{"team":"a"}}`, err)
 	}
 	if _, err := kube.ParseRules(r.Rules); r.Rules != "" && err != nil {
-		return engine.Invalidf(`invalid generated_role_rules: %v; an example is {"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["list"]}]}`, err)
+		return engine.Invalidf(`invalid generated_role_rules: %v; `+
+			`an example is {"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["list"]}]}`, err)
 	}
 	if _, err := nametemplate.Parse(cmp.Or(r.NameTemplate, defaultTemplate)); err != nil {
 		return engine.Invalidf("invalid name_template: %v", err)
@@ -134,10 +143,10 @@ func (r *role) listsNamespace(namespace string) bool {
 
 func (r *role) generateName(displayName, roleName string) (string, error) {
 	t, err := nametemplate.Parse(cmp.Or(r.NameTemplate, defaultTemplate))
-	var name string
-	if err == nil {
-		name, err = nametemplate.Execute(t, struct{ DisplayName, RoleName string }{nameSafe(displayName), nameSafe(roleName)})
+	if err != nil {
+		return "", engine.Invalidf("the role's name_template failed: %v", err)
 	}
+	name, err := nametemplate.Execute(t, struct{ DisplayName, RoleName string }{nameSafe(displayName), nameSafe(roleName)})
 	if err != nil {
 		return "", engine.Invalidf("the role's name_template failed: %v", err)
 	}
@@ -151,7 +160,9 @@ func (r *role) generateName(displayName, roleName string) (string, error) {
 // nameSafe makes s valid in a Kubernetes name. Display names often contain "@" or "_".
 func nameSafe(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+		isLetter := r >= 'a' && r <= 'z'
+		isDigit := r >= '0' && r <= '9'
+		if isLetter || isDigit {
 			return r
 		}
 		return '-'

@@ -53,7 +53,8 @@ func (r *role) storeClaims(ctx context.Context, req *engine.Request, aliases ...
 			return err
 		}
 		if owner != "" && owner != r.name {
-			return engine.Invalidf("the LDAP entry of the user %q is already managed by the static role %q: use that role, or delete that role first", r.Username, owner)
+			return engine.Invalidf("the LDAP entry of the user %q is already managed by the static role %q: "+
+				"use that role, or delete that role first", r.Username, owner)
 		}
 	}
 
@@ -76,7 +77,8 @@ func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, e
 	}
 	r.Entry = entry.DN
 
-	if r.Next != 0 { // two stored roles would block each other, and the entry would never be rotated
+	// Only a new role checks the aliases. Two stored roles would block each other, and the entry would never be rotated.
+	if isStored := r.Next != 0; isStored {
 		return r.storeClaims(ctx, req)
 	}
 

@@ -59,18 +59,25 @@ type engineConfig config
 // loadConfig returns nil if there is no configuration.
 func loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
 	c := &config{}
-	if found, err := storage.GetJSON(ctx, req.Storage, configKey, c); err != nil || !found {
+	found, err := storage.GetJSON(ctx, req.Storage, configKey, c)
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 	return c, nil
 }
 
 func needConfig(ctx context.Context, req *engine.Request) (*config, error) {
 	c, err := loadConfig(ctx, req)
-	if err == nil && c == nil {
-		err = engine.Invalidf("the engine is not configured: write %sconfig first", req.Mount.Path)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	if c == nil {
+		return nil, engine.Invalidf("the engine is not configured: write %sconfig first", req.Mount.Path)
+	}
+	return c, nil
 }
 
 // currentConfig reads the configuration in a transaction of its own.
@@ -101,8 +108,11 @@ func configExists(ctx context.Context, req *engine.Request) (bool, error) {
 
 func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	c, err := loadConfig(ctx, req)
-	if err != nil || c == nil {
-		return nil, cmp.Or(err, engine.ErrNotFound)
+	if err != nil {
+		return nil, err
+	}
+	if c == nil {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: param.Show(c)}, nil
 }
@@ -133,11 +143,17 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 			c.Watch = rotation.Watch{}
 		}
 
-		if owner, err := claimOwner(ctx, req, dnClaim(c.BindDN)); err != nil || owner != "" {
-			return cmp.Or(err, engine.Invalidf("the static role %q rotates this binddn's password, and a rotation would lock the engine out: delete that role first", owner))
+		owner, err := claimOwner(ctx, req, dnClaim(c.BindDN))
+		if err != nil {
+			return err
+		}
+		if owner != "" {
+			return engine.Invalidf("the static role %q rotates this binddn's password, and a rotation would lock the engine out: "+
+				"delete that role first", owner)
 		}
 
-		c.Rejected, warnings = 0, c.Warnings()
+		c.Rejected = 0
+		warnings = c.Warnings()
 		return storage.PutJSON(req.Storage, configKey, c)
 	})
 	if err != nil {
@@ -155,11 +171,14 @@ func (b *backend) deleteConfig(ctx context.Context, req *engine.Request) (*engin
 
 	return nil, req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := loadConfig(ctx, req)
+		if err != nil {
+			return err
+		}
 		if c != nil {
 			c.clearRoot(req)
 			req.Storage.Delete(configKey)
 		}
-		return err
+		return nil
 	})
 }
 
@@ -180,14 +199,20 @@ func (c *config) update(d engine.Data) error {
 	if d.Has("userattr") {
 		c.ExplicitUserAttr = c.UserAttr != ""
 	}
-	c.Schema, c.CredentialType = cmp.Or(c.Schema, schemaOpenLDAP), cmp.Or(c.CredentialType, "password")
+
+	c.Schema = cmp.Or(c.Schema, schemaOpenLDAP)
+	c.CredentialType = cmp.Or(c.CredentialType, "password")
 	c.UserAttr = cmp.Or(c.UserAttr, defaultUserAttr(c.Schema))
 	if err := c.Complete(); err != nil {
 		return err
 	}
+	return c.validate()
+}
 
-	_, badUserDN := ldap.ParseDN(c.UserDN)
-	_, badLength := c.defaultPolicy()
+func (c *config) validate() error {
+	_, userDNErr := ldap.ParseDN(c.UserDN)
+	_, lengthErr := c.defaultPolicy()
+
 	switch {
 	case c.BindDN == "" || c.BindPass == "":
 		return engine.Invalidf("binddn and bindpass are required: specify an account that can change passwords")
@@ -199,12 +224,12 @@ func (c *config) update(d engine.Data) error {
 		return engine.Invalidf("certificate and client_tls_cert need TLS, but url uses ldap://: use ldaps://, or set starttls=true")
 	case !ldapconn.ValidAttribute(c.UserAttr):
 		return engine.Invalidf("userattr must be an attribute name, such as uid")
-	case badUserDN != nil:
+	case userDNErr != nil:
 		return engine.Invalidf("userdn must be a DN, such as ou=people,dc=example,dc=com")
 	case c.Length != 0 && c.PasswordPolicy != "":
 		return engine.Invalidf("set password_policy or length, not both")
-	case badLength != nil:
-		return engine.Invalidf("length: %v", badLength)
+	case lengthErr != nil:
+		return engine.Invalidf("length: %v", lengthErr)
 	}
 	return nil
 }
@@ -218,7 +243,8 @@ func defaultUserAttr(schema string) string {
 
 // ignoresCertificates reports whether a certificate is configured although some URL does not use TLS.
 func (c *config) ignoresCertificates() bool {
-	return (c.Certificate != "" || c.ClientCert != "") && len(c.Unencrypted()) > 0
+	hasCertificate := c.Certificate != "" || c.ClientCert != ""
+	return hasCertificate && len(c.Unencrypted()) > 0
 }
 
 func (c *config) bindName() string {

@@ -37,14 +37,18 @@ func isDN(name string) bool {
 func (s *session) search(base string, scope int, filter string) (*ldap.Entry, error) {
 	attributes := []string{s.config.UserAttr, "userPrincipalName", "sAMAccountName"}
 	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 2, 0, false, filter, attributes, nil))
+	foundSeveral := err == nil && len(result.Entries) > 1
 	switch {
-	case hasCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(result.Entries) > 1:
-		return nil, engine.Invalidf("several entries below %q match %s: set dn on the role, or set a more specific userdn in the config", base, filter)
+	case foundSeveral || hasCode(err, ldap.LDAPResultSizeLimitExceeded):
+		return nil, engine.Invalidf("several entries below %q match %s: "+
+			"set dn on the role, or set a more specific userdn in the config", base, filter)
 	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultInsufficientAccessRights):
 		return nil, nil
 	case err != nil:
 		return nil, engine.Errorf(engine.Upstream, "cannot search the directory at %q: %s", base, describeError(err))
-	case len(result.Entries) == 0 || result.Entries[0].DN == "": // a password change without a DN would hit the bind account
+	}
+
+	if len(result.Entries) == 0 || result.Entries[0].DN == "" { // a password change without a DN would hit the bind account
 		return nil, nil
 	}
 	return result.Entries[0], nil
@@ -62,24 +66,37 @@ func (s *session) entryNamed(attribute, name string) (*ldap.Entry, error) {
 }
 
 // roleEntry finds a role's entry. While a password is pending, it keeps the previous entry, even if the config has changed.
-func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
+func (s *session) roleEntry(r *role) (*ldap.Entry, error) {
 	if r.Pending != "" && r.Entry != "" {
-		if entry, err = s.entryAt(r.Entry); entry != nil || err != nil {
-			return entry, err
+		entry, err := s.entryAt(r.Entry)
+		if err != nil {
+			return nil, err
+		}
+		if entry != nil {
+			return entry, nil
 		}
 	}
 
 	if r.DN != "" {
-		if entry, err = s.entryAt(r.DN); entry == nil && err == nil {
-			err = engine.Invalidf("the entry %q does not exist in the directory, or binddn lacks permission to read it", r.DN)
+		entry, err := s.entryAt(r.DN)
+		if err != nil {
+			return nil, err
 		}
-		return entry, err
+		if entry == nil {
+			return nil, engine.Invalidf("the entry %q does not exist in the directory, or binddn lacks permission to read it", r.DN)
+		}
+		return entry, nil
 	}
 
-	if entry, err = s.entryNamed(s.config.UserAttr, r.Username); entry == nil && err == nil {
-		err = engine.Invalidf("no entry below %q has its %s attribute set to %q: check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
+	entry, err := s.entryNamed(s.config.UserAttr, r.Username)
+	if err != nil {
+		return nil, err
 	}
-	return entry, err
+	if entry == nil {
+		return nil, engine.Invalidf("no entry below %q has its %s attribute set to %q: "+
+			"check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
+	}
+	return entry, nil
 }
 
 // bindEntry finds the entry of the bind account. It is nil for an account without one, such as OpenLDAP's rootdn.
@@ -91,7 +108,8 @@ func (s *session) bindEntry() (*ldap.Entry, error) {
 	case strings.Contains(name, "@"):
 		return s.entryNamed("userPrincipalName", name)
 	case strings.Contains(name, `\`): // a search by NAME alone could find another domain's account
-		return nil, engine.Invalidf(`a binddn of the form DOMAIN\NAME does not identify an entry: use the account's DN or its userPrincipalName`)
+		return nil, engine.Invalidf(`a binddn of the form DOMAIN\NAME does not identify an entry: ` +
+			`use the account's DN or its userPrincipalName`)
 	}
 	return s.entryNamed("sAMAccountName", name)
 }
@@ -104,18 +122,20 @@ func accountName(bindName string) string {
 
 func (s *session) checkNotBindAccount(entry *ldap.Entry) error {
 	name := s.config.bindName()
-	same := strings.EqualFold(entry.GetEqualFoldAttributeValue("userPrincipalName"), name)
 	if isDN(name) {
 		own, err := s.entryAt(name)
 		if err != nil {
 			return err
 		}
-		same = own != nil && normalizeDN(own.DN) == normalizeDN(entry.DN)
-	} else if !same {
-		same = strings.EqualFold(entry.GetEqualFoldAttributeValue("sAMAccountName"), accountName(name))
+		if own != nil && normalizeDN(own.DN) == normalizeDN(entry.DN) {
+			return errBindAccount
+		}
+		return nil
 	}
 
-	if same {
+	samePrincipal := strings.EqualFold(entry.GetEqualFoldAttributeValue("userPrincipalName"), name)
+	sameAccountName := strings.EqualFold(entry.GetEqualFoldAttributeValue("sAMAccountName"), accountName(name))
+	if samePrincipal || sameAccountName {
 		return errBindAccount
 	}
 	return nil

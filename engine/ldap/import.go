@@ -30,26 +30,35 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before you switch to this server")
+		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. "+
+			"Revoke the role's leases on the old server before you switch to this server")
 		return nil
 	}); err != nil {
 		return err
 	}
 
 	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Before you switch to this server, use the old server to check in the library's accounts. Then create a static role for each account")
+		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. "+
+			"Before you switch to this server, use the old server to check in the library's accounts. "+
+			"Then create a static role for each account")
 		return nil
 	}); err != nil {
 		return err
 	}
 
-	return cmp.Or(from.Skip("checkout/"), from.Skip("password/"))
+	if err := from.Skip("checkout/"); err != nil {
+		return err
+	}
+	return from.Skip("password/")
 }
 
 func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get(configKey)
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 	r, err := takeover.Parse(configKey, value)
 	if err != nil {
@@ -57,8 +66,10 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 	r = ldapconn.ImportServer(r.Flatten("LDAP"))
 
-	if r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy")) {
-		into.Alert(configKey, "imported, but this server does not rotate bindpass on a schedule: call the rotate-root endpoint regularly instead")
+	hasSchedule := !r.IsBlank("rotation_period") || !r.IsBlank("rotation_schedule") || !r.IsBlank("rotation_policy")
+	if hasSchedule && r.IsBlank("disable_automated_rotation") {
+		into.Alert(configKey, "imported, but this server does not rotate bindpass on a schedule: "+
+			"call the rotate-root endpoint regularly instead")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation",
 		"last_bind_password", "last_bind_password_rotation")
@@ -71,17 +82,28 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		"CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 
 	r.Set("url", serverURLs(r.Text("url")))
-	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
+	old := config{Server: ldapconn.Server{
+		URL:         r.Text("url"),
+		StartTLS:    !r.IsBlank("starttls"),
+		Certificate: r.Text("certificate"),
+		ClientCert:  r.Text("client_tls_cert"),
+	}}
 	if old.ignoresCertificates() { // fix the config instead of rejecting it, because it may hold the only copy of bindpass
 		r.Set("starttls", true)
-		into.Alert(configKey, "imported with starttls=true, because the config's certificate needs TLS but its URL uses ldap://; check that the directory supports StartTLS")
+		into.Alert(configKey, "imported with starttls=true, because the config's certificate needs TLS but its URL uses ldap://; "+
+			"check that the directory supports StartTLS")
 	}
 
 	stored, err := into.TryWrite(ctx, configKey, r)
-	if err == nil && !stored {
-		into.Alert(configKey, "this mount rotates no passwords until you write its config. If the old server has rotated bindpass, reset that password in the LDAP directory, because you cannot read the rotated value")
+	if err != nil {
+		return err
 	}
-	return err
+	if !stored {
+		into.Alert(configKey, "this mount rotates no passwords until you write its config. "+
+			"If the old server has rotated bindpass, reset that password in the LDAP directory, "+
+			"because you cannot read the rotated value")
+	}
+	return nil
 }
 
 // serverURLs strips the DN and query, which Vault accepts but ignores, from a comma-separated list of URLs.
@@ -118,7 +140,9 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and its password must be rotated by the binddn account. Read the role's credentials on the old server before you switch to this server")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, "+
+				"and its password must be rotated by the binddn account. "+
+				"Read the role's credentials on the old server before you switch to this server")
 			return nil
 		}
 		all = append(all, old)
@@ -151,7 +175,8 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 
 	since := time.Now()
 	if !old.Last.IsZero() {
-		since, r.Rotated = old.Last, old.Last.UnixMilli()
+		since = old.Last
+		r.Rotated = old.Last.UnixMilli()
 	}
 	if old.Next.IsZero() { // older Vault versions do not store the next rotation time
 		r.Planned = since.Unix() + r.Period
@@ -162,14 +187,19 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return err
 	}
 	if c != nil && normalizeDN(r.DN) == normalizeDN(c.BindDN) {
-		into.Alert("static-role/"+old.name, "not imported: this role manages the engine's own bind account. Read that account's password on the old server, and write it to the config as bindpass")
+		into.Alert("static-role/"+old.name, "not imported: this role manages the engine's own bind account. "+
+			"Read that account's password on the old server, and write it to the config as bindpass")
 		return nil
 	}
 
-	if err := r.storeClaims(ctx, req); engine.KindOf(err) == engine.Invalid {
-		into.ReportLoss("static-role/"+old.name, "not imported: another static role manages the same LDAP entry and rotated its password more recently. Read that role's credentials instead")
+	err = r.storeClaims(ctx, req)
+	if engine.KindOf(err) == engine.Invalid {
+		into.ReportLoss("static-role/"+old.name, "not imported: "+
+			"another static role manages the same LDAP entry and rotated its password more recently. "+
+			"Read that role's credentials instead")
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	return r.save(req, r.Planned)
@@ -190,7 +220,9 @@ func importPending(ctx context.Context, from takeover.Source, into takeover.Targ
 	var all []*vaultPending
 	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
 		old := &vaultPending{}
-		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" {
+		dataErr := json.Unmarshal(r["data"], old)
+		timeErr := json.Unmarshal(r["created_at"], &old.created)
+		if dataErr != nil || timeErr != nil || old.Role == "" {
 			return from.MarkUnread("wal/" + id)
 		}
 		all = append(all, old)
@@ -210,8 +242,11 @@ func importPending(ctx context.Context, from takeover.Source, into takeover.Targ
 
 func (old *vaultPending) resume(ctx context.Context, req *engine.Request) error {
 	r, err := loadRole(ctx, req, old.Role)
-	if err != nil || r == nil {
+	if err != nil {
 		return err
+	}
+	if r == nil {
+		return nil
 	}
 
 	finished := old.Password == r.Password || r.Rotated > max(old.Last.UnixMilli(), 0)

@@ -72,10 +72,19 @@ func (b *backend) Routes() []engine.Route {
 			External: true,
 			Fields: []engine.Field{
 				name,
-				{Name: "username", Help: "Login name of the LDAP entry. If dn is not set, the engine finds the entry by this name. The name cannot be changed."},
+				{
+					Name: "username",
+					Help: "Login name of the LDAP entry. If dn is not set, the engine finds the entry by this name. " +
+						"The name cannot be changed.",
+				},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
 				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
-				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. This parameter applies only when the role is created."},
+				{
+					Name: "skip_import_rotation",
+					Type: engine.Bool,
+					Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. " +
+						"This parameter applies only when the role is created.",
+				},
 			},
 			Answers: engine.Answers{
 				engine.Read:   StaticRole{},
@@ -111,7 +120,8 @@ func (b *backend) Routes() []engine.Route {
 func unsupportedRoutes() []engine.Route {
 	route := func(path, feature string) engine.Route {
 		refuse := func(context.Context, *engine.Request) (*engine.Response, error) {
-			return nil, engine.Invalidf("%s are not supported by the ldap engine: create the entry in the directory, and manage its password with static-role/NAME", feature)
+			return nil, engine.Invalidf("%s are not supported by the ldap engine: "+
+				"create the entry in the directory, and manage its password with static-role/NAME", feature)
 		}
 
 		never := engine.Never{}
@@ -153,5 +163,10 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 
 // errNotStored reports a changed password whose confirmation could not be committed.
 func errNotStored(cause error) error {
-	return &engine.Error{Kind: engine.Unavailable, Text: "the password was changed in the directory, but the server could not record that the rotation is complete: the active node will finish the rotation automatically", Err: cause}
+	return &engine.Error{
+		Kind: engine.Unavailable,
+		Text: "the password was changed in the directory, but the server could not record that the rotation is complete: " +
+			"the active node will finish the rotation automatically",
+		Err: cause,
+	}
 }

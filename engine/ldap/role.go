@@ -1,7 +1,6 @@
 package ldap
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"regexp"
@@ -63,18 +62,25 @@ type StaticCredentials struct {
 // loadRole returns nil if there is no such role.
 func loadRole(ctx context.Context, req *engine.Request, name string) (*role, error) {
 	r := &role{name: name}
-	if found, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, r); err != nil || !found {
+	found, err := storage.GetJSON(ctx, req.Storage, rolePrefix+name, r)
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 	return r, nil
 }
 
 func needRole(ctx context.Context, req *engine.Request, name string) (*role, error) {
 	r, err := loadRole(ctx, req, name)
-	if err == nil && r == nil {
-		err = engine.Invalidf("unknown role: %s", name)
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	if r == nil {
+		return nil, engine.Invalidf("unknown role: %s", name)
+	}
+	return r, nil
 }
 
 // save stores the role, and moves its queue item to the time next.
@@ -109,16 +115,22 @@ func roleExists(ctx context.Context, req *engine.Request) (bool, error) {
 func listRoles(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	folder := strings.TrimSuffix(rolePrefix+req.Data.String("name"), "/") + "/"
 	names, err := req.Storage.List(ctx, folder, "", 0)
-	if err != nil || len(names) == 0 {
-		return nil, cmp.Or(err, engine.ErrNotFound)
+	if err != nil {
+		return nil, err
+	}
+	if len(names) == 0 {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
 func readRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	r, err := loadRole(ctx, req, req.Data.String("name"))
-	if err != nil || r == nil {
-		return nil, cmp.Or(err, engine.ErrNotFound)
+	if err != nil {
+		return nil, err
+	}
+	if r == nil {
+		return nil, engine.ErrNotFound
 	}
 	return &engine.Response{Data: StaticRole{Username: r.Username, DN: r.DN, Period: r.Period, Rotated: r.lastRotation()}}, nil
 }
@@ -129,8 +141,15 @@ func readCredentials(ctx context.Context, req *engine.Request) (*engine.Response
 		return nil, err
 	}
 
-	resp := &engine.Response{Data: StaticCredentials{Username: r.Username, DN: r.DN, Password: string(r.Password), LastPassword: string(r.LastPassword),
-		Period: r.Period, Rotated: r.lastRotation(), TTL: max(r.Planned-time.Now().Unix(), 0)}}
+	resp := &engine.Response{Data: StaticCredentials{
+		Username:     r.Username,
+		DN:           r.DN,
+		Password:     string(r.Password),
+		LastPassword: string(r.LastPassword),
+		Period:       r.Period,
+		Rotated:      r.lastRotation(),
+		TTL:          max(r.Planned-time.Now().Unix(), 0),
+	}}
 	if r.Password == "" {
 		if !r.Skipped {
 			return nil, engine.Errorf(engine.Unavailable, "the first rotation of the static role %q has not finished: try again", r.name)
@@ -160,8 +179,11 @@ func (b *backend) deleteRole(ctx context.Context, req *engine.Request) (*engine.
 func editRole(ctx context.Context, committer engine.Committer, name string, edit func(req *engine.Request, r *role) error) error {
 	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		r, err := loadRole(ctx, req, name)
-		if err != nil || r == nil {
+		if err != nil {
 			return err
+		}
+		if r == nil {
+			return nil
 		}
 		return edit(req, r)
 	})
@@ -180,11 +202,14 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 		existing = r
 		return r.update(req, d)
 	})
-	if err == nil && existing != nil && existing.Password == "" && !existing.Skipped { // a client retries a failed creation
-		return nil, b.rotate(ctx, req.Committer, existing, byRequest)
-	}
-	if err != nil || existing != nil {
+	if err != nil {
 		return nil, err
+	}
+	if existing != nil {
+		if existing.Password == "" && !existing.Skipped { // a client retries a failed creation
+			return nil, b.rotate(ctx, req.Committer, existing, byRequest)
+		}
+		return nil, nil
 	}
 
 	r, err := newRole(d)
@@ -196,7 +221,9 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 		return nil, err
 	}
 
-	if r.Skipped = d.Bool("skip_import_rotation") || c.SkipImport && !d.Has("skip_import_rotation"); r.Skipped {
+	skipsByDefault := c.SkipImport && !d.Has("skip_import_rotation")
+	r.Skipped = d.Bool("skip_import_rotation") || skipsByDefault
+	if r.Skipped {
 		return b.createWithoutRotation(ctx, req.Committer, r, c)
 	}
 	return nil, b.rotate(ctx, req.Committer, r, byRequest)
@@ -208,7 +235,8 @@ func newRole(d engine.Data) (*role, error) {
 	r := &role{name: d.String("name"), Username: d.String("username"), DN: d.String("dn")}
 	switch {
 	case !roleName.MatchString(r.name):
-		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-', '.' and single slashes. It must start with a letter, a digit or '_', and must not end with a slash")
+		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-', '.' and single slashes. " +
+			"It must start with a letter, a digit or '_', and must not end with a slash")
 	case r.Username == "":
 		return nil, engine.Invalidf("username is required: specify the login name of an existing entry")
 	case r.DN != "" && !isDN(r.DN):
@@ -228,13 +256,16 @@ func (r *role) setPeriod(period time.Duration) error {
 	}
 
 	seconds := int64(period / time.Second)
-	r.Planned, r.Period = r.Planned-r.Period+seconds, seconds
+	r.Planned += seconds - r.Period
+	r.Period = seconds
 	return nil
 }
 
 // update changes the period. It ignores skip_import_rotation, so that the request that created the role can be repeated.
 func (r *role) update(req *engine.Request, d engine.Data) error {
-	if d.Has("username") && d.String("username") != r.Username || d.String("dn") != "" && normalizeDN(d.String("dn")) != normalizeDN(r.DN) {
+	changesUsername := d.Has("username") && d.String("username") != r.Username
+	changesDN := d.String("dn") != "" && normalizeDN(d.String("dn")) != normalizeDN(r.DN)
+	if changesUsername || changesDN {
 		return engine.Invalidf("username and dn of a static role cannot be changed: delete the role and create it again")
 	}
 	if !d.Has("rotation_period") {
@@ -267,14 +298,22 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		created := *r
-		err := created.storeClaims(ctx, req)
-		if err == nil && lookupErr == nil {
-			err = created.claimEntry(ctx, req, s.config, entry)
+		if err := created.storeClaims(ctx, req); err != nil {
+			return err
 		}
-		return cmp.Or(err, created.save(req, created.Planned))
+		if lookupErr == nil {
+			if err := created.claimEntry(ctx, req, s.config, entry); err != nil {
+				return err
+			}
+		}
+		return created.save(req, created.Planned)
 	})
-	if err != nil || lookupErr == nil {
+	if err != nil {
 		return nil, err
 	}
-	return auth.Warn([]string{"The role was saved, but its LDAP entry could not be looked up: " + lookupErr.Error()}), nil
+
+	if lookupErr != nil {
+		return auth.Warn([]string{"The role was saved, but its LDAP entry could not be looked up: " + lookupErr.Error()}), nil
+	}
+	return nil, nil
 }

@@ -49,11 +49,17 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 	due := false
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := loadConfig(ctx, req)
+		if err != nil {
+			return err
+		}
 		due = c != nil && c.Root.Pending != "" && c.Root.Next <= time.Now().Unix()
-		return err
+		return nil
 	})
-	if err != nil || !due {
+	if err != nil {
 		return err
+	}
+	if !due {
+		return nil
 	}
 
 	err = b.changeRoot(ctx, committer, byWorker)
@@ -74,30 +80,51 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 	if err != nil {
 		return err
 	}
-	discard, resumed := false, before.Root.Pending != ""
+	a := &rootAttempt{
+		Attempt: rotation.Attempt{Manual: by == byRequest, Queued: before.Root.Next},
+		resumed: before.Root.Pending != "",
+	}
+
 	s, unlock, err := b.openLocked(limited, committer, by)
-	if err == nil {
-		defer unlock()
-		defer s.Close()
-		if !s.usedPending {
-			discard, err = s.setRoot(ctx, committer)
+	if err != nil {
+		return a.fail(ctx, committer, err)
+	}
+	defer unlock()
+	defer s.Close()
+
+	if !s.usedPending {
+		a.discard, err = s.setRoot(ctx, committer)
+		a.pending = s.config.Root.Pending
+		if err != nil {
+			return a.fail(ctx, committer, err)
 		}
 	}
-	if err == nil {
-		return confirmRoot(ctx, committer, s.config.Root.Pending, resumed)
-	}
+	return confirmRoot(ctx, committer, s.config.Root.Pending, a.resumed)
+}
+
+// rootAttempt is one attempt to change the bind account's password.
+type rootAttempt struct {
+	rotation.Attempt
+	pending auth.Secret // the password that it tried to set
+	resumed bool        // an earlier attempt may have set pending
+	discard bool        // the directory refuses pending, and does not have it
+}
+
+// fail discards the pending password or queues a retry, unless err is a storage error. It returns the error to report.
+func (a *rootAttempt) fail(ctx context.Context, committer engine.Committer, err error) error {
 	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
 		return err
 	}
+
 	storeErr := editConfig(ctx, committer, func(req *engine.Request, c *config) {
-		if discard && c.Root.Pending == s.config.Root.Pending {
-			if resumed {
+		if a.discard && c.Root.Pending == a.pending {
+			if a.resumed {
 				c.watchRoot(req)
 			}
 			c.clearRoot(req)
 		} else if c.Root.Pending != "" {
 			var next time.Time
-			c.Root.Tries, next = rotation.Attempt{Manual: by == byRequest, Queued: before.Root.Next}.Retry(c.Root.Tries)
+			c.Root.Tries, next = a.Retry(c.Root.Tries)
 			c.queueRoot(req, next)
 		}
 	})
@@ -115,7 +142,8 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 		return false, err
 	}
 	if entry == nil {
-		return false, engine.Invalidf("the bind account cannot read its own entry, so its password cannot be rotated: set binddn to an ordinary entry, not to the directory's rootdn")
+		return false, engine.Invalidf("the bind account cannot read its own entry, so its password cannot be rotated: " +
+			"set binddn to an ordinary entry, not to the directory's rootdn")
 	}
 
 	resumed := c.Root.Pending != ""
@@ -125,17 +153,23 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 		}
 	}
 
-	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); hadNoEffect(err) {
-		return !resumed || c.Root.Tries >= rootRefusals, engine.Errorf(engine.Upstream,
-			"the directory refused to change the password of binddn: %s. Check that the account may change its own password, and that password_policy generates passwords that the directory accepts",
+	err = s.setPassword(entry.DN, c.BindPass, c.Root.Pending)
+	if hadNoEffect(err) {
+		discard = !resumed || c.Root.Tries >= rootRefusals
+		return discard, engine.Errorf(engine.Upstream,
+			"the directory refused to change the password of binddn: %s. "+
+				"Check that the account may change its own password, "+
+				"and that password_policy generates passwords that the directory accepts",
 			describeError(err, c.BindPass, c.Root.Pending))
-	} else if err == nil {
+	}
+	if err == nil {
 		if valid, _ := s.tryBind(c.bindName(), c.Root.Pending); valid { // after an error the next attempt finds out
 			return false, nil
 		}
 	}
 
-	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed that the password of binddn was changed. The engine binds with the old or the new password, whichever works, and finishes the rotation in the background")
+	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed that the password of binddn was changed. "+
+		"The engine binds with the old or the new password, whichever works, and finishes the rotation in the background")
 }
 
 func (s *session) storePendingRoot(ctx context.Context, committer engine.Committer) error {
@@ -148,7 +182,8 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 			return engine.Errorf(engine.Unavailable, "the config changed during the rotation: try again")
 		}
 
-		if c.Root.Pending, err = c.generatePassword(ctx, req); err != nil {
+		c.Root.Pending, err = c.generatePassword(ctx, req)
+		if err != nil {
 			return err
 		}
 		c.queueRoot(req, time.Now())
@@ -161,7 +196,8 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 func confirmRoot(ctx context.Context, committer engine.Committer, password auth.Secret, resumed bool) error {
 	err := editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if c.Root.Pending == password {
-			if c.BindPass = password; resumed {
+			c.BindPass = password
+			if resumed {
 				c.watchRoot(req)
 			}
 			c.clearRoot(req)

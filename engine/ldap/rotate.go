@@ -38,8 +38,11 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 		r, err = loadRole(ctx, req, name)
 		return err
 	})
-	if err != nil || r == nil || r.Next > time.Now().Unix() {
+	if err != nil {
 		return err
+	}
+	if r == nil || r.Next > time.Now().Unix() {
+		return nil
 	}
 
 	err = b.rotate(ctx, committer, r, byWorker)
@@ -67,19 +70,27 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *rol
 
 	a := &attempt{role: r}
 	s, err := b.open(limited, committer, by)
-	if err == nil {
-		defer s.Close()
-		if err = a.prepare(ctx, committer, s); err == nil {
-			err = a.set(s)
-		}
+	if err != nil {
+		return a.fail(ctx, committer, by, err)
 	}
-	if err == nil {
-		login := rotation.Unknown
-		if a.resumed || r.Watch.Suspended() {
-			login = s.login(a.dn, a.pending)
-		}
-		return a.confirm(ctx, committer, login)
+	defer s.Close()
+
+	if err := a.prepare(ctx, committer, s); err != nil {
+		return a.fail(ctx, committer, by, err)
 	}
+	if err := a.set(s); err != nil {
+		return a.fail(ctx, committer, by, err)
+	}
+
+	login := rotation.Unknown
+	if a.resumed || r.Watch.Suspended() {
+		login = s.login(a.dn, a.pending)
+	}
+	return a.confirm(ctx, committer, login)
+}
+
+// fail records that the attempt failed with err, and returns the error to report.
+func (a *attempt) fail(ctx context.Context, committer engine.Committer, by trigger, err error) error {
 	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
 		return err // storage failed, so the outcome of a commit may be unknown: leave the queue as it is
 	}
@@ -109,14 +120,17 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	var r *role
 	var resumed, probed bool
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
-		if r, err = loadRole(ctx, req, a.role.name); err != nil {
+		r, err = loadRole(ctx, req, a.role.name)
+		if err != nil {
 			return err
 		}
-		if (r == nil) != (a.role.Next == 0) {
+		exists := r != nil
+		existedBefore := a.role.Next != 0
+		if exists != existedBefore {
 			return engine.Errorf(engine.Unavailable,
 				"the static role %q was created or deleted by a concurrent request: try again", a.role.name)
 		}
-		if r == nil {
+		if !exists {
 			r = new(*a.role)
 		}
 
@@ -124,20 +138,28 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 			return err
 		}
 
-		if resumed, probed, r.Probed = r.Pending != "", r.Probed, false; !resumed {
-			if r.Pending, err = s.config.generatePassword(ctx, req); err != nil {
+		resumed = r.Pending != ""
+		probed = r.Probed
+		r.Probed = false
+		if resumed {
+			r.Watch.Extend()
+		} else {
+			r.Pending, err = s.config.generatePassword(ctx, req)
+			if err != nil {
 				return err
 			}
-		} else {
-			r.Watch.Extend()
 		}
 		return r.save(req, time.Now().Unix())
 	})
-
-	if err == nil {
-		a.dn, a.pending, a.resumed, a.probed = entry.DN, r.Pending, resumed, probed
+	if err != nil {
+		return err
 	}
-	return err
+
+	a.dn = entry.DN
+	a.pending = r.Pending
+	a.resumed = resumed
+	a.probed = probed
+	return nil
 }
 
 // set sets the pending password. Failed binds lock accounts, so it binds as the entry only after an error on a resumed
@@ -151,20 +173,27 @@ func (a *attempt) set(s *session) error {
 		if a.appliedDespite(s, err) {
 			return nil
 		}
-		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describeError(err, a.pending))
+		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. "+
+			"The rotation continues in the background", a.dn, describeError(err, a.pending))
 	}
 
 	// Password quality, history and minimum age are refused with these codes.
 	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultInvalidAttributeSyntax)
-	if a.resumed && (byPolicy || !a.probed) {
-		if valid, err := s.tryBind(a.dn, a.pending); valid || err != nil {
+	mayProbe := byPolicy || !a.probed
+	if a.resumed && mayProbe {
+		valid, err := s.tryBind(a.dn, a.pending)
+		if err != nil {
 			return err
+		}
+		if valid {
+			return nil
 		}
 		a.probed = true
 	}
 
 	a.discard = !a.resumed || byPolicy
-	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
+	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. "+
+		"Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
 		a.dn, describeError(err, a.pending))
 }
 
@@ -179,13 +208,13 @@ func (a *attempt) appliedDespite(s *session, cause error) bool {
 		return false
 	}
 
-	if valid, err := s.tryBind(a.dn, a.role.Password); valid || err != nil {
+	if login := s.login(a.dn, a.role.Password); login != rotation.Refused {
 		return false
 	}
 
-	valid, err := s.tryBind(a.dn, a.pending)
-	a.probed = !valid && err == nil
-	return valid
+	login := s.login(a.dn, a.pending)
+	a.probed = login == rotation.Refused
+	return login == rotation.Accepted
 }
 
 // confirm makes the pending password the current one. login is the result of a bind with it, if there was one.
@@ -199,8 +228,14 @@ func (a *attempt) confirm(ctx context.Context, committer engine.Committer, login
 			return r.save(req, now.Unix())
 		}
 
-		r.LastPassword, r.Password, r.Pending, r.Probed, r.Skipped, r.Tries = r.Password, r.Pending, "", false, false, 0
-		r.Rotated, r.Planned = now.UnixMilli(), now.Unix()+r.Period
+		r.LastPassword = r.Password
+		r.Password = r.Pending
+		r.Pending = ""
+		r.Probed = false
+		r.Skipped = false
+		r.Tries = 0
+		r.Rotated = now.UnixMilli()
+		r.Planned = now.Unix() + r.Period
 		if r.Watch.Suspended() {
 			r.Watch.Resume(req.Work, rolePrefix+r.name, login)
 		}
@@ -230,8 +265,10 @@ func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer,
 				r.erase(req)
 				return nil
 			}
-			if r.Probed = a.probed; a.discard {
-				r.Pending, r.Probed = "", false
+			r.Probed = a.probed
+			if a.discard {
+				r.Pending = ""
+				r.Probed = false
 			}
 		}
 

@@ -43,11 +43,14 @@ type session struct {
 // dial connects without binding.
 func dial(ctx context.Context, c *config) (*session, error) {
 	server := c.Server
-	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
+	urls := strings.Count(c.URL, ",") + 1
+	secondsPerURL := max(dialSeconds/urls, 1)
+	server.ConnectTimeout = min(server.ConnectTimeout, int64(secondsPerURL))
 
 	conn, err := server.Dial(ctx)
 	if err != nil {
-		return nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check the config's url, starttls and certificate parameters", err)
+		return nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. "+
+			"Check the config's url, starttls and certificate parameters", err)
 	}
 	return &session{Conn: conn, config: c}, nil
 }
@@ -55,10 +58,11 @@ func dial(ctx context.Context, c *config) (*session, error) {
 // open connects and binds as the bind account.
 func (b *backend) open(ctx context.Context, committer engine.Committer, by trigger) (*session, error) {
 	s, unlock, err := b.openLocked(ctx, committer, by)
-	if err == nil {
-		unlock()
+	if err != nil {
+		return nil, err
 	}
-	return s, err
+	unlock()
+	return s, nil
 }
 
 // openLocked is like open, but holds bindLock until unlock is called.
@@ -72,7 +76,8 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 		return nil, nil, err
 	}
 
-	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
+	unlock, err = b.locks.Take(ctx, bindLock)
+	if err != nil {
 		s.Close()
 		return nil, nil, engine.Errorf(engine.Upstream,
 			"timed out because another request or rotation is still waiting for the LDAP server to respond: try again")
@@ -88,22 +93,31 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 // authenticate binds with the credentials that are stored now, and records whether the directory rejected them.
 func (s *session) authenticate(ctx context.Context, committer engine.Committer, by trigger) error {
 	c, err := currentConfig(ctx, committer)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	switch {
 	case c.Server != s.config.Server: // the new password must not go to the old server
 		return engine.Errorf(engine.Upstream, "the config changed while connecting to the directory: try again")
 	case by == byWorker && time.Since(time.Unix(c.Rejected, 0)) < rejectedPause:
-		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so the engine retries only once an hour: write the correct bindpass to the config")
+		return engine.Errorf(engine.Upstream, "the directory rejected bindpass, so the engine retries only once an hour: "+
+			"write the correct bindpass to the config")
 	}
 	s.config = c
 
 	ok, err := s.tryBind(c.bindName(), c.Root.Pending)
-	if s.usedPending = ok; !ok && err == nil {
-		ok, err = s.tryBind(c.bindName(), c.BindPass)
-	}
-	if err != nil || ok && c.Rejected == 0 {
+	s.usedPending = ok
+	if err != nil {
 		return err
+	}
+	if !ok {
+		ok, err = s.tryBind(c.bindName(), c.BindPass)
+		if err != nil {
+			return err
+		}
+	}
+	if ok && c.Rejected == 0 {
+		return nil
 	}
 
 	err = editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
@@ -115,7 +129,8 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	})
 	if !ok {
 		return &engine.Error{Kind: engine.Upstream, Err: err,
-			Text: "the directory rejected binddn and bindpass: check that the account is not locked, and write its correct password to the config"}
+			Text: "the directory rejected binddn and bindpass: " +
+				"check that the account is not locked, and write its correct password to the config"}
 	}
 	return err
 }
@@ -127,8 +142,11 @@ func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
 	}
 
 	err := s.Bind(name, string(password))
-	if err == nil || ldapconn.BindRefused(err) {
-		return err == nil, nil
+	if err == nil {
+		return true, nil
+	}
+	if ldapconn.BindRefused(err) {
+		return false, nil
 	}
 	return false, engine.Errorf(engine.Upstream, "cannot bind to the directory: %s", describeError(err, password))
 }

@@ -16,15 +16,21 @@ func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id st
 
 	if id == rootWork {
 		c, err := loadConfig(ctx, req)
-		if c == nil {
+		if err != nil {
 			return nil, err
+		}
+		if c == nil {
+			return nil, nil
 		}
 		return &engine.RotationStatus{Failed: c.Root.Tries > 0}, nil
 	}
 
 	r, err := loadRole(ctx, req, strings.TrimPrefix(id, rolePrefix))
-	if r == nil {
+	if err != nil {
 		return nil, err
+	}
+	if r == nil {
+		return nil, nil
 	}
 	return &engine.RotationStatus{Failed: r.Tries > 0}, nil
 }

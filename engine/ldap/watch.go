@@ -23,10 +23,11 @@ func (b *backend) repairPassword(ctx context.Context, committer engine.Committer
 
 // login is tryBind for a rotation.Watch.
 func (s *session) login(name string, password auth.Secret) rotation.Login {
-	switch valid, err := s.tryBind(name, password); {
-	case err != nil:
+	valid, err := s.tryBind(name, password)
+	if err != nil {
 		return rotation.Unknown
-	case valid:
+	}
+	if valid {
 		return rotation.Accepted
 	}
 	return rotation.Refused
@@ -39,8 +40,11 @@ func (b *backend) checkRole(ctx context.Context, committer engine.Committer, nam
 		r = stored
 		return nil
 	})
-	if err != nil || r == nil || !r.Watch.Due() {
+	if err != nil {
 		return err
+	}
+	if r == nil || !r.Watch.Due() {
+		return nil
 	}
 
 	login := rotation.Unknown
@@ -60,7 +64,8 @@ func (b *backend) checkRole(ctx context.Context, committer engine.Committer, nam
 			return nil
 		}
 
-		if r.Watch.Record(req.Work, rolePrefix+name, login); login == rotation.Refused {
+		r.Watch.Record(req.Work, rolePrefix+name, login)
+		if login == rotation.Refused {
 			r.Planned = time.Now().Unix()
 			return r.save(req, r.Planned)
 		}
@@ -80,8 +85,11 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 	if engine.KindOf(err) == engine.Invalid { // the config was deleted
 		return nil
 	}
-	if err != nil || !c.Watch.Due() {
+	if err != nil {
 		return err
+	}
+	if !c.Watch.Due() {
+		return nil
 	}
 
 	working, login := findRoot(ctx, c)
@@ -91,9 +99,12 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 
 	return editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if working != "" {
-			c.BindPass, c.Rejected, login = working, 0, rotation.Accepted
+			c.BindPass = working
+			c.Rejected = 0
+			login = rotation.Accepted
 		}
-		if c.Watch.Record(req.Work, rootWork, login); login == rotation.Refused { // more binds would only lock the account
+		c.Watch.Record(req.Work, rootWork, login)
+		if login == rotation.Refused { // more binds would only lock the account
 			c.Watch = rotation.Watch{}
 		}
 	})
@@ -112,7 +123,7 @@ func findRoot(ctx context.Context, c *config) (working auth.Secret, _ rotation.L
 	}
 	defer s.Close()
 
-	if s.login(c.bindName(), c.Root.Pending) != rotation.Refused {
+	if login := s.login(c.bindName(), c.Root.Pending); login != rotation.Refused {
 		return "", rotation.Unknown
 	}
 	if login := s.login(c.bindName(), c.BindPass); login != rotation.Refused {
