@@ -36,8 +36,9 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers of this role can set cluster_role_binding to get permissions in every namespace: "+
-				"set allow_cluster_role_binding=false unless callers need those permissions")
+			into.Note("roles/"+name,
+				"as in Vault, callers of this role can set cluster_role_binding to get permissions in every namespace: "+
+					"set allow_cluster_role_binding=false unless callers need those permissions")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
