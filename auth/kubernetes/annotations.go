@@ -42,7 +42,8 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 		return nil, &engine.Error{
 			Kind: engine.Upstream,
 			Err:  err,
-			Text: "lookup failed: " + conf.Host + " did not return the service account; check that kubernetes_host is a Kubernetes API server",
+			Text: "lookup failed: " + conf.Host + " did not return the service account; " +
+				"check that kubernetes_host is a Kubernetes API server",
 		}
 	case err != nil:
 		return nil, m.explain(conf.Host, whose, err)
@@ -60,7 +61,8 @@ func withAnnotations(metadata, annotations map[string]string) (map[string]string
 			continue
 		}
 		if _, reserved := metadata[key]; reserved {
-			return nil, engine.Invalidf("the service account has the annotation %s, but the login itself sets the key %q: rename the annotation",
+			return nil, engine.Invalidf("the service account has the annotation %s, but the login itself sets the key %q: "+
+				"rename the annotation",
 				name, key)
 		}
 		merged[key] = value

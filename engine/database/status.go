@@ -24,15 +24,21 @@ func (statusReader) RotationStatus(ctx context.Context, req *engine.Request, id 
 	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		c, err := loadConnection(ctx, req.Storage, name)
-		if c == nil {
+		if err != nil {
 			return nil, err
+		}
+		if c == nil {
+			return nil, nil
 		}
 		return &engine.RotationStatus{System: name, Failed: !check && c.Root.Tries > 0}, nil
 	}
 
 	s, err := loadStatic(ctx, req.Storage, strings.TrimPrefix(id, staticWork))
-	if s == nil {
+	if err != nil {
 		return nil, err
+	}
+	if s == nil {
+		return nil, nil
 	}
 	return &engine.RotationStatus{System: s.Connection, Failed: !check && s.Tries > 0}, nil
 }

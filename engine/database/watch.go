@@ -58,6 +58,9 @@ func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, na
 	var c *connection
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
 		s, err = loadStatic(ctx, req.Storage, name)
+		if err != nil {
+			return err
+		}
 		if s != nil {
 			c, err = loadConnection(ctx, req.Storage, s.Connection)
 		}

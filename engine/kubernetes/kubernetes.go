@@ -79,8 +79,9 @@ func (b *backend) Routes() []engine.Route {
 			List:    b.roles.List,
 		},
 		{
-			Path:   "roles/{name}",
-			Help:   "A role. It defines which service account the generated tokens belong to, and in which namespaces callers may request tokens.",
+			Path: "roles/{name}",
+			Help: "A role. It defines which service account the generated tokens belong to, " +
+				"and in which namespaces callers may request tokens.",
 			Fields: b.roles.Fields(nameHelp),
 			Answers: engine.Answers{
 				engine.Read:   param.Answer[engineRole]{},

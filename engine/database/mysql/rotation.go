@@ -59,7 +59,8 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 	}
 	switch {
 	case len(accounts) == 0 && visible:
-		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address",
+		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: "+
+			"create an account for an IP address",
 			c.describe(listed...))
 	case len(accounts) == 0:
 		return nil, refusal("the database has no account %s: check the username, %s, or %s",
