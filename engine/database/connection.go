@@ -39,7 +39,9 @@ type connection struct {
 	Key            string   `json:"key,omitempty"`
 	Escaped        bool     `json:"escaped,omitempty"` // disable_escaping
 	Hash           bool     `json:"hash,omitempty"`    // password_authentication is scram-sha-256
-	poolLimits
+	MaxOpen        int      `json:"max_open"`
+	MaxIdle        int      `json:"max_idle"`
+	MaxLifetime    int64    `json:"max_lifetime,omitempty"` // seconds
 	kindParams
 	Verify bool           `json:"verify"`
 	Root   root           `json:"root,omitzero"`
@@ -142,7 +144,7 @@ func (c *connection) settings(password string) dbms.Settings {
 // server is the pool of c. While the password of c is being changed, it is that of
 // whichever of the two works.
 func (b *backend) server(ctx context.Context, c *connection) (srv server, pending bool, err error) {
-	k := kindOf(b, c)
+	k := b.kindOf(c)
 	if k.open == nil {
 		return nil, false, engine.Invalidf("the connection %q uses the plugin %q, which this server does not have", c.name, c.Plugin)
 	}
@@ -189,7 +191,7 @@ func readConnection(ctx context.Context, req *engine.Request) (*engine.Response,
 func connectionToWrite(ctx context.Context, req *engine.Request) (*connection, error) {
 	name := req.Data.String("name")
 	c, err := loadConnection(ctx, req.Storage, name)
-	return cmp.Or(c, &connection{name: name, poolLimits: poolLimits{MaxOpen: defaultOpen}, Verify: true, AllowedRoles: []string{}}), err
+	return cmp.Or(c, &connection{name: name, MaxOpen: defaultOpen, Verify: true, AllowedRoles: []string{}}), err
 }
 
 func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -199,8 +201,8 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
-	if p, c := (pluginConnections{b}), cmp.Or(c, &connection{}); p.needsPlugin(c, d) {
-		return p.write(ctx, req, isStoredPassword(c, d))
+	if c := cmp.Or(c, &connection{}); b.needsPlugin(c, d) {
+		return b.writePluginConnection(ctx, req, isStoredPassword(c, d))
 	}
 	if c, err = connectionToWrite(ctx, req); err != nil {
 		return nil, err

@@ -69,7 +69,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 		return nil, c.notAllowed(r.name)
 	}
 	if c.External != nil {
-		return pluginConnections{b}.creds(ctx, req, c, r)
+		return b.pluginCreds(ctx, req, c, r)
 	}
 	user, err := c.username(b.kinds[c.Plugin], req.Caller.DisplayName, r.name)
 	if err != nil {
@@ -84,7 +84,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
-	if err := probeSaving(ctx, b, req, c); err != nil {
+	if err := b.probeSaving(ctx, req, c); err != nil {
 		return nil, upstream(fmt.Sprintf("no user was created for the role %q", r.name), err)
 	}
 	ttl, limit := r.lives(req.Mount)

@@ -78,11 +78,10 @@ func kinds() map[string]kind {
 
 // backend is one mounted engine.
 type backend struct {
-	importer
-	statusReader
 	id      string // of this one alone, of all that there ever are for the mount
 	logger  hclog.Logger
 	kinds   map[string]kind
+	plugins engine.DatabasePlugins // nil if plugins are disabled
 	servers *servers
 	locks   rotation.Locks
 }
@@ -91,11 +90,11 @@ type backend struct {
 func Factory(env engine.Env) (engine.Engine, error) { return newBackend(env, kinds()), nil }
 
 func newBackend(env engine.Env, kinds map[string]kind) *backend {
-	return &backend{importer: importer{env.Databases}, id: uuid.NewString(), logger: env.Logger, kinds: kinds, servers: newServers()}
+	return &backend{id: uuid.NewString(), logger: env.Logger, kinds: kinds, plugins: env.Databases, servers: newServers()}
 }
 
 // kindOf returns the kind of c. Its open is nil if this server has no such kind.
-func kindOf(b *backend, c *connection) kind {
+func (b *backend) kindOf(c *connection) kind {
 	if c.External != nil {
 		return pluginKind(b.plugins)
 	}
@@ -104,7 +103,7 @@ func kindOf(b *backend, c *connection) kind {
 
 // Routes serves Vault's database API.
 func (b *backend) Routes() []engine.Route {
-	return slices.Concat(b.connectionRoutes(), roleRoutes(b), b.staticRoutes())
+	return slices.Concat(b.connectionRoutes(), b.roleRoutes(), b.staticRoutes())
 }
 
 // Close closes all connections. Implements engine.Closer.

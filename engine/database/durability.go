@@ -41,7 +41,7 @@ func requireSaving(ctx context.Context, req *engine.Request, c *connection) erro
 }
 
 // probeSaving checks whether c may save. It runs before a user is created, because the creation cannot write to storage.
-func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connection) error {
+func (b *backend) probeSaving(ctx context.Context, req *engine.Request, c *connection) error {
 	if !c.Redis.SaveOptional {
 		return nil
 	}

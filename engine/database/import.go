@@ -10,18 +10,14 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-type importer struct {
-	plugins engine.DatabasePlugins // nil if plugins are disabled
-}
-
 // credentialTypes lists the credential types, indexed by the number that the old server stores.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
 // Import implements takeover.Importer. It connects to no database. Each step needs the records that the previous ones stored.
-func (i importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	refused := map[string]*connection{} // the plugin and allowed roles of each connection that was not imported
 	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
-		stored, err := i.importConnection(ctx, into, name, r)
+		stored, err := b.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
 			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // a malformed list allows no roles
@@ -54,10 +50,10 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 }
 
 // importConnection stores a connection without verifying it, and reports whether the connection was stored.
-func (i importer) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+func (b *backend) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
 	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
-	external := !builtin && i.plugins != nil
+	external := !builtin && b.plugins != nil
 	details := r["connection_details"]
 	if external {
 		r.Drop("connection_details")
@@ -87,7 +83,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	var stored bool
 	var err error
 	if external {
-		stored, err = i.importPluginConnection(ctx, into, name, r, details)
+		stored, err = b.importPluginConnection(ctx, into, name, r, details)
 	} else {
 		stored, err = into.TryWrite(ctx, path, r.Set("verify_connection", false))
 	}
@@ -139,7 +135,7 @@ func convertCredentialType(r takeover.Record) takeover.Record {
 }
 
 // ImportRevocation implements takeover.RevocationImporter.
-func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
+func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
 	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these statements
 	if l.Connection == "" || l.Name == "" {

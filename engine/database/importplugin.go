@@ -12,7 +12,7 @@ import (
 
 // importPluginConnection is importConnection for an external plugin, which it does not start.
 // r holds this server's parameters, and details holds the plugin's.
-func (i importer) importPluginConnection(
+func (b *backend) importPluginConnection(
 	ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage,
 ) (stored bool, err error) {
 	path := "config/" + name
@@ -22,7 +22,7 @@ func (i importer) importPluginConnection(
 		return false, nil
 	}
 
-	c, err := i.decodePluginConnection(ctx, name, body)
+	c, err := b.decodePluginConnection(ctx, name, body)
 	if engine.KindOf(err) == engine.Invalid {
 		into.ReportLoss(path, fmt.Sprintf("not imported: %v. "+
 			"Without %s, the connection's roles are not imported either, and its leases cannot be revoked",
@@ -47,14 +47,14 @@ func (i importer) importPluginConnection(
 }
 
 // decodePluginConnection returns a new connection with the server's own parameters from a request body.
-func (i importer) decodePluginConnection(ctx context.Context, name string, body []byte) (*connection, error) {
+func (b *backend) decodePluginConnection(ctx context.Context, name string, body []byte) (*connection, error) {
 	d, _, err := engine.Decode(commonFields(), body, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 
 	c := &connection{name: name, AllowedRoles: []string{}}
-	if err := c.readPlugin(ctx, i.plugins, d); err != nil {
+	if err := c.readPlugin(ctx, b.plugins, d); err != nil {
 		return nil, err
 	}
 	return c, nil

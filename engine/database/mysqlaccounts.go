@@ -169,14 +169,14 @@ func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, c
 
 // warnOfOtherAccounts warns about MySQL accounts that a default rotation left unchanged. resp may be nil.
 // staticRole is "" after a rotation of the connection's own password.
-func warnOfOtherAccounts(
-	ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string,
+func (b *backend) warnOfOtherAccounts(
+	ctx context.Context, req *engine.Request, resp *engine.Response, c *connection, staticRole string,
 ) *engine.Response {
 	if !isMySQL(c) {
 		return resp
 	}
 
-	warnings, err := rotationWarnings(ctx, b, req.Committer, c.name, staticRole)
+	warnings, err := b.rotationWarnings(ctx, req.Committer, c.name, staticRole)
 	if err != nil {
 		warnings = []string{fmt.Sprintf("The password was rotated. "+
 			"The user's other accounts, if any, keep their passwords, and could not be listed: %v.", err)}
@@ -189,7 +189,7 @@ func warnOfOtherAccounts(
 	return resp
 }
 
-func rotationWarnings(ctx context.Context, b *backend, committer engine.Committer, name, staticRole string) ([]string, error) {
+func (b *backend) rotationWarnings(ctx context.Context, committer engine.Committer, name, staticRole string) ([]string, error) {
 	var c *connection
 	var s *static
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {

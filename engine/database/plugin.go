@@ -15,9 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-// pluginConnections groups the backend's methods for connections that use an external plugin.
-type pluginConnections struct{ *backend }
-
 // pluginServer is an instance of a plugin, initialized with the settings of one connection. It implements server.
 type pluginServer struct {
 	plugins  engine.DatabasePlugins

@@ -22,8 +22,8 @@ type pluginUser struct {
 	record     lent
 }
 
-// creds calls the plugin only in Lease.Act, which runs once. The handler itself may be retried.
-func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
+// pluginCreds calls the plugin only in Lease.Act, which runs once. The handler itself may be retried.
+func (b *backend) pluginCreds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
 	if types, ok := c.External.Config["supported_credential_types"].([]any); ok && !slices.Contains(types, any("password")) {
 		return nil, engine.Invalidf("the plugin %q does not support passwords, and this server supports no other credential_type", c.Plugin)
 	}
@@ -34,7 +34,7 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 	}
 
 	record := lent{Connection: c.name, Role: r.name, Revocation: r.Revocation, Maker: b.id, Until: time.Now().Add(newUserTimeout).Unix()}
-	u := &pluginUser{backend: b.backend, connection: c, role: r, record: record}
+	u := &pluginUser{backend: b, connection: c, role: r, record: record}
 	creds := &Credentials{Password: secret}
 	displayName := req.Caller.DisplayName
 

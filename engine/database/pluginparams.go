@@ -98,7 +98,7 @@ func (c *connection) pluginDetails() map[string]any {
 }
 
 // needsPlugin reports whether c needs a plugin after a write of d.
-func (b pluginConnections) needsPlugin(c *connection, d engine.Data) bool {
+func (b *backend) needsPlugin(c *connection, d engine.Data) bool {
 	name := c.Plugin
 	if d.Has("plugin_name") {
 		name = d.String("plugin_name")
@@ -113,9 +113,9 @@ func (b pluginConnections) needsPlugin(c *connection, d engine.Data) bool {
 	return !builtin || keepsPlugin
 }
 
-// write lets the plugin validate the parameters, and stores the configuration that it returns.
+// writePluginConnection lets the plugin validate the parameters, and stores the configuration that it returns.
 // repeatsPassword means that the request's password matched the stored one on arrival.
-func (b pluginConnections) write(ctx context.Context, req *engine.Request, repeatsPassword bool) (*engine.Response, error) {
+func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request, repeatsPassword bool) (*engine.Response, error) {
 	// A rotation in flight could not store its password after this write: see sameLogin.
 	release, err := b.locks.Take(ctx, rootWork+req.Data.String("name"))
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// start starts the plugin of c early, so that a broken plugin leaves no rotation pending. c may be nil or built in.
-func (b pluginConnections) start(ctx context.Context, c *connection) error {
+// startPlugin starts the plugin of c early, so that a broken plugin leaves no rotation pending. c may be nil or built in.
+func (b *backend) startPlugin(ctx context.Context, c *connection) error {
 	if c == nil || c.External == nil {
 		return nil
 	}
@@ -22,21 +22,21 @@ func (b pluginConnections) start(ctx context.Context, c *connection) error {
 	return srv.(*pluginServer).start(ctx)
 }
 
-// trySetRoot is backend.trySetRoot for a plugin. Its verification may check nothing or always fail, and its database may
+// trySetPluginRoot is trySetRoot for a plugin. Its verification may check nothing or always fail, and its database may
 // apply a change late, so no password is discarded until one is set. If the plugin does not verify logins and its database
 // refuses a repeated password, retries never succeed once an unconfirmed attempt has set the password.
-func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
+func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	srv, already, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err
 	}
 	p := srv.(*pluginServer)
 	change := dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
-	if already && kindOf(b.backend, c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
+	if already && b.kindOf(c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
 
-	setWith := func(password string) error { // uses a new instance, which must log in: see backend.trySetRoot
+	setWith := func(password string) error { // uses a new instance, which must log in: see trySetRoot
 		own := openPlugin(b.plugins, c.settings(password), false)
 		defer own.Close()
 		return own.Run(ctx, c.Rotation, change)

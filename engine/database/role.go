@@ -26,7 +26,7 @@ type role struct {
 	credentialConfig
 }
 
-func roleRoutes(b *backend) []engine.Route {
+func (b *backend) roleRoutes() []engine.Route {
 	named := name("Name of the role.")
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Name of the connection that is used to create this role's users."},

@@ -36,7 +36,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
-	if err := (pluginConnections{b}).start(ctx, c); err != nil {
+	if err := b.startPlugin(ctx, c); err != nil {
 		return nil, upstream(fmt.Sprintf("the password of the connection %q was not changed", name), err)
 	}
 	if durability.RootRisk != "" {
@@ -67,7 +67,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err := b.setRoot(ctx, req.Committer, name, attempt); err != nil {
 		return nil, err
 	}
-	return warnOfOtherAccounts(ctx, b, req, warn(durability.Warnings), c, ""), nil
+	return b.warnOfOtherAccounts(ctx, req, warn(durability.Warnings), c, ""), nil
 }
 
 // currentConnection is loadConnection in a transaction of its own.
@@ -115,7 +115,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	}
 	acting, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
-	k := kindOf(b, c)
+	k := b.kindOf(c)
 	if err := adoptEarlier(acting, committer, k, c); err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func postpone(ctx context.Context, committer engine.Committer, c *connection, at
 // is sure only if a login has shown which of the two works.
 func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	if c.External != nil {
-		return pluginConnections{b}.trySetRoot(ctx, c)
+		return b.trySetPluginRoot(ctx, c)
 	}
 	srv, already, err := b.server(ctx, c)
 	if err != nil {

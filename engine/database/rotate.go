@@ -28,7 +28,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	}
 	defer release()
 	if check {
-		return watcher{b}.runCheck(ctx, committer, id)
+		return b.runCheck(ctx, committer, id)
 	}
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.resumeRoot(ctx, committer, name)
@@ -144,7 +144,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	}
 	if err != nil {
 		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && isRejection(err)}
-		if k := kindOf(b, c); k.open != nil {
+		if k := b.kindOf(c); k.open != nil {
 			f.diagnose(ctx, k, c, s)
 		}
 		f.assumePending(err)
@@ -160,7 +160,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	}
 	login := rotation.Unknown
 	if s.Watch.Suspended() {
-		login = watcher{b}.login(ctx, c, s.Username, s.Pending)
+		login = b.login(ctx, c, s.Username, s.Pending)
 	}
 	return settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		if maySave(srv) {
@@ -221,15 +221,15 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
-	c, err := rotateNow(ctx, b, req.Committer, name)
+	c, err := b.rotateNow(ctx, req.Committer, name)
 	if err != nil {
 		return nil, err
 	}
-	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, name), nil
+	return b.warnOfOtherAccounts(ctx, req, b.warnOfDurability(ctx, c), c, name), nil
 }
 
 // rotateNow runs a manual rotation, and returns the role's connection. The caller holds the role's lock.
-func rotateNow(ctx context.Context, b *backend, committer engine.Committer, name string) (c *connection, err error) {
+func (b *backend) rotateNow(ctx context.Context, committer engine.Committer, name string) (c *connection, err error) {
 	attempt := rotation.Attempt{Manual: true}
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)

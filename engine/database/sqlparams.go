@@ -10,12 +10,6 @@ import (
 	"github.com/strongroom/strongroom/engine/database/postgres"
 )
 
-type poolLimits struct {
-	MaxOpen     int   `json:"max_open"`
-	MaxIdle     int   `json:"max_idle"`
-	MaxLifetime int64 `json:"max_lifetime,omitempty"` // seconds
-}
-
 func sqlFields() []engine.Field {
 	return []engine.Field{
 		{Name: "connection_url", Help: "Connection string, with {{username}} and {{password}} as placeholders."},

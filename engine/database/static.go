@@ -178,7 +178,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 	if err := b.rotate(ctx, req.Committer, s.name, attempt); err != nil {
 		return nil, abandon(ctx, b.logger, req.Committer, s.name, err)
 	}
-	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, s.name), nil
+	return b.warnOfOtherAccounts(ctx, req, b.warnOfDurability(ctx, c), c, s.name), nil
 }
 
 // abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.

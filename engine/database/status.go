@@ -9,18 +9,15 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// statusReader reports on leases and queued rotations without contacting a database.
-type statusReader struct{}
-
 // LeaseSystem returns the name of the lease's connection. It implements engine.MultiSystem.
-func (statusReader) LeaseSystem(revoke []byte) string {
+func (*backend) LeaseSystem(revoke []byte) string {
 	var l lent
 	_ = json.Unmarshal(revoke, &l) // Revoke reports a malformed lease
 	return l.Connection
 }
 
 // RotationStatus implements engine.Rotator.
-func (statusReader) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+func (*backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
 	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		c, err := loadConnection(ctx, req.Storage, name)

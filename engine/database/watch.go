@@ -10,15 +10,12 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// watcher repairs a password that a delayed change has overwritten.
-type watcher struct{ *backend }
-
 // unfenced reports whether a timed-out password change can apply after a later one. In PostgreSQL and MySQL it cannot,
 // because the retry waits for its lock. Fencing in Redis depends on optional permissions.
 func unfenced(c *connection) bool { return c.External != nil || c.params() == (redisParams{}) }
 
-// runCheck runs a check for the rotation id, whose lock is held.
-func (b watcher) runCheck(ctx context.Context, committer engine.Committer, id string) error {
+// runCheck repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
+func (b *backend) runCheck(ctx context.Context, committer engine.Committer, id string) error {
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.checkRoot(ctx, committer, name)
 	}
@@ -26,8 +23,8 @@ func (b watcher) runCheck(ctx context.Context, committer engine.Committer, id st
 }
 
 // login tests a password. A connection_url with fixed credentials counts as a refusal.
-func (b watcher) login(ctx context.Context, c *connection, user, password string) rotation.Login {
-	k := kindOf(b.backend, c)
+func (b *backend) login(ctx context.Context, c *connection, user, password string) rotation.Login {
+	k := b.kindOf(c)
 	if k.open == nil {
 		return rotation.Unknown
 	}
@@ -53,7 +50,7 @@ func (b watcher) login(ctx context.Context, c *connection, user, password string
 }
 
 // checkStatic queues a rotation if the password of a static role is refused.
-func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, name string) error {
+func (b *backend) checkStatic(ctx context.Context, committer engine.Committer, name string) error {
 	var s *static
 	var c *connection
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
@@ -112,7 +109,7 @@ func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
 
 // checkRoot adopts a delayed password that has replaced the connection's, and queues a rotation back to the newer one.
 // That keeps both stored until Redis has saved one.
-func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name string) error {
+func (b *backend) checkRoot(ctx context.Context, committer engine.Committer, name string) error {
 	c, err := currentConnection(ctx, committer, name)
 	if err != nil {
 		return err
@@ -153,9 +150,9 @@ func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name
 }
 
 // findRoot returns the result of a login with the connection's password, and the delayed password that works instead, if any.
-func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _ rotation.Login) {
+func (b *backend) findRoot(ctx context.Context, c *connection) (working string, _ rotation.Login) {
 	others := c.Watch.Others(c.Password)
-	k := kindOf(b.backend, c)
+	k := b.kindOf(c)
 	if len(others) == 0 || k.open == nil {
 		return "", rotation.Accepted
 	}
