@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // snapshotSource is the snapshot that a command reads: a file, a pipe, or a checked download.
@@ -118,11 +119,10 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 
 // unnamedTempFile creates an unlinked file for an encrypted snapshot, so that even a crash leaves nothing behind.
 func unnamedTempFile() (*os.File, error) {
-	file, err := os.CreateTemp("", "snapshot-")
+	file, err := tempfile.Unlinked("", "snapshot-")
 	if err != nil {
 		return nil, usagef("The snapshot needs a temporary file: set TMPDIR to a writable directory: %w", err)
 	}
-	os.Remove(file.Name())
 	return file, nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
@@ -60,12 +61,9 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 
 // tempFile creates an unlinked temporary file, so that nothing is left on disk when the process exits.
 func (s *Snapshots) tempFile() (*os.File, error) {
-	file, err := os.CreateTemp(s.files.Path(), ".import-*") // mode 0600
+	file, err := tempfile.Unlinked(s.files.Path(), ".import-*")
 	if err != nil {
 		return nil, fmt.Errorf("node: create a temporary file: %w", err)
-	}
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, fmt.Errorf("node: create a temporary file: %w", errors.Join(err, file.Close()))
 	}
 	return file, nil
 }

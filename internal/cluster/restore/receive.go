@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 const (
@@ -54,14 +55,12 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
-	file, err := os.CreateTemp(dir, ".restore-*")
+	file, err := tempfile.Unlinked(dir, ".restore-*")
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
 	a := &archive{file: file}
-	if err = os.Remove(file.Name()); err == nil {
-		a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir, a.captureInstallation)
-	}
+	a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir, a.captureInstallation)
 	if err != nil {
 		file.Close()
 		return nil, describeReceiveError(err)

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"sort"
+
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // indexEntry is the size of an index entry: the record's offset (8 bytes), and the lengths of its key and value (4 each).
@@ -22,26 +24,15 @@ type table struct {
 }
 
 func newTable(dir string) (*table, error) {
-	data, err := unnamedFile(dir)
+	data, err := tempfile.Unlinked(dir, ".loaded-*")
 	if err != nil {
 		return nil, err
 	}
-	index, err := unnamedFile(dir)
+	index, err := tempfile.Unlinked(dir, ".loaded-*")
 	if err != nil {
 		return nil, errors.Join(err, data.Close())
 	}
 	return &table{data: data, index: index, dataW: bufio.NewWriterSize(data, 64<<10), indexW: bufio.NewWriter(index)}, nil
-}
-
-func unnamedFile(dir string) (*os.File, error) {
-	f, err := os.CreateTemp(dir, ".loaded-*") // mode 0600
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
 }
 
 // add appends a record. Keys must ascend.

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // attempt stores one snapshot in the plan's bucket or directory.
@@ -105,7 +106,7 @@ func isFull(err error) bool {
 }
 
 func (a *attempt) upload(ctx context.Context, announce func(url string) error) (size int64, err error) {
-	file, err := spoolFile(a.DataDir())
+	file, err := tempfile.Unlinked(a.DataDir(), ".snapshot-*")
 	if err != nil {
 		return 0, fmt.Errorf("create a temporary file in the data directory: %w", err)
 	}
@@ -139,18 +140,6 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 // transferLimit catches a transfer that is very slow. The client cancels one that has stalled.
 func transferLimit(size int64) time.Duration {
 	return 10*time.Minute + time.Duration(size/10_000)*time.Second
-}
-
-// spoolFile creates an unlinked file in dir, so that a crash leaves nothing behind.
-func spoolFile(dir string) (*os.File, error) {
-	file, err := os.CreateTemp(dir, ".snapshot-*") // mode 0600
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return file, nil
 }
 
 // spool writes a snapshot to file. It returns the snapshot's upload, and its SHA-256.

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // MonitorMaxAge is the maxAge of Rehearse for callers that poll. It keeps an idle plan within providers' free requests.
@@ -253,7 +254,7 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	if usage, err := disk.Usage(w.DataDir()); err == nil && usage.Free < uint64(3*chosen.Size) {
 		return errors.New("the data directory needs three times the snapshot's size in free space")
 	}
-	file, err := spoolFile(w.DataDir())
+	file, err := tempfile.Unlinked(w.DataDir(), ".snapshot-*")
 	if err != nil {
 		return err
 	}

@@ -12,10 +12,11 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"os"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // These limits bound the memory used to read a snapshot.
@@ -81,14 +82,11 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return nil, archiveError(err)
 	}
-	file, err := os.CreateTemp(dir, ".import-*") // mode 0600
+	file, err := tempfile.Unlinked(dir, ".import-*")
 	if err != nil {
 		return nil, fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
 	s := &Snapshot{recordFile: recordFile{file: file}}
-	if err := os.Remove(file.Name()); err != nil {
-		return s, fmt.Errorf("foreign: receive snapshot: %w", err)
-	}
 	sums, declared, err := s.readArchive(tar.NewReader(gz))
 	if err != nil {
 		return s, err
