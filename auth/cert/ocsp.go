@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -212,10 +213,8 @@ func (a *ocspChecker) queryServer(
 ) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {
-			select {
-			case <-ctx.Done():
+			if !timing.Sleep(ctx, 100*time.Millisecond<<n) {
 				return v, err
-			case <-time.After(100 * time.Millisecond << n):
 			}
 		}
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -26,9 +28,7 @@ func (c *schemaChecker) requireAllFields(ctx context.Context) error {
 			return err
 		}
 
-		select {
-		case <-time.After(publishPause):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, publishPause) {
 			return err
 		}
 	}

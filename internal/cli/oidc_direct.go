@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // direct logs in by a browser that may be on another machine: the provider sends it to the server, which is asked for the outcome.
@@ -47,13 +49,11 @@ func (f *oidcLogin) poll(ctx context.Context, interval time.Duration) (*api.Secr
 	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
 	defer cancel()
 	for {
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, interval) {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return nil, answerf("The login in the browser did not finish within five minutes: run the command again")
 			}
 			return nil, ctx.Err()
-		case <-time.After(interval):
 		}
 		secret, err := f.client.Logical().WriteWithContext(ctx, f.path+"poll", map[string]any{"state": f.state, "client_nonce": f.clientNonce})
 		refused, ok := errors.AsType[*api.ResponseError](err)

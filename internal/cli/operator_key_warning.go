@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // keyWarningDelay is how long a user has to read a warning and press Ctrl-C.
@@ -25,10 +27,8 @@ func warnBeforeKey(ctx context.Context, c *call, warning string) error {
 	}
 
 	c.complain("", fmt.Sprintf("Sending the key in %v. Press Ctrl-C to stop.", keyWarningDelay))
-	select {
-	case <-time.After(keyWarningDelay):
-		return nil
-	case <-ctx.Done():
+	if !timing.Sleep(ctx, keyWarningDelay) {
 		return usagef("The key was not sent.")
 	}
+	return nil
 }

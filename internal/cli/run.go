@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/child"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
@@ -261,9 +262,7 @@ func keepRenewed(ctx context.Context, client *api.Client, secret *api.Secret) {
 		if time.Until(expiry) <= wait {
 			return
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, wait) {
 			return
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // The protocols a connection may carry, named in the TLS handshake (ALPN).
@@ -156,12 +157,10 @@ func (l *Listener) accept() {
 				return
 			}
 			l.cfg.Logger.Warn("cluster: cannot accept a connection", "error", err)
-			select { // out of file descriptors, most likely
-			case <-time.After(50 * time.Millisecond):
-				continue
-			case <-l.ctx.Done():
+			if !timing.Sleep(l.ctx, 50*time.Millisecond) { // out of file descriptors, most likely
 				return
 			}
+			continue
 		}
 		end, ok := l.handshakes.begin(c)
 		if !ok {

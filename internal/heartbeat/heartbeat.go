@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -99,10 +100,8 @@ func (s *Sender) Run(ctx context.Context, node Node) {
 		untilDue := s.beatIfDue(ctx, node)
 		s.published.Store(new(s.state.delivery))
 
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, min(untilDue, clocktick.Until(pollInterval))) {
 			return
-		case <-time.After(min(untilDue, clocktick.Until(pollInterval))):
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/settings/logs"
 )
 
@@ -188,10 +189,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 			wait = retryInterval
 		}
 
-		select { // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
-		case <-ctx.Done():
-		case <-time.After(retryInterval):
-		}
+		timing.Sleep(ctx, retryInterval) // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
 		select {
 		case <-ctx.Done():
 		case <-i.certRejected:

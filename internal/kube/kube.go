@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -249,9 +250,7 @@ func patient(ctx context.Context, client *http.Client, req *http.Request) (*http
 			return resp, nil
 		}
 		resp.Body.Close()
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, wait) {
 			return nil, ctx.Err()
 		}
 		if req.GetBody != nil {

@@ -7,6 +7,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Policy limits how often one action repeats. A repeat is early if it is requested less than Quiet after the previous one. The first Burst
@@ -53,12 +55,7 @@ func (l *Limiter) Delay() time.Duration {
 // Wait is Delay for callers that can block. It returns false if ctx is done.
 func (l *Limiter) Wait(ctx context.Context) bool {
 	if delay := l.Delay(); delay > 0 {
-		timer := time.NewTimer(delay)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-		}
+		timing.Sleep(ctx, delay)
 	}
 	return ctx.Err() == nil
 }

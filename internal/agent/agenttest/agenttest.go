@@ -17,6 +17,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Duration is how long a test should run a client while the server injects a Fault. The Fault's MaxLogins and MaxSecrets
@@ -157,10 +159,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	hang := *count > maxRequests
 	s.mu.Unlock()
 	if hang {
-		select {
-		case <-r.Context().Done():
-		case <-time.After(Duration):
-		}
+		timing.Sleep(r.Context(), Duration)
 		return
 	}
 	status, body := respond()

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const recordPrefix = "answer/"
@@ -92,7 +93,7 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 			return
 		}
 		markChecked()
-		if !remote.Sleep(c.ctx, backoff.Next()) {
+		if !timing.Sleep(c.ctx, backoff.Next()) {
 			return
 		}
 	}

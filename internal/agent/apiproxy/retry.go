@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // maxRetryBodySize is the size of the largest request body that is buffered for retries.
@@ -49,7 +50,7 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if response != nil {
 			_ = response.Body.Close()
 		}
-		if !remote.Sleep(r.Context(), backoff.Next()) {
+		if !timing.Sleep(r.Context(), backoff.Next()) {
 			return nil, r.Context().Err()
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -211,7 +211,7 @@ func (f *File) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-f.changed:
-			if !remote.Sleep(ctx, delay) {
+			if !timing.Sleep(ctx, delay) {
 				return
 			}
 		case <-ticker.C:

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // errUnusable is permanent (see IsPermanent) so that the store does not retry quickly. Each retry may issue another
@@ -52,11 +53,11 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
 	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
-		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
+		if !timing.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
 		}
 	}
-	remote.Sleep(src.ctx, time.Until(due))
+	timing.Sleep(src.ctx, time.Until(due))
 	return nil
 }
 

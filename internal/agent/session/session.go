@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
@@ -212,7 +213,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 		if ctx.Err() == nil {
 			s.logger.Warn("failed to check the cached token: retrying", "error", err, "next try in", wait.Round(time.Millisecond))
 		}
-		if !remote.Sleep(ctx, wait) {
+		if !timing.Sleep(ctx, wait) {
 			return nil
 		}
 	}
@@ -251,7 +252,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // the credentials were not rejected, so retry soon
 		}
 		s.logger.Error("login failed", "method", m.Type, "error", err, "next try in", wait.Round(time.Millisecond))
-		if !remote.Sleep(ctx, wait) {
+		if !timing.Sleep(ctx, wait) {
 			return nil, nil
 		}
 	}
@@ -266,7 +267,7 @@ func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		remote.Sleep(request, loginGrace)
+		timing.Sleep(request, loginGrace)
 		cancel()
 	})()
 	return s.method.login(request, s.client)

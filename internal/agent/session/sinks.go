@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -44,7 +45,7 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 		if waiting = failed; len(waiting) == 0 {
 			return true
 		}
-		if !remote.Sleep(ctx, backoff.Next()) {
+		if !timing.Sleep(ctx, backoff.Next()) {
 			return false
 		}
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Target is a node that may know the cluster to join.
@@ -227,12 +228,10 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 	if j.pending.Load() != nil {
 		return true
 	}
-	select {
-	case <-time.After(time.Until(time.Unix(0, j.looked.Load()).Add(250 * time.Millisecond))):
-		return j.PollTargets(ctx)
-	case <-ctx.Done():
+	if !timing.Sleep(ctx, time.Until(time.Unix(0, j.looked.Load()).Add(250*time.Millisecond))) {
 		return false
 	}
+	return j.PollTargets(ctx)
 }
 
 // PollTargets asks all targets concurrently, and reports whether one invited this node.

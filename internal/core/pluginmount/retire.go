@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const retireTimeout = 10 * time.Second
@@ -30,10 +31,8 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 		if time.Now().After(deadline) {
 			return h.stillNeeded(ctx, id, ns, e.Path)
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, 100*time.Millisecond) {
 			return ctx.Err()
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -102,13 +104,7 @@ func (r *Registration) run(ctx context.Context) {
 			}
 			pause, wait = wait, min(2*wait, longestWait)
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-		case <-changed:
-		case <-timer.C:
-		}
-		timer.Stop()
+		timing.SleepOrWake(ctx, pause, changed)
 	}
 }
 
@@ -134,11 +130,9 @@ func (r *Registration) Stop(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, wait) {
 			return err
-		case <-time.After(wait):
-			wait *= 2
 		}
+		wait *= 2
 	}
 }

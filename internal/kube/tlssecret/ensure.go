@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Keys of the Secrets. The first three are of type kubernetes.io/tls, in NAME; NAME-ca holds all authorities under caKey, and their keys.
@@ -68,10 +69,8 @@ func Ensure(ctx context.Context, store Store, r Request) (Result, error) {
 		if out, err = ensure(ctx, store, r, time.Now()); !errors.Is(err, kube.ErrConflict) {
 			return out, err
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, rand.N(100*time.Millisecond)<<min(attempt, 5)) {
 			return Result{}, ctx.Err()
-		case <-time.After(rand.N(100*time.Millisecond) << min(attempt, 5)):
 		}
 	}
 	return Result{}, fmt.Errorf("tlssecret: another client keeps changing the Secret: %w", err)

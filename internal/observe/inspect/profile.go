@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // ErrProfile: there is no such profile, or it cannot be made now.
@@ -60,12 +62,8 @@ func watch(ctx context.Context, length time.Duration, start func() error, stop f
 		return fmt.Errorf("%w: another profile is being collected: %v", ErrProfile, err)
 	}
 	defer stop()
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
+	if !timing.Sleep(ctx, length) {
 		return ctx.Err()
 	}
+	return nil
 }

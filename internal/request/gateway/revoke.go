@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -95,9 +96,7 @@ func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Contex
 			return over
 		}
 		r.wake()
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause) {
 			return false
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -105,10 +106,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 			return errStalled
 		}
 		p.revoker.wake()
-		select {
-		case <-time.After(pause + 4*time.Since(start)): // polling many leases must not slow their revocation
-		case <-ctx.Done():
-		}
+		timing.Sleep(ctx, pause+4*time.Since(start)) // polling many leases must not slow their revocation
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -38,7 +39,7 @@ type series struct {
 
 // Run calls Check periodically, until ctx is done.
 func (m *Monitor) Run(ctx context.Context) {
-	for delay := firstCheckDelay; sleep(ctx, delay) == nil; delay = checkInterval {
+	for delay := firstCheckDelay; timing.Sleep(ctx, delay); delay = checkInterval {
 		if err := m.Check(ctx); err != nil && ctx.Err() == nil {
 			m.Logger.Warn("cannot check for stale secrets", "retry_in", checkInterval, "error", err)
 		}
@@ -155,7 +156,8 @@ func (b *batch) add(ctx context.Context, name string, write func(*engine.Request
 	if err := b.commit(ctx); err != nil {
 		return err
 	}
-	return sleep(ctx, batchPause)
+	timing.Sleep(ctx, batchPause)
+	return ctx.Err()
 }
 
 func (b *batch) commit(ctx context.Context) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -131,7 +132,7 @@ func (r *Recorder) Run(ctx context.Context, logger hclog.Logger) {
 			return
 		case <-r.wake:
 		}
-		if sleep(ctx, flushDelay) != nil {
+		if !timing.Sleep(ctx, flushDelay) {
 			return
 		}
 		if err := r.Flush(ctx); err != nil {
@@ -183,12 +184,4 @@ func (r *Recorder) requeue(reads []Read, gap bool) {
 	if gap {
 		r.MarkGap()
 	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err()
 }

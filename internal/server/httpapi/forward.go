@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -156,10 +157,7 @@ func (x *exchange) redirect(leader member.Leader) bool {
 
 // wait pauses before a retry. After the deadline, it responds with 503 and returns false.
 func (f *forwarder) wait(x *exchange, deadline time.Time) bool {
-	select {
-	case <-x.ctx.Done():
-	case <-time.After(retryWait):
-	}
+	timing.Sleep(x.ctx, retryWait)
 	if time.Now().Before(deadline) && x.ctx.Err() == nil {
 		return true
 	}

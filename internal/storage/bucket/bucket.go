@@ -16,6 +16,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // attempts limits the tries of a request that fails temporarily.
@@ -84,10 +86,7 @@ func (b *Bucket) retry(ctx context.Context, verb, key string, request func() err
 		if attempt == attempts || !errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
 			return err
 		}
-		select {
-		case <-time.After(time.Duration(attempt*attempt) * 100 * time.Millisecond):
-		case <-ctx.Done():
-		}
+		timing.Sleep(ctx, time.Duration(attempt*attempt)*100*time.Millisecond)
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // abstainTimeouts is how many heartbeat timeouts a suspect leader has for a commit, and the others then have for an election.
@@ -33,9 +34,7 @@ func (a *abstention) watch(ctx context.Context, s *Store) {
 	for {
 		term, lastIndex := s.raft.CurrentTerm(), s.raft.LastIndex()
 
-		select {
-		case <-time.After(period):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, period) {
 			return
 		}
 

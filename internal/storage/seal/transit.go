@@ -18,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/reconnect"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Transit is a seal that is a key in the transit engine of another
@@ -160,10 +161,8 @@ func (t *Transit) Renew(ctx context.Context, report func(error)) {
 		return
 	}
 	for wait := time.Duration(0); ; {
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 		var out struct {
 			Auth struct {

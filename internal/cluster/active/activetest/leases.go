@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Accounts fakes an external system, such as a database, whose users the engine at db/ creates and deletes.
@@ -76,9 +77,7 @@ func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
 	refuses, stalls, delay := a.refuses, a.stalls, a.delay
 	a.mu.Unlock()
 	if delay > 0 {
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, delay) {
 			return ctx.Err()
 		}
 	}

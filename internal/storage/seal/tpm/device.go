@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-tpm/tpm2"
 
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -96,10 +97,7 @@ func (c *conn) Send(command []byte) ([]byte, error) {
 		default:
 			return response, nil
 		}
-		select {
-		case <-time.After(pause):
-		case <-c.ctx.Done():
-		}
+		timing.Sleep(c.ctx, pause)
 	}
 }
 
