@@ -11,11 +11,11 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -334,7 +334,7 @@ func (s *SealChange) awaitCopies(ctx context.Context, plan sealPlan) (waiting []
 				waiting = slices.DeleteFunc(waiting, func(id string) bool { return id == n.NodeID })
 			}
 		}
-		if err != nil || len(waiting) == 0 || time.Now().After(deadline) || !wait.Pause(ctx, 200*time.Millisecond, nil) {
+		if err != nil || len(waiting) == 0 || time.Now().After(deadline) || !timing.Sleep(ctx, 200*time.Millisecond) {
 			return waiting
 		}
 	}

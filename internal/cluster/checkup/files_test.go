@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 func TestVerifierRunsDailyAndSparesALargeStore(t *testing.T) {
@@ -15,7 +15,7 @@ func TestVerifierRunsDailyAndSparesALargeStore(t *testing.T) {
 		var passes atomic.Int64
 		v := newVerifier(func(ctx context.Context) error {
 			passes.Add(1)
-			wait.Pause(ctx, time.Minute, nil)
+			timing.Sleep(ctx, time.Minute)
 			return nil
 		})
 		go v.run(t.Context())

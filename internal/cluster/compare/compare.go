@@ -16,8 +16,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Path is where a member asks the leader for a comparison, on the cluster port.
@@ -94,7 +94,7 @@ func (c *Comparer) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 
 // Run compares until ctx is done.
 func (c *Comparer) Run(ctx context.Context) {
-	for wait.Pause(ctx, clocktick.Until(tick), nil) {
+	for timing.Sleep(ctx, clocktick.Until(tick)) {
 		m := c.node.Member()
 		if m == nil {
 			continue

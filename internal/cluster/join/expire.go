@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // An invitation expires after renewalMisses consecutive polls fail to renew it.
@@ -16,7 +16,7 @@ const (
 // ExpireInvitations drops the invitation of a cluster that no longer responds, until this node is a member.
 // The node is then as it would be after a restart: empty, and looking for a cluster.
 func (j *Joiner) ExpireInvitations(ctx context.Context) {
-	for misses := 0; j.node.Member() == nil && wait.Pause(ctx, renewalPoll, nil); {
+	for misses := 0; j.node.Member() == nil && timing.Sleep(ctx, renewalPoll); {
 		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}

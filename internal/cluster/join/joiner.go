@@ -349,7 +349,7 @@ func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome 
 	for end := time.Now().Add(admitLimit); ; {
 		err := callAPI(ctx, to, "sys/storage/raft/bootstrap/answer", answer, welcome)
 		refused := new(apiError)
-		if !errors.As(err, &refused) || refused.status != http.StatusServiceUnavailable || time.Now().After(end) || !wait.Pause(ctx, 250*time.Millisecond, nil) {
+		if !errors.As(err, &refused) || refused.status != http.StatusServiceUnavailable || time.Now().After(end) || !timing.Sleep(ctx, 250*time.Millisecond) {
 			return err
 		}
 	}

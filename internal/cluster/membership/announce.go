@@ -14,7 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // announceTimeout limits one announcement, including the receiver's checks.
@@ -40,7 +40,7 @@ func (a *Addresses) Warning() string {
 
 // Run announces this node's address whenever the other members may not know it, until ctx is done.
 func (a *Addresses) Run(ctx context.Context) {
-	for wait.Pause(ctx, clocktick.Until(tendEvery), nil) {
+	for timing.Sleep(ctx, clocktick.Until(tendEvery)) {
 		err := a.reconcile(ctx, a.roster.node.Member())
 		if ctx.Err() != nil {
 			return

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // A member leaves (docs/adr/0004) by asking the leader to remove it before it stops. It asks over the cluster
@@ -91,7 +91,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 		if reason == nil || ctx.Err() == nil {
 			reason = err
 		}
-		if !wait.Pause(ctx, leavePause, nil) {
+		if !timing.Sleep(ctx, leavePause) {
 			return fmt.Errorf("node: the cluster has not confirmed that this node was removed: %w", reason)
 		}
 	}

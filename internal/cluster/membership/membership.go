@@ -15,8 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -128,7 +128,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
-			wait.Pause(ctx, clocktick.Until(followEvery), nil)
+			timing.Sleep(ctx, clocktick.Until(followEvery))
 			continue
 		}
 		written := now.Store.NextApplied()
@@ -138,7 +138,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 		}
 		select {
 		case <-written:
-			wait.Pause(ctx, followEvery, nil)
+			timing.Sleep(ctx, followEvery)
 		case <-clocktick.Next(tendEvery):
 		case <-ctx.Done():
 		}
@@ -149,7 +149,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 func (m *Membership) RunMaintenance(ctx context.Context) {
 	defer m.Autopilot.stop()
 	var idle caState
-	for wait.Pause(ctx, clocktick.Until(tendEvery), m.poked) {
+	for timing.SleepOrWake(ctx, clocktick.Until(tendEvery), m.poked) {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
 			continue

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/declare"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // stanzaRunner applies the initialize stanzas while this node is active. Node.sessionMu guards it.
@@ -43,7 +43,7 @@ func (d *stanzaRunner) start(ctx context.Context, plan *declare.Plan, store stor
 				return
 			}
 			logger.Warn("the server was interrupted while applying the initialize stanzas; trying again", "error", err)
-			if !wait.Pause(ctx, declareAgain, nil) {
+			if !timing.Sleep(ctx, declareAgain) {
 				return
 			}
 		}

@@ -19,10 +19,10 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -43,7 +43,7 @@ func (e emergencyToken) run(ctx context.Context) {
 	file, logger := e.node.config.Founding.EmergencyTokenFile, e.node.logger
 	logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting", "file", file)
 	var logged string
-	for wait.Pause(ctx, time.Second, nil) {
+	for timing.Sleep(ctx, time.Second) {
 		m := e.node.Member()
 		if m == nil || m.Barrier.Sealed() {
 			continue

@@ -8,8 +8,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/join"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // peerGrace is how long a node that initializes itself waits for a minority of its peers, which may be starting too.
@@ -41,7 +41,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
 			}
 		}
-		if !wait.Pause(ctx, time.Second, nil) {
+		if !timing.Sleep(ctx, time.Second) {
 			return
 		}
 	}
@@ -50,7 +50,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 // warnOfUnlistedMembers logs once if the cluster outgrows this node's retry_join. It returns then, or when ctx is done.
 func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
 	listed, known := f.joiner.AddressCount()
-	for known && wait.Pause(ctx, peerGrace, nil) {
+	for known && timing.Sleep(ctx, peerGrace) {
 		if m := f.node.Member(); m != nil && len(m.OtherMembers()) >= max(listed, 1) {
 			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: add a retry_join block for each member, with this node first")
 			return

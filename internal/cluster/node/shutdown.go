@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -118,7 +118,7 @@ func flattenStep(n *Node) shutdownStep {
 func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
 	for deadline := time.Now().Add(activeNodeTimeout); ; {
 		err := step.attempt(ctx, m)
-		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) || !wait.Pause(ctx, 50*time.Millisecond, nil) {
+		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) || !timing.Sleep(ctx, 50*time.Millisecond) {
 			return err
 		}
 	}

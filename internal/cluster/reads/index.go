@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // A standby serves linearizable reads with a read index: it gets the index from the leader, and waits until it has
@@ -110,7 +110,7 @@ func (g *Guard) CaughtUp() bool {
 	defer cancel()
 
 	for !g.Store.Follows(leader.Epoch) {
-		if !wait.Pause(ctx, followPoll, nil) {
+		if !timing.Sleep(ctx, followPoll) {
 			return false
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Retry and poll intervals for the restore block. Retries back off because providers charge for listings and downloads.
@@ -43,7 +43,7 @@ func (r *Restorer) Run(ctx context.Context) {
 		} else if err != nil && !errors.Is(err, offsite.ErrEmpty) {
 			pause, retry = min(retry, maxListRetry), min(2*retry, maxListRetry)
 		}
-		if !wait.Pause(ctx, pause, r.progress.wake) {
+		if !timing.SleepOrWake(ctx, pause, r.progress.wake) {
 			return
 		}
 	}
@@ -73,7 +73,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	waited := false
 	for ; r.checkReady(ctx) != nil; waited = true {
-		if !wait.Pause(ctx, peerPoll, nil) || r.hasCluster() {
+		if !timing.Sleep(ctx, peerPoll) || r.hasCluster() {
 			return ctx.Err()
 		}
 	}

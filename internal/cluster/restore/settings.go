@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -49,7 +49,7 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 		if previous := r.changeText.Swap(change.Text); change.Text != "" && change.Text != previous {
 			r.config.Logger.Warn(change.Text)
 		}
-		if !wait.Pause(ctx, settingsPoll, nil) {
+		if !timing.Sleep(ctx, settingsPoll) {
 			return
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Recheck has the monitor check the healthy seals that it last checked before since, and waits for that until ctx is done.
@@ -17,7 +17,7 @@ func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
 		case s.recheck <- since:
 		default:
 		}
-		if !wait.Pause(ctx, 20*time.Millisecond, nil) {
+		if !timing.Sleep(ctx, 20*time.Millisecond) {
 			return
 		}
 	}

@@ -1,4 +1,4 @@
-// Package wait polls for a condition, or sleeps until interrupted. It starts no goroutines.
+// Package wait polls for a condition. It starts no goroutines.
 package wait
 
 import (
@@ -23,17 +23,4 @@ func Until(ctx context.Context, limit time.Duration, ready func() (bool, error))
 		case <-tick.C:
 		}
 	}
-}
-
-// Pause waits for d, or for a value on poke. It returns false if ctx is done first.
-func Pause(ctx context.Context, d time.Duration, poke <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-	case <-poke:
-	}
-	return true
 }
