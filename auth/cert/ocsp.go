@@ -213,7 +213,7 @@ func (a *ocspChecker) queryServer(
 ) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {
-			if !timing.Sleep(ctx, 100*time.Millisecond<<n) {
+			if !timing.Sleep(ctx, timing.Backoff(int(n), 100*time.Millisecond, timing.NoLimit)) {
 				return v, err
 			}
 		}

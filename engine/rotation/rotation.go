@@ -6,6 +6,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 
 // Backoff returns how long to wait after that many failed attempts.
 func Backoff(tries int) time.Duration {
-	return min(firstBackoff<<min(max(tries-1, 0), 10), MaxBackoff)
+	return timing.Backoff(tries-1, firstBackoff, MaxBackoff)
 }
 
 // Locks is a set of mutexes by name. The zero value is ready to use.

@@ -3,6 +3,7 @@ package timing
 
 import (
 	"context"
+	"math"
 	"time"
 )
 
@@ -23,4 +24,21 @@ func SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) boo
 	case <-wake:
 	}
 	return true
+}
+
+// NoLimit is the limit of a backoff that keeps doubling.
+const NoLimit time.Duration = math.MaxInt64
+
+// Backoff returns first, doubled n times, but at most limit. A negative n is treated as 0.
+func Backoff(n int, first, limit time.Duration) time.Duration {
+	n = max(n, 0)
+	if first > limit>>n { // unlike first<<n, this cannot overflow
+		return limit
+	}
+	return first << n
+}
+
+// NextBackoff returns twice the previous delay, but at least first and at most limit.
+func NextBackoff(previous, first, limit time.Duration) time.Duration {
+	return min(max(Backoff(1, previous, limit), first), limit)
 }

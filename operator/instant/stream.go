@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
@@ -273,7 +274,7 @@ func (s *stream) run(ctx context.Context) {
 		if errors.Is(err, vaultclient.ErrNoEvents) {
 			wait = deniedRetry
 		}
-		pause = min(2*pause, lastRetry)
+		pause = timing.NextBackoff(pause, firstRetry, lastRetry)
 		s.pause(ctx, time.Duration(float64(wait)*(0.9+0.2*rand.Float64())), up) //nolint:gosec // no secret depends on it
 	}
 }
@@ -346,7 +347,7 @@ func (s *stream) keepRights(ctx context.Context) {
 			continue
 		}
 		ask, again = nil, time.After(pause)
-		pause = min(2*pause, lastRetry)
+		pause = timing.NextBackoff(pause, firstRetry, lastRetry)
 	}
 }
 

@@ -85,7 +85,7 @@ func (l *Limiter) inQuietPeriod() bool { return !l.last.IsZero() && l.asked.Sub(
 
 // minInterval is the minimum interval between actions after the burst.
 func (l *Limiter) minInterval() time.Duration {
-	return min(min(l.Quiet, time.Second)<<(l.strikes-l.Burst), l.Max)
+	return timing.Backoff(l.strikes-l.Burst, min(l.Quiet, time.Second), l.Max)
 }
 
 func (l *Limiter) idle() bool { return l.last.IsZero() || time.Since(l.last) > 4*l.Max }

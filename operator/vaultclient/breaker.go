@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/condition"
 )
 
@@ -200,7 +201,7 @@ func (s *breakers) settle(server Server, health Health, err error) error {
 	notify := s.closedAgain
 	if out {
 		b.problem = &condition.Problem{Reason: problem.Reason, Message: problem.Message, Cause: &Outage{Server: key, Address: server.Address}}
-		b.pause = min(max(2*b.pause, firstProbe), lastProbe)
+		b.pause = timing.NextBackoff(b.pause, firstProbe, lastProbe)
 		b.next = time.Now().Add(jitter(b.pause))
 		err, notify = b.problem, s.opened
 	} else {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/trust"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // requestTimeout lets a request to a hung server fail, so that it can be retried.
@@ -127,18 +128,17 @@ func IsInvalidToken(err error) bool {
 // Backoff computes the delay before a retry. The delay doubles from Min up to Max.
 type Backoff struct {
 	Min, Max time.Duration
-	next     time.Duration
+	previous time.Duration
 }
 
 // Next returns the next delay, with jitter so that many agents do not retry at the same time.
 func (p *Backoff) Next() time.Duration {
-	wait := min(max(p.next, p.Min), p.Max)
-	p.next = 2 * wait
-	return Jitter(wait)
+	p.previous = timing.NextBackoff(p.previous, p.Min, p.Max)
+	return Jitter(p.previous)
 }
 
 // Reset restarts the delay at Min.
-func (p *Backoff) Reset() { p.next = 0 }
+func (p *Backoff) Reset() { p.previous = 0 }
 
 // Jitter returns d, reduced by a random amount of up to 20%.
 func Jitter(d time.Duration) time.Duration {

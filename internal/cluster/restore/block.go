@@ -39,9 +39,9 @@ func (r *Restorer) Run(ctx context.Context) {
 			if err = r.restoreFromBucket(ctx); err == nil {
 				continue
 			}
-			pause, retry = retry, min(2*retry, maxDownloadRetry)
+			pause, retry = retry, timing.NextBackoff(retry, firstRetry, maxDownloadRetry)
 		} else if err != nil && !errors.Is(err, offsite.ErrEmpty) {
-			pause, retry = min(retry, maxListRetry), min(2*retry, maxListRetry)
+			pause, retry = min(retry, maxListRetry), timing.NextBackoff(retry, firstRetry, maxListRetry)
 		}
 		if !timing.SleepOrWake(ctx, pause, r.progress.wake) {
 			return

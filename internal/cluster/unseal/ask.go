@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // askPeers asks peers to unseal this node whenever it is sealed, unless it was sealed on purpose. It runs until ctx is done.
@@ -49,7 +50,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 			say("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
 		}
 		next = time.Now().Add(wait)
-		wait = min(2*wait, limit)
+		wait = timing.NextBackoff(wait, firstAsk, limit)
 	}
 }
 

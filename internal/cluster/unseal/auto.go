@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // How often a sealed node checks whether it can unseal itself, and its longest pause after a failed attempt.
@@ -50,7 +51,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		if in.member == nil && u.node.Member() == nil {
 			u.joiner.PollTargets(ctx) // the cluster may have changed its seals since it invited this node
 		}
-		pause = min(max(2*pause, lookAlone), longestAlone)
+		pause = timing.NextBackoff(pause, lookAlone, longestAlone)
 		failed, next = in, time.Now().Add(pause)
 		if err.Error() == logged {
 			continue

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Pauses between the checks of one seal. After a failure the pause doubles, from the first to the longest.
@@ -109,7 +110,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 			due.running.Store(true)
 			checks.Go(func() {
 				defer due.running.Store(false)
-				due.pause = min(max(2*due.pause, firstRecheck), longestRecheck)
+				due.pause = timing.NextBackoff(due.pause, firstRecheck, longestRecheck)
 				if due.next = time.Now().Add(due.pause); s.repairAndCheck(ctx, n, in) {
 					due.next, due.pause = time.Now().Add(healthyPause), 0
 				}

@@ -102,7 +102,7 @@ func (r *Registration) run(ctx context.Context) {
 				said = text
 				r.logger.Warn("cannot set the pod labels that Services use to find the servers; trying again", "error", err)
 			}
-			pause, wait = wait, min(2*wait, longestWait)
+			pause, wait = wait, timing.NextBackoff(wait, firstWait, longestWait)
 		}
 		timing.SleepOrWake(ctx, pause, changed)
 	}
@@ -133,6 +133,6 @@ func (r *Registration) Stop(ctx context.Context) error {
 		if !timing.Sleep(ctx, wait) {
 			return err
 		}
-		wait *= 2
+		wait = timing.NextBackoff(wait, firstWait, timing.NoLimit)
 	}
 }

@@ -69,7 +69,8 @@ func Ensure(ctx context.Context, store Store, r Request) (Result, error) {
 		if out, err = ensure(ctx, store, r, time.Now()); !errors.Is(err, kube.ErrConflict) {
 			return out, err
 		}
-		if !timing.Sleep(ctx, rand.N(100*time.Millisecond)<<min(attempt, 5)) {
+		delay := timing.Backoff(min(attempt, 5), rand.N(100*time.Millisecond), timing.NoLimit)
+		if !timing.Sleep(ctx, delay) {
 			return Result{}, ctx.Err()
 		}
 	}

@@ -91,7 +91,7 @@ const (
 func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Context) (bool, error)) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
-	for pause := settleStep; ; pause = min(2*pause, settlePause) {
+	for pause := settleStep; ; pause = timing.NextBackoff(pause, settleStep, settlePause) {
 		if over, err := done(ctx); over || err != nil {
 			return over
 		}

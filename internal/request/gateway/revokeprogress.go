@@ -89,7 +89,7 @@ func (p *progress) remaining() []string {
 // await waits until no lease is pending. It returns errStalled if none was revoked for the duration stall.
 func (p *progress) await(ctx context.Context, stall time.Duration) error {
 	advanced := time.Now()
-	for pause := time.Millisecond; ; pause = min(2*pause, 5*settlePause) {
+	for pause := time.Millisecond; ; pause = timing.NextBackoff(pause, time.Millisecond, 5*settlePause) {
 		start, before := time.Now(), p.revoked()
 		if err := p.update(context.WithoutCancel(ctx)); err != nil {
 			return err

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // The pause between two repairs of one follower doubles within these bounds, because each reads all data.
@@ -28,7 +30,7 @@ func (t *transport) repair(id raft.ServerID, addr raft.ServerAddress, req *raft.
 	}
 
 	t.updateFollower(id, req.Term, func(f *follower) {
-		f.repairPause = min(max(2*f.repairPause, firstRepairPause), longestRepairPause)
+		f.repairPause = timing.NextBackoff(f.repairPause, firstRepairPause, longestRepairPause)
 		f.repairAt = time.Now().Add(f.repairPause)
 		f.report.NeedsState = false // until it asks again
 	})

@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // A change that must not fail doubles its pause after each try, between these bounds.
@@ -131,7 +133,7 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 		}
 		select {
 		case <-time.After(pause):
-			pause = min(2*pause, longestMendPause)
+			pause = timing.NextBackoff(pause, firstMendPause, longestMendPause)
 		case <-l.done:
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Status is the stored state of a plan.
@@ -81,7 +82,7 @@ const (
 
 // fail records a failed attempt of cost c, and schedules the next one.
 func (st *Status) fail(now time.Time, c time.Duration, cause string) {
-	wait := min(firstRetry<<min(st.ConsecutiveErrors, 16), max(longestRetry, c))
+	wait := timing.Backoff(min(st.ConsecutiveErrors, 16), firstRetry, max(longestRetry, c))
 	st.URL, st.Due, st.LastError, st.RetryAt = "", false, cause, now.Add(wait)
 	st.ConsecutiveErrors++
 }

@@ -2,7 +2,6 @@ package seal
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/base64"
@@ -180,7 +179,7 @@ func (t *Transit) Renew(ctx context.Context, report func(error)) {
 			return
 		case err != nil:
 			report(fmt.Errorf("failed to renew the token (will retry): %w", err))
-			wait = min(cmp.Or(2*wait, time.Second), time.Minute)
+			wait = timing.NextBackoff(wait, time.Second, time.Minute)
 			continue
 		case !out.Auth.Renewable || out.Auth.Duration <= 0:
 			return

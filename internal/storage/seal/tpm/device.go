@@ -83,7 +83,7 @@ type conn struct {
 
 // Send runs a command, and repeats it while the TPM is busy. Such a response does not advance a session's nonces.
 func (c *conn) Send(command []byte) ([]byte, error) {
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
+	for pause := 5 * time.Millisecond; ; pause = timing.NextBackoff(pause, 5*time.Millisecond, 500*time.Millisecond) {
 		if err := errors.Join(c.broken, c.ctx.Err()); err != nil {
 			return nil, err
 		}
