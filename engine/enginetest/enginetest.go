@@ -66,12 +66,12 @@ func (m *Mounted) DoQuery(op engine.Operation, path string, body any, query map[
 		}
 	}
 	memo := &engine.Memo{}
-	for {
-		resp, err := m.once(op, path, raw, query, memo)
-		if !errors.Is(err, storage.ErrConflict) {
-			return resp, err
-		}
-	}
+	var resp *engine.Response
+	err := storage.Retry(context.Background(), func() (err error) {
+		resp, err = m.once(op, path, raw, query, memo)
+		return err
+	})
+	return resp, err
 }
 
 func (m *Mounted) once(op engine.Operation, path string, raw []byte, query map[string][]string, memo *engine.Memo) (*engine.Response, error) {

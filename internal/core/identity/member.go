@@ -2,7 +2,6 @@ package identity
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -90,14 +89,15 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 		}
 		of := s.In(ns)
 		for left := true; left; {
-			n, more, err := of.sweep(ctx, store, group)
-			if errors.Is(err, storage.ErrConflict) {
-				continue
-			}
+			var n int
+			err := storage.Retry(ctx, func() (err error) {
+				n, left, err = of.sweep(ctx, store, group)
+				return err
+			})
 			if err != nil {
 				return tidied, fmt.Errorf("identity: remove the members of a deleted group: %w", err)
 			}
-			tidied, left = tidied+n, more
+			tidied += n
 		}
 	}
 	return tidied, nil

@@ -91,19 +91,13 @@ func (h *Host) lookupMount(ctx context.Context, tx *storage.Tx, at place) (*moun
 
 // transact runs do in a transaction that commits only if the mount still exists. It retries on conflict.
 func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m *mount.Mounted) error) error {
-	for {
-		tx := storage.Begin(h.Store)
+	return storage.Transact(ctx, h.Store, func(tx *storage.Tx) error {
 		m, err := h.lookupMount(ctx, tx, at)
-		if err == nil {
-			err = do(tx, m)
-		}
-		if err == nil {
-			err = tx.Commit(ctx)
-		}
-		if !errors.Is(err, storage.ErrConflict) || ctx.Err() != nil {
+		if err != nil {
 			return err
 		}
-	}
+		return do(tx, m)
+	})
 }
 
 func (h *Host) currentMount(ctx context.Context, at place) (current *mount.Mounted, err error) {

@@ -222,24 +222,32 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 func (s *Store) foldAll(ctx context.Context, store storage.Store, id string) (int, error) {
 	done := 0
 	for i := 0; i <= over; {
-		tx := storage.Begin(store)
-		n, err := s.held(ctx, tx, id, i)
+		var folded int64
+		err := storage.Retry(ctx, func() error {
+			tx := storage.Begin(store)
+			n, err := s.held(ctx, tx, id, i)
+			if err != nil {
+				return err
+			}
+
+			left, err := s.fold(ctx, tx, id, i, n)
+			if err != nil {
+				return err
+			}
+			folded = n - left
+
+			if !tx.Dirty() {
+				return nil
+			}
+			return tx.Commit(ctx)
+		})
 		if err != nil {
 			return done, err
 		}
-		left, err := s.fold(ctx, tx, id, i, n)
-		if err == nil && tx.Dirty() {
-			err = tx.Commit(ctx)
-		}
-		switch {
-		case errors.Is(err, storage.ErrConflict):
-		case err != nil:
-			return done, err
-		case n-left < foldMost:
+
+		done += int(folded)
+		if folded < foldMost {
 			i++
-			fallthrough
-		default:
-			done += int(n - left)
 		}
 	}
 	return done, nil

@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	// attempts is how often a transaction runs before the caller gets an error.
-	attempts = 64
 	// After freeAttempts conflicts, a request locks its path.
 	freeAttempts = 4
 	// After pathAttempts conflicts, it also takes the common lock.
@@ -31,21 +29,17 @@ var errContended = engine.Errorf(engine.Unavailable, "too many clients are writi
 
 // retry repeats do after a conflict.
 func retry(ctx context.Context, do func() error) error {
-	_, err := tryUpTo(ctx, attempts, do)
+	_, err := tryUpTo(ctx, storage.MaxAttempts, do)
 	return err
 }
 
 // tryUpTo runs do at most n times. done is false if every attempt conflicted.
 func tryUpTo(ctx context.Context, n int, do func() error) (done bool, err error) {
-	for range n {
-		if err := do(); !errors.Is(err, storage.ErrConflict) {
-			return true, err
-		}
-		if ctx.Err() != nil {
-			return true, ctx.Err()
-		}
+	err = storage.RetryUpTo(ctx, n, do)
+	if errors.Is(err, storage.ErrConflict) {
+		return false, errContended
 	}
-	return false, errContended
+	return true, err
 }
 
 // pathLocks prevents starvation by serializing a path's requests after repeated conflicts. Requests for different paths can
@@ -136,7 +130,7 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 	ended := starving.Done()
 	l.starving.Store(&ended)
 	defer l.starving.CompareAndSwap(&ended, nil)
-	_, err := tryUpTo(ctx, attempts-lockedAttempts, do)
+	_, err := tryUpTo(ctx, storage.MaxAttempts-lockedAttempts, do)
 	return err
 }
 

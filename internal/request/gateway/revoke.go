@@ -195,58 +195,68 @@ func (r *LeaseRevoker) deleteStaleItem(ctx context.Context, ns string, it lease.
 
 // attemptRevocation does the work of revokeLease, which must be its only caller.
 func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
-	book := lease.Open(ns)
 	r.awaitCreation(ctx, id)
 	if rec := r.groups.revokeLease(ctx, r, ns, id, due, how); rec != nil {
 		return rec, nil
 	}
 	var memo engine.Memo
-	for range attempts {
-		tx := storage.Begin(r.store)
-		rec, _, err := book.Get(ctx, tx, id)
-		if err != nil || rec == nil || due != 0 && rec.Due != due {
+	var rec *lease.Lease
+	err := storage.RetryUpTo(ctx, storage.MaxAttempts, func() (err error) {
+		rec, err = r.revokeAndCommit(ctx, ns, id, due, how, &memo)
+		return err
+	})
+	if errors.Is(err, storage.ErrConflict) {
+		return nil, engine.Errorf(engine.Unavailable, "too many clients are changing the lease %q, so it was not revoked: try again", id)
+	}
+	return rec, err
+}
+
+// revokeAndCommit revokes a lease and commits the outcome. It may run again after a conflict, because the engine's Revoke is idempotent.
+func (r *LeaseRevoker) revokeAndCommit(ctx context.Context, ns, id string, due int64, how lease.Revocation, memo *engine.Memo) (*lease.Lease, error) {
+	book := lease.Open(ns)
+	tx := storage.Begin(r.store)
+	rec, _, err := book.Get(ctx, tx, id)
+	if err != nil || rec == nil || due != 0 && rec.Due != due {
+		return nil, err
+	}
+	cause := r.revoke(ctx, tx, ns, rec, memo)
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
+		return nil, cause
+	case cause != nil: // discard the engine's writes
+		r.failures.Add(1)
+		tx = storage.Begin(r.store)
+		if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {
 			return nil, err
 		}
-		cause := r.revoke(ctx, tx, ns, rec, &memo)
-		switch {
-		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
-			continue
-		case cause != nil: // discard the engine's writes
-			r.failures.Add(1)
-			tx = storage.Begin(r.store)
-			if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {
-				return nil, err
-			}
-		}
-		switch {
-		case cause != nil && due == 0:
-			err = book.RequestFailed(tx, rec, cause)
-		case cause != nil:
-			err = book.RecordFailure(tx, rec, cause)
-		default:
-			book.Remove(tx, rec)
-			freeQuota(r.quotas, tx, rec)
-			if how.Essential {
-				tx.MarkEssential()
-			}
-		}
-		if err == nil {
-			err = tx.Commit(ctx)
-		}
-		if errors.Is(err, storage.ErrConflict) {
-			continue // the engine's Revoke is idempotent
-		}
-		if err == nil && cause != nil {
-			err = fmt.Errorf("failed to revoke %q: %w", id, cause)
-			if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
-				err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}
-			}
-		}
-		return rec, err
 	}
-	return nil, engine.Errorf(engine.Unavailable, "too many clients are changing the lease %q, so it was not revoked: try again", id)
+	switch {
+	case cause != nil && due == 0:
+		err = book.RequestFailed(tx, rec, cause)
+	case cause != nil:
+		err = book.RecordFailure(tx, rec, cause)
+	default:
+		book.Remove(tx, rec)
+		freeQuota(r.quotas, tx, rec)
+		if how.Essential {
+			tx.MarkEssential()
+		}
+	}
+	if err == nil {
+		err = tx.Commit(ctx)
+	}
+	if errors.Is(err, storage.ErrConflict) {
+		return nil, err
+	}
+	if err == nil && cause != nil {
+		err = fmt.Errorf("failed to revoke %q: %w", id, cause)
+		if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
+			err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}
+		}
+	}
+	return rec, err
 }
 
 // revoke asks the engine to revoke rec's secret, if the mount still exists.

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -73,17 +72,17 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*storage.Tx) error) error {
 	after := ""
 	for {
-		tx := storage.Begin(r.store)
-		last, err := s.endBatch(ctx, r, tx, after)
-		if err == nil && last == "" && finish != nil {
-			err = finish(tx)
-		}
-		if err == nil {
-			err = tx.Commit(ctx)
-		}
-		if errors.Is(err, storage.ErrConflict) {
-			continue
-		}
+		var last string
+		err := storage.Transact(ctx, r.store, func(tx *storage.Tx) (err error) {
+			last, err = s.endBatch(ctx, r, tx, after)
+			if err != nil {
+				return err
+			}
+			if last == "" && finish != nil {
+				return finish(tx)
+			}
+			return nil
+		})
 		if err != nil || last == "" {
 			return err
 		}

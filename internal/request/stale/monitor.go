@@ -68,17 +68,13 @@ func engineRequest(tx *storage.Tx, mounted *mount.Mounted) *engine.Request {
 }
 
 // commit runs write in a transaction that triggers no backup, and retries after a conflict.
-func commit(ctx context.Context, store storage.Store, write func(*storage.Tx) error) (err error) {
-	const attempts = 16
-	for range attempts {
+func commit(ctx context.Context, store storage.Store, write func(*storage.Tx) error) error {
+	return storage.RetryUpTo(ctx, 16, func() error {
 		tx := storage.Begin(store)
 		tx.MarkRoutine()
-		if err = write(tx); err == nil {
-			err = tx.Commit(ctx)
+		if err := write(tx); err != nil {
+			return err
 		}
-		if !errors.Is(err, storage.ErrConflict) {
-			break
-		}
-	}
-	return err
+		return tx.Commit(ctx)
+	})
 }

@@ -16,7 +16,7 @@ var errForked = errors.New("the cluster's volumes were reverted or cloned, so th
 // unrecorded returns the snapshots that carry this installation's ID, although it has no record of them. They prove that
 // the Raft log has forked: the volumes were reverted or cloned. An upload is recorded first, so a failover leaves none.
 func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.Snapshot) (found []offsite.Snapshot, err error) {
-	err = transact(ctx, store, func(tx *storage.Tx) error {
+	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		w, err := loadWriter(ctx, tx)
 		if err != nil {
 			return err

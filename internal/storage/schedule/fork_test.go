@@ -178,7 +178,7 @@ func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
 
 // dropLedgers rewrites the writer as an earlier release does.
 func dropLedgers(ctx context.Context, store storage.Store) error {
-	return transact(ctx, store, func(tx *storage.Tx) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		var fields map[string]json.RawMessage
 		if _, err := storage.GetJSON(ctx, tx, writerKey, &fields); err != nil {
 			return err

@@ -99,7 +99,7 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 
 // updateInstallation writes the installation only if it differs after change, which must not modify the map in place.
 func updateInstallation(ctx context.Context, raw storage.Store, change func(*installation)) (i installation, err error) {
-	err = transact(ctx, raw, func(tx *storage.Tx) error {
+	err = storage.Transact(ctx, raw, func(tx *storage.Tx) error {
 		var stored installation
 		if _, err := storage.GetJSON(ctx, tx, InstallationKey, &stored); err != nil {
 			return err

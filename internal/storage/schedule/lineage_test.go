@@ -76,7 +76,7 @@ func (m *model) must(err error) {
 // restore gives the records one version, as a real restore does.
 func (m *model) restore(to *machine, s savedState, record func(context.Context, storage.Store, snapshot.Meta, []byte) error) *machine {
 	m.must(record(m.t.Context(), to.store, s.meta, s.records[InstallationKey]))
-	m.must(transact(m.t.Context(), to.store, func(tx *storage.Tx) error {
+	m.must(storage.Transact(m.t.Context(), to.store, func(tx *storage.Tx) error {
 		for key, value := range s.records {
 			if key != InstallationKey {
 				tx.Put(key, value)

@@ -11,7 +11,7 @@ import (
 
 func resume(t *testing.T, store storage.Store) {
 	t.Helper()
-	err := transact(t.Context(), store, func(tx *storage.Tx) error {
+	err := storage.Transact(t.Context(), store, func(tx *storage.Tx) error {
 		_, err := Resume(t.Context(), tx, "local")
 		return err
 	})

@@ -18,7 +18,7 @@ func loadRevision(ctx context.Context, raw storage.Store) (revision string, err 
 
 // ensureRevision returns the data's revision. If it has none, it gets the proposed one.
 func ensureRevision(ctx context.Context, raw storage.Store, proposed string) (revision string, err error) {
-	err = transact(ctx, raw, func(tx *storage.Tx) error {
+	err = storage.Transact(ctx, raw, func(tx *storage.Tx) error {
 		exists, err := storage.GetJSON(ctx, tx, RevisionKey, &revision)
 		if exists || err != nil {
 			return err

@@ -120,7 +120,7 @@ func (f *fakeCluster) report(t *testing.T) Report {
 
 func save(t *testing.T, store storage.Store, name string, p Plan) {
 	t.Helper()
-	if err := transact(t.Context(), store, func(tx *storage.Tx) error { return p.Save(t.Context(), tx, name) }); err != nil {
+	if err := storage.Transact(t.Context(), store, func(tx *storage.Tx) error { return p.Save(t.Context(), tx, name) }); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -47,7 +47,7 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 
 // MarkAllDue makes every plan take a snapshot as soon as it runs. Call it before changing data while no Scheduler is running.
 func MarkAllDue(ctx context.Context, store storage.Store) error {
-	return transact(ctx, store, func(tx *storage.Tx) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		names, err := Names(ctx, tx)
 		if err != nil {
 			return err

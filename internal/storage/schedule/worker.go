@@ -185,7 +185,7 @@ func (w *worker) observe(start time.Time, failed bool) {
 
 // update changes the status, unless the plan has changed. It also stores the age of the backlog for the next active node.
 func (w *worker) update(ctx context.Context, change func(*Status)) error {
-	return transact(ctx, w.Store, func(tx *storage.Tx) error {
+	return storage.Transact(ctx, w.Store, func(tx *storage.Tx) error {
 		version, err := planVersion(ctx, tx, w.name)
 		if err != nil {
 			return err

@@ -3,7 +3,6 @@ package schedule
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"time"
 
@@ -84,7 +83,7 @@ func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
 }
 
 func ensureAnchor(ctx context.Context, store storage.Store) error {
-	return transact(ctx, store, func(tx *storage.Tx) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		version, err := tx.Version(ctx, anchorKey)
 		if err == nil && version == 0 {
 			tx.Put(anchorKey, nil)
@@ -107,7 +106,7 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 
 // ensureWriter returns this cluster's writer and installation. It generates a writer if the installation has none. The anchor must exist.
 func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i installation, err error) {
-	err = transact(ctx, store, func(tx *storage.Tx) error {
+	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		if w, err = loadWriter(ctx, tx); err != nil {
 			return err
 		}
@@ -140,7 +139,7 @@ func (w writer) successor(i installation) writer {
 }
 
 func updateWriter(ctx context.Context, store storage.Store, change func(*writer)) (w writer, err error) {
-	err = transact(ctx, store, func(tx *storage.Tx) error {
+	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		if w, err = loadWriter(ctx, tx); err != nil {
 			return err
 		}
@@ -152,7 +151,7 @@ func updateWriter(ctx context.Context, store storage.Store, change func(*writer)
 
 // recordUpload must commit before the upload begins. It returns errForked if another plan has replaced the writer meanwhile.
 func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload, sum string) error {
-	return transact(ctx, store, func(tx *storage.Tx) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		w, err := loadWriter(ctx, tx)
 		if err != nil {
 			return err
@@ -169,19 +168,4 @@ func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload, su
 		w.Uploads = mergeIndexes(w.Uploads, map[string]uint64{name: u.Index})
 		return storage.PutJSON(tx, writerKey, w)
 	})
-}
-
-// transact runs do until its transaction commits without a conflict.
-func transact(ctx context.Context, store storage.Store, do func(*storage.Tx) error) error {
-	for ctx.Err() == nil {
-		tx := storage.Begin(store)
-		err := do(tx)
-		if err == nil {
-			err = tx.Commit(ctx)
-		}
-		if !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
-	}
-	return ctx.Err()
 }
