@@ -6,7 +6,6 @@ package enginetest
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -152,15 +151,7 @@ type committer struct{ m *Mounted }
 
 // Commit implements engine.Committer.
 func (d committer) Commit(ctx context.Context, do func(context.Context, *engine.Request) error) error {
-	for {
-		tx := storage.Begin(d.m.Store)
-		if err := do(ctx, d.m.request(tx)); err != nil {
-			return err
-		}
-		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
-	}
+	return storage.Transact(ctx, d.m.Store, func(tx *storage.Tx) error { return do(ctx, d.m.request(tx)) })
 }
 
 const (

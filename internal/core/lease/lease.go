@@ -6,7 +6,6 @@ package lease
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -118,15 +117,7 @@ func Sweep(ctx context.Context, store storage.Store, expirers map[string]Expirer
 }
 
 func attempt(ctx context.Context, store storage.Store, it Item, expire Expirer) error {
-	for {
-		tx := storage.Begin(store)
-		if err := expire(ctx, tx, it); err != nil {
-			return err
-		}
-		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
-	}
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error { return expire(ctx, tx, it) })
 }
 
 // Job is periodic work on a store, such as Sweep.

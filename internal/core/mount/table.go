@@ -8,7 +8,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -93,7 +92,7 @@ func System() Table {
 // an older release gets the mounts of this one. Nobody can have mounted anything
 // in their places.
 func Complete(ctx context.Context, store storage.Store, ns string) error {
-	for {
+	return storage.Retry(ctx, func() error {
 		tx := storage.Begin(store)
 		t, err := Load(ctx, tx, ns)
 		if err != nil {
@@ -111,10 +110,8 @@ func Complete(ctx context.Context, store storage.Store, ns string) error {
 		if err := t.Save(tx, ns); err != nil {
 			return err
 		}
-		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
-	}
+		return tx.Commit(ctx)
+	})
 }
 
 // Key is where the table of namespace ns is stored.

@@ -99,7 +99,8 @@ func (f *Forest) Flatten(ctx context.Context, store storage.Store) error {
 // FlattenNow stores the tree as a single value. Disallow the log first. It writes even if there is no log,
 // so that a change in flight conflicts instead of starting one.
 func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
-	for retry := false; ; retry = true {
+	retry := false
+	return storage.Retry(ctx, func() error {
 		tx := storage.Begin(store)
 		t, err := f.Load(ctx, tx)
 		if err != nil || retry && t.log.Length == 0 { // the write that won has the same effect
@@ -111,8 +112,7 @@ func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
 		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.whole())); err != nil {
 			return err
 		}
-		if err := tx.Commit(ctx); !errors.Is(err, storage.ErrConflict) {
-			return err
-		}
-	}
+		retry = true
+		return tx.Commit(ctx)
+	})
 }

@@ -39,21 +39,20 @@ func (s Sweeper) SweepBroken(ctx context.Context, store storage.Store) (int, err
 		}
 		at, parent := s.records.resolveNamespacedID(strings.TrimPrefix(broken, queues+"broken/"))
 		for n := sweepBatch; n == sweepBatch; {
-			tx := storage.Begin(store)
-			if n, err = at.endBatch(ctx, store, tx, parent); err != nil {
-				return total, err
-			}
-			if n < sweepBatch {
-				tx.Delete(broken)
-			}
-			switch err := tx.Commit(ctx); {
-			case errors.Is(err, storage.ErrConflict):
-				n = sweepBatch // somebody else has ended one of them: look again
-			case err != nil:
+			err := storage.Transact(ctx, store, func(tx *storage.Tx) (err error) {
+				n, err = at.endBatch(ctx, store, tx, parent)
+				if err != nil {
+					return err
+				}
+				if n < sweepBatch {
+					tx.Delete(broken)
+				}
+				return nil
+			})
+			if err != nil {
 				return total, fmt.Errorf("token: revoke a token's children and leases: %w", err)
-			default:
-				total += n
 			}
+			total += n
 		}
 	}
 	return total, nil

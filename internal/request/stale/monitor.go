@@ -69,7 +69,7 @@ func engineRequest(tx *storage.Tx, mounted *mount.Mounted) *engine.Request {
 
 // commit runs write in a transaction that triggers no backup, and retries after a conflict.
 func commit(ctx context.Context, store storage.Store, write func(*storage.Tx) error) error {
-	return storage.RetryUpTo(ctx, 16, func() error {
+	return storage.RetryUpTo(ctx, storage.MaxAttempts, func() error {
 		tx := storage.Begin(store)
 		tx.MarkRoutine()
 		if err := write(tx); err != nil {
