@@ -128,10 +128,15 @@ func TestDecisionsExist(t *testing.T) {
 // settings are what the server's configuration and environment may hold, as its decoder names them.
 func settings(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob("internal/server/*.go")
-	if err != nil {
-		t.Fatal(err)
+	var files []string
+	for _, pattern := range []string{"internal/server/*.go", "internal/server/*config/*.go"} {
+		matches, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, matches...)
 	}
+
 	names := map[string]bool{}
 	word, variable := regexp.MustCompile(`^[a-z][a-z0-9_]+$`), regexp.MustCompile(`^VAULT_[A-Z0-9_]+$`)
 	note := func(n ast.Node, decoding bool) {
@@ -161,7 +166,7 @@ func settings(t *testing.T) []string {
 		}
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
-			note(d, ok && f.Recv != nil && receiver(f.Recv.List[0].Type) == "decoder")
+			note(d, ok && f.Recv != nil && slices.Contains([]string{"decoder", "Stanzas"}, receiver(f.Recv.List[0].Type)))
 		}
 	}
 	return slices.Sorted(maps.Keys(names))

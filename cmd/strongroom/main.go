@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/server/diagnose"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
 func main() {
@@ -40,7 +41,7 @@ func main() {
 		programs[name] = surviveClosedLog(programs[name])
 	}
 	process := cli.ProcessIO()
-	process.UnwrapOldSeal, process.UnwrapUnsealKey = server.UnwrapOldSeal, server.UnwrapUnsealKey
+	process.UnwrapOldSeal, process.UnwrapUnsealKey = sealconfig.UnwrapOldSeal, sealconfig.UnwrapUnsealKey
 	process.DryRunTakeover = diagnose.DryRunTakeover
 	os.Exit(cli.Run(ctx, os.Args, process, build, programs))
 }

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"slices"
+
 	"github.com/strongroom/strongroom/auth/approle"
 	"github.com/strongroom/strongroom/auth/cert"
 	"github.com/strongroom/strongroom/auth/github"
@@ -16,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/engine/ssh"
 	"github.com/strongroom/strongroom/engine/totp"
 	"github.com/strongroom/strongroom/engine/transit"
+	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
@@ -41,4 +44,12 @@ func builtin() map[string]mount.Type {
 		"openldap":                     {Factory: ldapengine.Factory},
 		mount.SecretsKey("kubernetes"): {Factory: kubeengine.Factory},
 	}
+}
+
+// isBuiltin reports whether a plugin's name is reserved for a built-in type.
+func isBuiltin(id catalog.ID) bool {
+	if id.Type == catalog.Database {
+		return slices.Contains(database.Builtin(), id.Name)
+	}
+	return mount.IsReservedType(builtin(), id.Name)
 }

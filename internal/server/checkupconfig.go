@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/settings"
 )
 
@@ -40,8 +41,8 @@ func (s *running) watchConfig() func() ([]string, error) {
 		}
 		applied := s.applied.Load() // SIGHUP can apply the following settings
 		changed["heartbeat"] = applied.Heartbeat != next.Heartbeat
-		changed["log_level"], changed["enable_multiseal"] = false, multiseal(applied.Seals) != multiseal(next.Seals)
-		changed["audit"], changed["seal"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices), !sameSeals(applied.Seals, next.Seals)
+		changed["log_level"], changed["enable_multiseal"] = false, applied.Seals.Multi() != next.Seals.Multi()
+		changed["audit"], changed["seal"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices), !sealconfig.Equal(applied.Seals, next.Seals)
 		changed["accepted_warnings"] = !slices.Equal(applied.AcceptedWarnings, next.AcceptedWarnings)
 		maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
 		return slices.Sorted(maps.Keys(changed)), checkStartFiles(next)
@@ -77,7 +78,7 @@ func writeField(w io.Writer, f settings.Field) {
 
 // checkStartFiles checks the files and directories that only a start needs.
 func checkStartFiles(c *Config) (err error) {
-	err = checkDisabledSeal(c.Seals)
+	err = c.Seals.CheckDisabled()
 	for _, r := range c.Storage.RetryJoin {
 		_, tlsErr := JoinTLS(r)
 		err = errors.Join(err, tlsErr)

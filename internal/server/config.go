@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/heartbeat"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/settings"
 	"github.com/strongroom/strongroom/settings/logs"
@@ -34,7 +35,7 @@ import (
 type Config struct {
 	Listeners   []Listener // at least one; see FirstTCP
 	Storage     Storage
-	Seals       []SealStanza
+	Seals       sealconfig.Stanzas
 	APIAddr     string // URL of this node for clients
 	ClusterAddr string // URL of this node for its peers, always https
 	ClusterName string // empty: made at initialisation
@@ -204,12 +205,12 @@ func environment(c *Config) error {
 		override("VAULT_K8S_NAMESPACE", settings.Text(&r.Namespace))
 		override("VAULT_K8S_POD_NAME", settings.Text(&r.PodName))
 	}
-	return errors.Join(append(errs, sealEnvironment(c, os.Getenv))...)
+	return errors.Join(append(errs, c.Seals.ApplyEnvironment(c.Restore != nil, os.Getenv))...)
 }
 
 // checkUnseal refuses a server that only key shares can unseal, if no listener accepts them.
 func (c *Config) checkUnseal() error {
-	if slices.ContainsFunc(c.Seals, func(s SealStanza) bool { return s.Type != seal.Shamir }) || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return !l.DisableUnseal }) {
+	if slices.ContainsFunc(c.Seals, func(s sealconfig.Stanza) bool { return s.Type != seal.Shamir }) || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return !l.DisableUnseal }) {
 		return nil
 	}
 	return fmt.Errorf("%s: every listener has disable_unseal_endpoints, so nobody can unseal this server: add a listener without that setting, for example at 127.0.0.1:8210", c.Listeners[0].at)
@@ -217,17 +218,18 @@ func (c *Config) checkUnseal() error {
 
 // finish overrides c from the environment, checks it and fills in what depends on several fields.
 func (d *decoder) finish(c *Config) error {
-	if err := d.nameSeals(c); err != nil {
+	if err := c.Seals.ApplyMultiseal(&d.Decoder, d.multiseal); err != nil {
 		return err
 	}
 	if err := environment(c); err != nil {
 		return err
 	}
-	if err := d.plugins.bindSeals(&d.Decoder, c.Seals); err != nil {
+	if err := c.Seals.BindPlugins(&d.Decoder, &d.plugins); err != nil {
 		return err
 	}
-	c.Plugins = d.plugins.catalog(&d.Decoder)
-	d.plugins.warnOfUnused(&d.Decoder)
+	c.Plugins = d.plugins.Catalog(&d.Decoder, isBuiltin)
+	c.Audit.plugins = d.plugins.Directory
+	d.plugins.WarnOfUnused(&d.Decoder)
 	if len(c.Listeners) == 0 {
 		return errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8200\" … }")
 	}
@@ -240,7 +242,11 @@ func (d *decoder) finish(c *Config) error {
 	if _, ok := c.FirstTCP(); !ok && c.Storage.Type == "raft" {
 		errs = append(errs, fmt.Errorf("%s: storage \"raft\" needs a TCP listener for its cluster port: add listener \"tcp\", or use storage \"file\" for a single node", c.Storage.at))
 	}
-	errs = append(errs, c.Storage.check(), checkSeals(c.Seals), c.checkSelfInitialization(), c.checkUnseal())
+	errs = append(errs, c.Storage.check(), c.Seals.Check())
+	if c.Declared != nil {
+		errs = append(errs, c.Seals.CheckSelfInitialization())
+	}
+	errs = append(errs, c.checkUnseal())
 	c.MaxLeaseTTL = orDefault(c.MaxLeaseTTL, defaultLeaseTTL)
 	c.DefaultLeaseTTL = orDefault(c.DefaultLeaseTTL, min(defaultLeaseTTL, c.MaxLeaseTTL))
 	if c.DefaultLeaseTTL > c.MaxLeaseTTL {

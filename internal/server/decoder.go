@@ -1,11 +1,14 @@
 package server
 
-import "github.com/strongroom/strongroom/settings"
+import (
+	"github.com/strongroom/strongroom/internal/server/pluginconfig"
+	"github.com/strongroom/strongroom/settings"
+)
 
 type decoder struct {
 	settings.Decoder
 	multiseal bool // enable_multiseal
-	plugins   pluginSettings
+	plugins   pluginconfig.Settings
 
 	unauthenticated []string // enable_unauthenticated_access
 }

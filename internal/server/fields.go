@@ -27,7 +27,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"storage":                         storage,
 		"backend":                         storage,
 		"ha_storage":                      settings.Refused("not supported: storage \"raft\" has built-in replication; remove this block"),
-		"seal":                            settings.Labelled(seal.Shamir, func(kind string, body *settings.Block) error { return d.seal(c, kind, body) }),
+		"seal":                            settings.Labelled(seal.Shamir, func(kind string, body *settings.Block) error { return c.Seals.Decode(&d.Decoder, kind, body) }),
 		"enable_multiseal":                settings.Boolean(&d.multiseal),
 		"accepted_warnings":               settings.Texts(&c.AcceptedWarnings),
 		"api_addr":                        settings.BaseURL(&c.APIAddr),
@@ -56,7 +56,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		}),
 	}
 	maps.Copy(known, c.Log.Settings())
-	maps.Copy(known, d.plugins.setters(&d.Decoder, c))
+	maps.Copy(known, d.plugins.Setters(&d.Decoder))
 	d.Ignore(known, notYet, "default_max_request_duration", "raw_storage_endpoint",
 		"introspection_endpoint", "enable_response_header_hostname", "enable_response_header_raft_node_id", "disable_clustering",
 		"enable_post_unseal_trace", "post_unseal_trace_directory")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -41,7 +42,7 @@ enable_multiseal = true`)
 		t.Fatal(err)
 	}
 	var o unseal.Options
-	if err := OpenSeals(&o, c.Seals); err != nil {
+	if err := sealconfig.Open(&o, c.Seals); err != nil {
 		t.Fatalf("a missing key file must not stop a server with other seals: %v", err)
 	}
 	var order []string
@@ -93,7 +94,7 @@ func TestMultisealErrors(t *testing.T) {
 	quiet(t)
 	const declare = "initialize \"a\" {\n request \"b\" {\n operation = \"update\"\n path = \"sys/auth/userpass\"\n }\n}\n"
 	many := ""
-	for i := range maxSeals + 1 {
+	for i := range 9 {
 		many += fmt.Sprintf("seal \"static\" { name = \"s%d\" }\n", i)
 	}
 	for text, want := range map[string]string{
@@ -107,18 +108,6 @@ func TestMultisealErrors(t *testing.T) {
 	} {
 		if _, err := loadSeals(t, multiBase+text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngot %v, want %q", text, err, want)
-		}
-	}
-}
-
-func TestSealKnowsItsHost(t *testing.T) {
-	for address, want := range map[string]string{"https://user:password@127.0.0.1:8200/path": "127.0.0.1:8200", "localhost:8200": "localhost:8200", "": ""} {
-		o := unseal.Options{Multi: true}
-		if err := addSeal(&o, SealStanza{Type: "transit", Params: map[string]string{"address": address}}); err != nil {
-			t.Fatal(err)
-		}
-		if got := o.Configured[0].Host; got != want {
-			t.Errorf("the host of %q is %q, want %q", address, got, want)
 		}
 	}
 }

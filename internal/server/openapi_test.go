@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/sys"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -265,7 +266,7 @@ func TestEveryRouteSaysWhatItAnswers(t *testing.T) {
 
 func TestSanitizedConfigIsAsItsRouteSays(t *testing.T) {
 	for _, config := range []*Config{{}, {
-		Listeners: []Listener{{Address: "127.0.0.1:0"}}, Seals: []SealStanza{{Type: "static"}}, Registration: &ServiceRegistration{},
+		Listeners: []Listener{{Address: "127.0.0.1:0"}}, Seals: sealconfig.Stanzas{{Type: "static"}}, Registration: &ServiceRegistration{},
 		Audit: Audit{Devices: []audit.Spec{{Type: "file", Path: "f/"}}}, Lockout: lockout.Defaults{Types: map[string]lockout.Config{"userpass": {}}},
 	}} {
 		resp := session(t, config)(engine.Read, "sys/config/state/sanitized", "")

@@ -194,7 +194,7 @@ func (o *Options) devConfig() (*Config, []string, error) {
 		d.Warnf("the storage block at %s has no effect: -dev keeps everything in memory", c.Storage.at)
 	}
 	if o.DevPluginDir != "" {
-		d.plugins.directory, c.Audit.plugins = o.DevPluginDir, o.DevPluginDir
+		d.plugins.Directory = o.DevPluginDir
 	}
 	c.Storage = Storage{Type: "inmem", MaxEntrySize: defaultMaxEntry}
 	return c, d.Warnings, d.finish(c)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
 // reconfigure reloads the configuration on SIGHUP. It applies the audit devices, log level, heartbeat, accepted warnings,
@@ -47,15 +48,15 @@ func (s *running) reconfigure() {
 
 // reloadSeals opens the seals again, so that new credentials and keys apply too. A new set of seals then waits for
 // consent. Without enable_multiseal a change of seal is a migration, which needs a restart. So does the peer seal.
-func (s *running) reloadSeals(next []SealStanza) {
-	if !multiseal(next) {
+func (s *running) reloadSeals(next sealconfig.Stanzas) {
+	if !next.Multi() {
 		return
 	}
-	isPeer := func(s SealStanza) bool { return s.Type == peerSeal }
+	isPeer := func(s sealconfig.Stanza) bool { return s.Type == sealconfig.Peer }
 	seals := slices.DeleteFunc(slices.Clone(next), isPeer)
-	keepRejectedPINs(s.config.Seals, seals)
+	sealconfig.KeepRejectedPINs(s.config.Seals, seals)
 	var o unseal.Options
-	if err := OpenSeals(&o, seals); err != nil {
+	if err := sealconfig.Open(&o, seals); err != nil {
 		s.logger.Error("cannot use the seals in the new configuration; keeping the old seals", "error", err)
 		return
 	}
@@ -63,19 +64,10 @@ func (s *running) reloadSeals(next []SealStanza) {
 	if i := slices.IndexFunc(s.config.Seals, isPeer); i >= 0 {
 		seals = append(seals, s.config.Seals[i])
 	}
-	if !sameSeals(s.config.Seals, seals) {
+	if !sealconfig.Equal(s.config.Seals, seals) {
 		s.logger.Info(`reloaded the seals; "vault operator seals status" shows whether the change needs approval`)
 	}
 	s.config.Seals = seals
-}
-
-// sameSeals reports whether a and b have the same stanzas, in any order.
-func sameSeals(a, b []SealStanza) bool {
-	return len(a) == len(b) && !slices.ContainsFunc(a, func(x SealStanza) bool {
-		return !slices.ContainsFunc(b, func(y SealStanza) bool {
-			return x.Type == y.Type && x.Name == y.Name && x.Priority == y.Priority && x.Disabled == y.Disabled && maps.Equal(x.Params, y.Params)
-		})
-	})
 }
 
 // sameListener compares all settings, including those that Sanitized omits.
@@ -90,7 +82,7 @@ func (c *Config) differs(next *Config) []string {
 	old, now := c.Sanitized(), next.Sanitized()
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
 	old["trial"], now["trial"] = c.isTrial(), next.isTrial()
-	old["seals"], now["seals"] = true, sameSeals(c.Seals, next.Seals)
+	old["seals"], now["seals"] = true, sealconfig.Equal(c.Seals, next.Seals)
 	old["listeners"], now["listeners"] = true, slices.EqualFunc(c.Listeners, next.Listeners, sameListener)
 	maps.DeleteFunc(old, func(name string, value any) bool {
 		return name == "audit" || name == "suggested_audit_file" || name == "log_level" || fmt.Sprint(value) == fmt.Sprint(now[name]) // which prints maps in the order of their keys

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/settings"
 )
@@ -50,7 +51,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 func parseRestoreURL(text string) (string, error) {
 	var err error
 	if strings.HasPrefix(text, "env://") {
-		text, err = readSetting("the URL", text)
+		text, err = sealconfig.ReadSetting("the URL", text)
 	}
 	if err == nil {
 		_, err = bucket.ParseURL(text)

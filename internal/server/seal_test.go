@@ -1,12 +1,13 @@
 package server
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"maps"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,18 +15,20 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
+	"github.com/strongroom/strongroom/test/helpers/nometadata"
 )
 
 const sealBase = "disable_mlock = true\nstorage \"inmem\" {}\nlistener \"tcp\" { tls_disable = true }\n"
 
+// quiet clears the environment variables that can configure a seal.
 func quiet(t *testing.T) {
 	t.Helper()
-	t.Setenv("VAULT_SEAL_TYPE", "")
-	for _, kind := range sealKinds {
-		for _, p := range kind.parameters {
-			if p.env != "" {
-				t.Setenv(p.env, "")
-			}
+	ofSeal := regexp.MustCompile(`^(VAULT|BAO|AWS|AZURE|GOOGLE|GCPCKMS)`)
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		if ofSeal.MatchString(name) && !slices.Contains(nometadata.Env(), entry) {
+			t.Setenv(name, "")
 		}
 	}
 }
@@ -59,7 +62,7 @@ seal "peer" {
 	if !strings.Contains(text, "colour") || !strings.Contains(text, "priority") || strings.Contains(text, "secret-token") || len(warnings) != 2 {
 		t.Errorf("warnings: %s", text)
 	}
-	want := []SealStanza{
+	want := sealconfig.Stanzas{
 		{Type: "transit", Params: map[string]string{"address": "https://a:8200", "token": "hvs.secret-token", "key_name": "k", "mount_path": "transit/", "tls_skip_verify": "true"}},
 		{Type: "static", Disabled: true, Params: map[string]string{"current_key_id": "one", "current_key": "c2VjcmV0"}},
 		{Type: "peer", Params: map[string]string{"service_account": "vault"}},
@@ -74,40 +77,6 @@ seal "peer" {
 	}
 	if s := fmt.Sprintf("%v %+v", c.Seals, c.Seals); strings.Contains(s, "secret") {
 		t.Error("parameters print:", s)
-	}
-}
-
-// What the CLI's variables say of this very server does not move the seal to it; the seal's own variables go first.
-func TestSealEnvironment(t *testing.T) {
-	env := map[string]string{"VAULT_ADDR": "https://127.0.0.1:8200", "VAULT_TOKEN": "hvs.env", "VAULT_TRANSIT_SEAL_KEY_NAME": "env-key", "VAULT_TRANSIT_SEAL_MOUNT_PATH": "env"}
-	getenv := func(name string) string { return env[name] }
-	c := &Config{Seals: []SealStanza{
-		{Type: "transit", Params: map[string]string{"address": "https://far:8200", "key_name": "k"}},
-		{Type: "transit", Disabled: true, Params: map[string]string{"address": "https://old:8200", "key_name": "k"}},
-	}}
-	if err := sealEnvironment(c, getenv); err != nil {
-		t.Fatal(err)
-	}
-	if p := c.Seals[0].Params; p["address"] != "https://far:8200" || p["token"] != "hvs.env" || p["key_name"] != "env-key" || p["mount_path"] != "env" {
-		t.Errorf("the seal: %v", p)
-	}
-	if p := c.Seals[1].Params; p["key_name"] != "k" || p["address"] != "https://old:8200" {
-		t.Errorf("the old seal: %v", p)
-	}
-	env["VAULT_SEAL_TYPE"] = "transit"
-	c = &Config{}
-	if err := sealEnvironment(c, getenv); err != nil || len(c.Seals) != 1 || c.Seals[0].Params["address"] != "https://127.0.0.1:8200" {
-		t.Errorf("from the environment alone: %v, %v", c.Seals, err)
-	}
-	if _, err := openSeal(c.Seals[0]); err != nil {
-		t.Error(err)
-	}
-	if err := sealEnvironment(c, getenv); err != nil || len(c.Seals) != 1 {
-		t.Error("a seal of the type is there already", c.Seals)
-	}
-	env["VAULT_SEAL_TYPE"] = "ocikms"
-	if err := sealEnvironment(&Config{}, getenv); err == nil || !strings.Contains(err.Error(), `"ocikms" is not supported`) {
-		t.Error(err)
 	}
 }
 
@@ -137,26 +106,12 @@ func TestSealErrors(t *testing.T) {
 		write(t, map[string]string{"v.hcl": sealBase + c.text})
 		config, _, err := LoadConfig("v.hcl")
 		if err == nil {
-			err = OpenSeals(&unseal.Options{}, config.Seals)
+			err = sealconfig.Open(&unseal.Options{}, config.Seals)
 		}
 		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "v.hcl:") {
 			t.Errorf("%s: %v", name, err)
 		} else if strings.Contains(err.Error(), secret) {
 			t.Errorf("%s shows a secret: %v", name, err)
-		}
-	}
-}
-
-// Every documented form of a static key is the same key.
-func TestStaticKeyForms(t *testing.T) {
-	key := []byte("0123456789abcdef0123456789abcde\xff")
-	write(t, map[string]string{"raw": string(key), "base64": base64.StdEncoding.EncodeToString(key) + "\n", "hex": hex.EncodeToString(key) + "\n",
-		"windows": "\xff\xfe" + strings.Join(strings.Split(hex.EncodeToString(key)+"\r\n", ""), "\x00") + "\x00"})
-	t.Setenv("STRONGROOM_TEST_KEY", base64.StdEncoding.EncodeToString(key))
-	for _, source := range []string{"file://raw", "file://base64", "file://hex", "file://windows", "env://STRONGROOM_TEST_KEY", base64.StdEncoding.EncodeToString(key), hex.EncodeToString(key)} {
-		k, err := staticKey(map[string]string{"current_key_id": "a", "current_key": source}, "current")
-		if err != nil || !bytes.Equal(k.Key, key) || k.ID != "a" {
-			t.Errorf("%s: %v", source[:8], err)
 		}
 	}
 }

@@ -2,14 +2,12 @@ package server
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/storage/seal/azurekeyvault"
-	"github.com/strongroom/strongroom/test/helpers/cloudtest"
 )
 
 // openCloudSeal constructs the only seal of a configuration, which dials nothing. It sets the variables in env, which spaces separate.
@@ -26,7 +24,7 @@ func openCloudSeal(t *testing.T, kind, body, env string) (seal.Named, error) {
 		return seal.Named{}, err
 	}
 	var o unseal.Options
-	if err := OpenSeals(&o, c.Seals); err != nil {
+	if err := sealconfig.Open(&o, c.Seals); err != nil {
 		return seal.Named{}, err
 	}
 	return o.Configured[0], nil
@@ -60,24 +58,4 @@ func TestCloudStanzas(t *testing.T) {
 			t.Errorf("%+v: %q, %v", test, got.Key, err)
 		}
 	}
-}
-
-func TestClientSecretIsReadAtEachLogin(t *testing.T) {
-	cloud := cloudtest.New(t)
-	cloud.Setenv()
-	path := cloud.File("expired\n")
-	credentials, err := azureCredentials(map[string]string{"tenant_id": cloudtest.Tenant, "client_id": cloudtest.ClientID, "client_secret": "file://" + path})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := azurekeyvault.New(azurekeyvault.Config{VaultName: "my-vault", Key: "unseal", Endpoint: cloud.URL, Transport: cloud.Transport, Credentials: credentials})
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = s.Wrap(t.Context(), make([]byte, 32))
-	cloudtest.Expect(t, "expired", err, seal.ErrRefused, "invalid_client")
-	if err := os.WriteFile(path, []byte(cloudtest.ClientSecret+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	cloudtest.Wrap(t, s)
 }

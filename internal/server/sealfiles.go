@@ -1,13 +1,11 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/unseal"
-	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
 // followSealFiles reopens each seal whose files have changed while the node waits to be unsealed.
@@ -25,7 +23,7 @@ func (s *running) followSealFiles(ctx context.Context) {
 			continue
 		}
 
-		next, err := reopenSeal(s.config.Seals, old)
+		next, err := sealconfig.Reopen(s.config.Seals, old)
 		if err != nil {
 			failures = append(failures, old.Name+": "+err.Error())
 			continue
@@ -41,17 +39,4 @@ func (s *running) followSealFiles(ctx context.Context) {
 		s.logger.Error("cannot use the changed files of a seal; correct them", "errors", failures)
 	}
 	s.sealFailures = failures
-}
-
-// reopenSeal opens old's stanza again.
-func reopenSeal(stanzas []SealStanza, old seal.Named) (seal.Named, error) {
-	stanza := stanzas[slices.IndexFunc(stanzas, func(s SealStanza) bool {
-		return cmp.Or(s.Name, s.Type) == old.Name && s.Type == old.Type && s.Disabled == old.Disabled
-	})]
-
-	var o unseal.Options
-	if err := addSeal(&o, stanza); err != nil {
-		return seal.Named{}, err
-	}
-	return o.Configured[0], nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
@@ -26,11 +27,11 @@ func TestOnlyAWaitingNodeFollowsSealFiles(t *testing.T) {
 	writeKey := func(digit int) { check(os.WriteFile(keyFile, []byte(strings.Repeat(fmt.Sprint(digit), 64)), 0o600)) }
 	writeKey(1)
 
-	static := SealStanza{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": "file://" + keyFile}}
+	static := sealconfig.Stanza{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": "file://" + keyFile}}
 	s, err := open(&Config{
 		Storage:   Storage{Type: "inmem", MaxEntrySize: defaultMaxEntry},
 		Listeners: []Listener{loopbackListener()},
-		Seals:     []SealStanza{static},
+		Seals:     sealconfig.Stanzas{static},
 	}, Options{}, hclog.NewNullLogger())
 	check(err)
 	defer s.close()
@@ -76,12 +77,13 @@ func TestMigrationTargetIgnoresSealFiles(t *testing.T) {
 		t.Fatal("the node does not wait to be unsealed")
 	}
 
-	target, err := openSeal(SealStanza{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": strings.Repeat("1", 64)}})
-	if err != nil {
+	var target unseal.Options
+	seals := sealconfig.Stanzas{{Type: "static", Params: map[string]string{"current_key_id": "1", "current_key": strings.Repeat("1", 64)}}}
+	if err := sealconfig.Open(&target, seals); err != nil {
 		t.Fatal(err)
 	}
 
-	s.node.Unsealer.Reconfigure(unseal.Options{Seal: target})
+	s.node.Unsealer.Reconfigure(unseal.Options{Seal: target.Seal})
 	if s.node.Unsealer.AcceptsNewFiles() {
 		t.Error("a changed file can replace the key that the cluster migrates to")
 	}
@@ -92,4 +94,14 @@ func loopbackListener() Listener {
 	l.Address = "127.0.0.1:0"
 	l.TLS.Disable = true
 	return l
+}
+
+func TestStartNeedsTheDisabledSealsKey(t *testing.T) {
+	params := map[string]string{"current_key_id": "1", "current_key": "file://" + t.TempDir() + "/deleted"}
+	for _, multi := range []bool{false, true} {
+		err := checkStartFiles(&Config{Seals: sealconfig.Stanzas{{Type: "static", Disabled: true, Multi: multi, Params: params}}})
+		if (err == nil) != multi {
+			t.Errorf("enable_multiseal = %t: got %v", multi, err)
+		}
+	}
 }

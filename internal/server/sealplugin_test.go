@@ -2,14 +2,11 @@ package server
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
-	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
 const pkcs11Stanza = `seal "pkcs11" {
@@ -35,16 +32,11 @@ plugin "kms" "unused" { image = "x" }`,
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, _ := filepath.Abs("oci")
-	want := pluginhost.Command{Path: path, Args: []string{"a b"}, Env: []string{"A=b,c", "D"}, SHA256: []byte(strings.Repeat("\xab", 32)), TempDir: "/run", Version: "v1"}
-	if got := c.Seals[0].plugin.command; !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v", got)
-	}
 	if len(warnings) != 2 || !strings.Contains(warnings[0], `is not registered`) || !strings.Contains(warnings[1], `there is no seal "unused"`) {
 		t.Errorf("%q", warnings)
 	}
 	var o unseal.Options
-	if err := OpenSeals(&o, c.Seals); err != nil || o.Seal.Type() != "ocikms" || o.Configured[0].Key != `key_id "ocid1"` {
+	if err := sealconfig.Open(&o, c.Seals); err != nil || o.Seal.Type() != "ocikms" || o.Configured[0].Key != `key_id "ocid1"` {
 		t.Errorf("%+v, %v", o.Configured, err)
 	}
 	if shown := fmt.Sprint(c.Sanitized()); strings.Contains(shown, "not for the status") || strings.Contains(shown, "A=b") {
@@ -90,33 +82,10 @@ func TestPluginMistakes(t *testing.T) {
 		write(t, map[string]string{"v.hcl": sealBase + text})
 		c, _, err := LoadConfig("v.hcl")
 		if err == nil {
-			err = OpenSeals(new(unseal.Options), c.Seals)
+			err = sealconfig.Open(new(unseal.Options), c.Seals)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.HasPrefix(err.Error(), "v.hcl:") || strings.Contains(err.Error(), "pin-in-the-file") {
 			t.Errorf("%s\ngot %v, want %q", text, err, want)
-		}
-	}
-}
-
-func TestPKCS11Variables(t *testing.T) {
-	quiet(t)
-	t.Setenv("VAULT_HSM_KEY_LABEL", "of Vault")
-	t.Setenv("BAO_HSM_KEY_LABEL", "of OpenBao")
-	t.Setenv("VAULT_HSM_PIN", "file://pin")
-	write(t, map[string]string{"v.hcl": sealBase + pkcs11Stanza})
-	c, _, err := LoadConfig("v.hcl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if key := pkcs11Key(c.Seals[0].Params); key != `label "of OpenBao"` {
-		t.Error(key)
-	}
-	for _, content := range []string{"1 2 ", "1 2 \n", "\ufeff1 2 \r\n", "\xff\xfe1\x00 \x002\x00 \x00\r\x00\n\x00"} {
-		if err := os.WriteFile("pin", []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if p, err := resolvePKCS11(c.Seals[0].Params); err != nil || p["pin"] != "1 2 " {
-			t.Errorf("%q gives %q, %v", content, p["pin"], err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
 func TestTPMStanza(t *testing.T) {
@@ -23,7 +24,7 @@ func TestTPMStanza(t *testing.T) {
 			t.Fatalf("%s: %v", body, err)
 		}
 		var o unseal.Options
-		if err := OpenSeals(&o, c.Seals); err != nil || o.Configured[0].Key != key || !o.Configured[0].PerNode {
+		if err := sealconfig.Open(&o, c.Seals); err != nil || o.Configured[0].Key != key || !o.Configured[0].PerNode {
 			t.Errorf("%s: %+v, %v; want the key %q", body, o.Configured, err, key)
 		}
 	}

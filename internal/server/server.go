@@ -35,6 +35,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 	"github.com/strongroom/strongroom/internal/systemd"
 	"github.com/strongroom/strongroom/settings/logs"
@@ -348,7 +349,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate, Trial: c.isTrial()},
 	}
-	if err := OpenSeals(&nc.Unseal, c.Seals); err != nil {
+	if err := sealconfig.Open(&nc.Unseal, c.Seals); err != nil {
 		return nc, err
 	}
 	if c.Storage.TrailingLogs > 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
@@ -114,7 +115,7 @@ func checkLeader(ctx context.Context, peer nodeState) []result {
 
 // sealType is the type that sys/seal-status reports for a cluster with c's seals.
 func sealType(c *server.Config) string {
-	enabled := slices.DeleteFunc(slices.Clone(c.Seals), func(s server.SealStanza) bool { return s.Disabled || s.Type == "peer" })
+	enabled := slices.DeleteFunc(slices.Clone(c.Seals), func(s sealconfig.Stanza) bool { return s.Disabled || s.Type == "peer" })
 	switch len(enabled) {
 	case 0:
 		return seal.Shamir

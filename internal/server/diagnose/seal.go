@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -35,7 +36,7 @@ func checkSeals(ctx context.Context, c *server.Config) (out []result) {
 }
 
 // checkSeal encrypts and decrypts a random key. It cannot check the seal against the stored data, which only the server may read.
-func checkSeal(ctx context.Context, s server.SealStanza) result {
+func checkSeal(ctx context.Context, s sealconfig.Stanza) result {
 	name := s.String()
 	if s.Multi && s.Name != s.Type {
 		name = fmt.Sprintf("%s named %q", s, s.Name)
@@ -67,9 +68,9 @@ func checkSeal(ctx context.Context, s server.SealStanza) result {
 }
 
 // openSeal returns the seal of a stanza, or nil for key shares and peers.
-func openSeal(s server.SealStanza) (seal.Auto, error) {
+func openSeal(s sealconfig.Stanza) (seal.Auto, error) {
 	var opened unseal.Options
-	if err := server.OpenSeals(&opened, []server.SealStanza{s}); err != nil {
+	if err := sealconfig.Open(&opened, sealconfig.Stanzas{s}); err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(opened.Configured, func(n seal.Named) bool { return n.Auto != nil })

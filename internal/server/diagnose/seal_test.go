@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
@@ -38,11 +39,11 @@ seal "shamir" {}
 }
 
 func TestSeveralSealsMatchAPeerOfTypeMultiseal(t *testing.T) {
-	c := &server.Config{Seals: []server.SealStanza{{Type: "peer"}, {Type: "static"}, {Type: "transit", Disabled: true}}}
+	c := &server.Config{Seals: sealconfig.Stanzas{{Type: "peer"}, {Type: "static"}, {Type: "transit", Disabled: true}}}
 	if got := sealType(c); got != "static" {
 		t.Errorf("one enabled seal: %s", got)
 	}
-	c.Seals = append(c.Seals, server.SealStanza{Type: "shamir"})
+	c.Seals = append(c.Seals, sealconfig.Stanza{Type: "shamir"})
 	if got := sealType(c); got != "multiseal" {
 		t.Errorf("two enabled seals: %s", got)
 	}

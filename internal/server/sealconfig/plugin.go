@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/pluginhost"
+	"github.com/strongroom/strongroom/internal/server/pluginconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/kmsplugin"
 	"github.com/strongroom/strongroom/settings"
@@ -18,8 +19,8 @@ type sealPlugin struct {
 	rejected  *kmsplugin.RejectedPINs
 }
 
-// keepRejectedPINs carries rejected PINs across a reload, so that the reload does not waste a login attempt.
-func keepRejectedPINs(running, next []SealStanza) {
+// KeepRejectedPINs carries rejected PINs across a reload, so that the reload does not waste a login attempt.
+func KeepRejectedPINs(running, next Stanzas) {
 	for _, old := range running {
 		for _, s := range next {
 			if s.Name == old.Name && s.plugin != nil && old.plugin != nil {
@@ -42,24 +43,25 @@ func pluginParameters(body *settings.Block, known settings.Setters) (parameters 
 // needsPlugin reports whether a seal of this type runs in another process.
 func needsPlugin(sealType string) bool {
 	_, known := sealKinds[sealType]
-	return sealType == pkcs11Type || !known && sealType != peerSeal
+	return sealType == pkcs11Type || !known && sealType != Peer
 }
 
-// bindPluginsOfFile is bindSeals for commands that ignore the rest of a server's configuration.
-func bindPluginsOfFile(path string, seals []SealStanza) error {
-	d := new(decoder)
-	known := d.plugins.setters(&d.Decoder, new(Config))
+// bindPluginsOfFile is BindPlugins for commands that ignore the rest of a server's configuration.
+func bindPluginsOfFile(path string, seals Stanzas) error {
+	d := new(settings.Decoder)
+	plugins := new(pluginconfig.Settings)
+	known := plugins.Setters(d)
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return err
 	}
-	return d.plugins.bindSeals(&d.Decoder, seals)
+	return seals.BindPlugins(d, plugins)
 }
 
-// bindSeals attaches the plugin block to each seal that needs one. The block may follow the stanza, or be in another file.
-func (p *pluginSettings) bindSeals(d *settings.Decoder, seals []SealStanza) error {
+// BindPlugins attaches the plugin block to each seal that needs one. The block may follow the stanza, or be in another file.
+func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) error {
 	for i := range seals {
 		s := &seals[i]
-		body, err := p.claimBlock("kms", s.Type)
+		body, err := p.ClaimBlock("kms", s.Type)
 		if err != nil {
 			return err
 		}
@@ -77,14 +79,14 @@ func (p *pluginSettings) bindSeals(d *settings.Decoder, seals []SealStanza) erro
 		case body == nil:
 			body = new(settings.Block)
 		}
-		command, err := p.command(d, body)
+		command, err := p.Command(d, body)
 		if err != nil {
 			return err
 		}
 		if command.Path == "" && !known {
 			return fmt.Errorf("%s: command is missing: set it to the name of the plugin's binary in plugin_directory", body.At)
 		}
-		s.plugin = &sealPlugin{command, p.directory, new(kmsplugin.RejectedPINs)}
+		s.plugin = &sealPlugin{command, p.Directory, new(kmsplugin.RejectedPINs)}
 	}
 	return nil
 }
@@ -104,7 +106,7 @@ func pluginKey(params map[string]string) string {
 	return strings.Join(parts, ", ")
 }
 
-func openPlugin(s SealStanza) (seal.Auto, error) {
+func openPlugin(s Stanza) (seal.Auto, error) {
 	c := kmsplugin.Config{
 		Type:    s.Type,
 		Command: func() (pluginhost.Command, error) { return s.plugin.command, nil },

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -10,9 +10,9 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// peerSeal is the type of the stanza by which nodes unseal their peers (docs/adr/0011). It stands beside the seal that people or a
+// Peer is the type of the stanza by which nodes unseal their peers (docs/adr/0011). It stands beside the seal that people or a
 // service open.
-const peerSeal = "peer"
+const Peer = "peer"
 
 // peerParameters are the stanza's keys.
 var peerParameters = []parameter{

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// OpenSeals adds the configured seals to o, without calling them. With enable_multiseal, a seal that fails to
+// Open adds the configured seals to o, without calling them. With enable_multiseal, a seal that fails to
 // open does not stop the server: it stays unhealthy until it opens.
-func OpenSeals(o *unseal.Options, seals []SealStanza) error {
-	o.Multi, o.Configured = multiseal(seals), nil
+func Open(o *unseal.Options, seals Stanzas) error {
+	o.Multi, o.Configured = seals.Multi(), nil
 	for _, s := range seals {
 		if err := addSeal(o, s); err != nil {
 			return fmt.Errorf("%s: %s: %w", s.at, s, err)
@@ -27,8 +27,8 @@ func OpenSeals(o *unseal.Options, seals []SealStanza) error {
 	return nil
 }
 
-func addSeal(o *unseal.Options, s SealStanza) (err error) {
-	if s.Type == peerSeal {
+func addSeal(o *unseal.Options, s Stanza) (err error) {
+	if s.Type == Peer {
 		if !s.Disabled {
 			o.Peers, err = openPeer(s.Params)
 		}
@@ -71,7 +71,7 @@ func serviceHost(params map[string]string) string {
 }
 
 // openSeal returns nil for Shamir and peer seals.
-func openSeal(s SealStanza) (seal.Auto, error) {
+func openSeal(s Stanza) (seal.Auto, error) {
 	if s.plugin != nil {
 		return openPlugin(s)
 	}
@@ -84,4 +84,17 @@ func openSeal(s SealStanza) (seal.Auto, error) {
 		return nil, err
 	}
 	return kind.open(params)
+}
+
+// Reopen opens old's stanza again.
+func Reopen(stanzas Stanzas, old seal.Named) (seal.Named, error) {
+	stanza := stanzas[slices.IndexFunc(stanzas, func(s Stanza) bool {
+		return cmp.Or(s.Name, s.Type) == old.Name && s.Type == old.Type && s.Disabled == old.Disabled
+	})]
+
+	var o unseal.Options
+	if err := addSeal(&o, stanza); err != nil {
+		return seal.Named{}, err
+	}
+	return o.Configured[0], nil
 }

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/server/pluginconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 	"github.com/strongroom/strongroom/settings"
@@ -37,12 +37,13 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.Wra
 
 // hasSealPlugin reports whether the configuration at path has a plugin "kms" block for a type of seal.
 func hasSealPlugin(path, sealType string) bool {
-	d := new(decoder)
-	known := d.plugins.setters(&d.Decoder, new(Config))
+	d := new(settings.Decoder)
+	plugins := new(pluginconfig.Settings)
+	known := plugins.Setters(d)
 	if settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }) != nil {
 		return false
 	}
-	body, err := d.plugins.claimBlock("kms", sealType)
+	body, err := plugins.ClaimBlock("kms", sealType)
 	return body != nil || err != nil
 }
 
@@ -72,42 +73,43 @@ func unwrapWithConfig(configPath, sealType string, unwrap func(seal.Auto) ([]byt
 }
 
 // readOldSeals returns the seal stanzas of one type, and ignores the rest of the configuration.
-func readOldSeals(path, sealType string) ([]SealStanza, error) {
-	var c Config
-	d := new(decoder)
-	known := settings.Setters{"enable_multiseal": settings.Boolean(&d.multiseal), "seal": settings.Labelled(sealType, func(kind string, body *settings.Block) error {
+func readOldSeals(path, sealType string) (Stanzas, error) {
+	var seals Stanzas
+	var multiseal, restores bool
+	d := new(settings.Decoder)
+	known := settings.Setters{"enable_multiseal": settings.Boolean(&multiseal), "seal": settings.Labelled(sealType, func(kind string, body *settings.Block) error {
 		if kind != sealType {
 			return nil
 		}
-		return d.seal(&c, kind, body)
+		return seals.Decode(d, kind, body)
 	})}
-	known["restore"] = func(settings.Field) error { c.Restore = new(restore.Source); return nil } // it changes which variables apply
+	known["restore"] = func(settings.Field) error { restores = true; return nil } // it changes which variables apply
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return nil, err
 	}
-	if len(c.Seals) == 0 && os.Getenv("VAULT_SEAL_TYPE") != sealType {
+	if len(seals) == 0 && os.Getenv("VAULT_SEAL_TYPE") != sealType {
 		return nil, fmt.Errorf("%s has no seal %q stanza", path, sealType)
 	}
-	if len(c.Seals) == 0 {
-		c.Seals = []SealStanza{{Type: sealType, Name: sealType, Params: map[string]string{}, at: settings.Position{File: "environment"}}}
+	if len(seals) == 0 {
+		seals = Stanzas{{Type: sealType, Name: sealType, Params: map[string]string{}, at: settings.Position{File: "environment"}}}
 	}
-	if err := errors.Join(d.nameSeals(&c), sealEnvironment(&c, oldSealVariable)); err != nil {
+	if err := errors.Join(seals.ApplyMultiseal(d, multiseal), seals.ApplyEnvironment(restores, oldSealVariable)); err != nil {
 		return nil, err
 	}
 	if sealType != "transit" {
-		return c.Seals, nil
+		return seals, nil
 	}
-	for _, s := range c.Seals {
+	for _, s := range seals {
 		for _, p := range transitSeal.parameters {
 			if p.shared && s.Params[p.name] == "env://"+p.env {
 				s.Params[p.name] = ""
 			}
 		}
-		if s.Params["token"] == "" || !s.Disabled && !s.hasTwin(c.Seals) {
+		if s.Params["token"] == "" || !s.Disabled && !s.hasTwin(seals) {
 			s.Params["token"] = cmp.Or(os.Getenv(oldSealToken), s.Params["token"])
 		}
 	}
-	return c.Seals, nil
+	return seals, nil
 }
 
 // oldSealVariable hides VAULT_ADDR, VAULT_TOKEN and similar. They are for the new cluster, whose token must not reach the transit server.
@@ -118,7 +120,7 @@ func oldSealVariable(name string) string {
 	return os.Getenv(name)
 }
 
-func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
+func unwrapWithStanza(s Stanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
 	if s.Type == "transit" {
 		if s.Params["token"] == "" {
 			return nil, fmt.Errorf("the seal stanza has no token: set %s to a token that can decrypt with the seal's key", oldSealToken)

@@ -1,6 +1,9 @@
-package server
+package sealconfig
 
 import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,4 +46,18 @@ func TestStaticSealNoticesThatItsFileChanged(t *testing.T) {
 	want("wrong key")
 	write(key)
 	want("")
+}
+
+// Every documented form of a static key is the same key.
+func TestStaticKeyForms(t *testing.T) {
+	key := []byte("0123456789abcdef0123456789abcde\xff")
+	write(t, map[string]string{"raw": string(key), "base64": base64.StdEncoding.EncodeToString(key) + "\n", "hex": hex.EncodeToString(key) + "\n",
+		"windows": "\xff\xfe" + strings.Join(strings.Split(hex.EncodeToString(key)+"\r\n", ""), "\x00") + "\x00"})
+	t.Setenv("STRONGROOM_TEST_KEY", base64.StdEncoding.EncodeToString(key))
+	for _, source := range []string{"file://raw", "file://base64", "file://hex", "file://windows", "env://STRONGROOM_TEST_KEY", base64.StdEncoding.EncodeToString(key), hex.EncodeToString(key)} {
+		k, err := staticKey(map[string]string{"current_key_id": "a", "current_key": source}, "current")
+		if err != nil || !bytes.Equal(k.Key, key) || k.ID != "a" {
+			t.Errorf("%s: %v", source[:8], err)
+		}
+	}
 }

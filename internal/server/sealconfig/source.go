@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"io"
@@ -9,12 +9,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-func (s SealStanza) source() *seal.Source {
+func (s Stanza) source() *seal.Source {
 	return seal.NewSource(s.files(), func() (seal.Auto, error) { return openSeal(s) })
 }
 
 // files returns the paths of the files that the stanza names.
-func (s SealStanza) files() []string {
+func (s Stanza) files() []string {
 	var paths []string
 	for name, value := range s.Params {
 		path, err := pathReference(value)
@@ -48,7 +48,7 @@ func isPathSetting(name, value string) bool {
 }
 
 // pluginBinary returns "" for a seal that runs in this process.
-func (s SealStanza) pluginBinary() string {
+func (s Stanza) pluginBinary() string {
 	if s.plugin == nil {
 		return ""
 	}
@@ -60,8 +60,8 @@ func (s SealStanza) pluginBinary() string {
 	return path
 }
 
-// checkDisabledSeal opens the seal that a migration has left behind. It has no health check, but a start fails without its files.
-func checkDisabledSeal(seals []SealStanza) error {
+// CheckDisabled opens the seal that a migration has left behind. It has no health check, but a start fails without its files.
+func (seals Stanzas) CheckDisabled() error {
 	for _, s := range seals {
 		if s.Multi || !s.Disabled || len(s.source().Pipes) > 0 {
 			continue

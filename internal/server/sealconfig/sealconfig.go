@@ -1,8 +1,10 @@
-package server
+// Package sealconfig decodes and checks the seal stanzas of a server's configuration, and opens their seals.
+package sealconfig
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// SealStanza is one seal "TYPE" { … } block. Its parameters hold keys and tokens: they are never printed.
-type SealStanza struct {
+// Stanza is one seal "TYPE" { … } block. Its parameters hold keys and tokens: they are never printed.
+type Stanza struct {
 	Type     string // one of sealKinds, or peer
 	Name     string // unique with Multi; otherwise the type
 	Priority int    // with Multi: the lowest is tried first
@@ -26,22 +28,27 @@ type SealStanza struct {
 }
 
 // String leaves the parameters out.
-func (s SealStanza) String() string { return fmt.Sprintf("seal %q", s.Type) }
+func (s Stanza) String() string { return fmt.Sprintf("seal %q", s.Type) }
 
 // File is the configuration file that has the stanza.
-func (s SealStanza) File() string { return s.at.File }
+func (s Stanza) File() string { return s.at.File }
 
-func (d *decoder) seal(c *Config, kind string, body *settings.Block) error {
+// Stanzas are the seals of one configuration. After the last Decode, call ApplyMultiseal, ApplyEnvironment,
+// BindPlugins and Check, in that order.
+type Stanzas []Stanza
+
+// Decode adds the stanza of a seal block.
+func (seals *Stanzas) Decode(d *settings.Decoder, kind string, body *settings.Block) error {
 	if strings.EqualFold(kind, seal.Shamir) { // as in Vault, other types are case-sensitive: they may name a plugin
 		kind = seal.Shamir
 	}
-	s := SealStanza{Type: kind, Name: kind, Params: map[string]string{}, at: body.At}
+	s := Stanza{Type: kind, Name: kind, Params: map[string]string{}, at: body.At}
 	known := settings.Setters{
 		"disabled": settings.Boolean(&s.Disabled),
 		"name":     func(f settings.Field) error { s.name = &f; return nil },
 		"priority": func(f settings.Field) error { s.priority = &f; return nil },
 	}
-	d.Ignore(known, nothing, "key_id_prefix")
+	d.Ignore(known, "this server has no such feature", "key_id_prefix")
 	take := func(f settings.Field) error {
 		var value string
 		err := settings.Text(&value)(f)
@@ -50,10 +57,10 @@ func (d *decoder) seal(c *Config, kind string, body *settings.Block) error {
 	}
 	k, ok := sealKinds[kind]
 	switch {
-	case kind == peerSeal:
+	case kind == Peer:
 		k.parameters = peerParameters
 	case !ok:
-		k.parameters = pluginParameters(body, known) // bindSeals refuses the stanza if it has no plugin
+		k.parameters = pluginParameters(body, known) // BindPlugins refuses the stanza if it has no plugin
 	}
 	for _, p := range k.parameters {
 		known[p.name] = take
@@ -64,20 +71,20 @@ func (d *decoder) seal(c *Config, kind string, body *settings.Block) error {
 		}
 	}
 	err := d.Decode(body, known)
-	c.Seals = append(c.Seals, s)
+	*seals = append(*seals, s)
 	return err
 }
 
 var sealName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 
-// nameSeals applies enable_multiseal, which gives names and priorities their meaning.
-func (d *decoder) nameSeals(c *Config) error {
-	if d.multiseal && !slices.ContainsFunc(c.Seals, func(s SealStanza) bool { return s.Type != peerSeal }) {
-		c.Seals = append(c.Seals, SealStanza{Type: seal.Shamir, Name: seal.Shamir, Params: map[string]string{}, at: settings.Position{File: "enable_multiseal"}})
+// ApplyMultiseal applies enable_multiseal, which gives names and priorities their meaning.
+func (seals *Stanzas) ApplyMultiseal(d *settings.Decoder, enabled bool) error {
+	if enabled && !slices.ContainsFunc(*seals, func(s Stanza) bool { return s.Type != Peer }) {
+		*seals = append(*seals, Stanza{Type: seal.Shamir, Name: seal.Shamir, Params: map[string]string{}, at: settings.Position{File: "enable_multiseal"}})
 	}
-	for i := range c.Seals {
-		s := &c.Seals[i]
-		if s.Multi = d.multiseal; !s.Multi {
+	for i := range *seals {
+		s := &(*seals)[i]
+		if s.Multi = enabled; !s.Multi {
 			if s.name != nil || s.priority != nil {
 				d.Warnf("%s: %s: name and priority have no effect without enable_multiseal = true", s.at, *s)
 			}
@@ -104,27 +111,28 @@ func (d *decoder) nameSeals(c *Config) error {
 // lastPriority is that of a stanza without one. Seals of equal priority are tried in the order of their stanzas.
 const lastPriority = 1000
 
-// sealEnvironment adds the seal of VAULT_SEAL_TYPE, if no stanza is of that type, and fills in what the environment gives.
-func sealEnvironment(c *Config, getenv func(string) string) error {
+// ApplyEnvironment adds the seal of VAULT_SEAL_TYPE, if no stanza is of that type, and fills in what the environment gives.
+// restores is true if the configuration has a restore block.
+func (seals *Stanzas) ApplyEnvironment(restores bool, getenv func(string) string) error {
 	if kind := getenv("VAULT_SEAL_TYPE"); kind != "" {
 		if _, ok := sealKinds[kind]; !ok {
 			return fmt.Errorf("VAULT_SEAL_TYPE: seal %q is not supported: this release supports %s", kind, sealTypes())
 		}
-		if !slices.ContainsFunc(c.Seals, func(s SealStanza) bool { return s.Type == kind && !s.Disabled }) && kind != seal.Shamir {
-			c.Seals = append(c.Seals, SealStanza{Type: kind, Name: kind, Priority: lastPriority, Multi: multiseal(c.Seals), Params: map[string]string{}, at: settings.Position{File: "environment"}})
+		if !slices.ContainsFunc(*seals, func(s Stanza) bool { return s.Type == kind && !s.Disabled }) && kind != seal.Shamir {
+			*seals = append(*seals, Stanza{Type: kind, Name: kind, Priority: lastPriority, Multi: seals.Multi(), Params: map[string]string{}, at: settings.Position{File: "environment"}})
 		}
 	}
-	for _, s := range c.Seals {
+	for _, s := range *seals {
 		getenv := getenv
 		if narrow := sealKinds[s.Type].variables; narrow != nil {
-			getenv = narrow(s.Params, c.Restore != nil, getenv)
+			getenv = narrow(s.Params, restores, getenv)
 		}
 		for _, p := range sealKinds[s.Type].parameters {
 			if p.env == "" {
 				continue
 			}
 			// Of two seals of one type, a variable without a name overrides only the enabled one.
-			if value := getenv(p.env); value != "" && !s.hasTwin(c.Seals) && (s.Params[p.name] == "" || !p.shared && !s.Disabled) {
+			if value := getenv(p.env); value != "" && !s.hasTwin(*seals) && (s.Params[p.name] == "" || !p.shared && !s.Disabled) {
 				s.Params[p.name] = value
 			}
 		}
@@ -134,7 +142,7 @@ func sealEnvironment(c *Config, getenv func(string) string) error {
 }
 
 // namedEnvironment applies the variables that end in the seal's name, such as VAULT_TOKEN_site_b.
-func (s SealStanza) namedEnvironment(getenv func(string) string) {
+func (s Stanza) namedEnvironment(getenv func(string) string) {
 	if !s.Multi {
 		return
 	}
@@ -148,8 +156,18 @@ func (s SealStanza) namedEnvironment(getenv func(string) string) {
 
 // hasTwin reports whether variables without a name are meant for another seal of s's type. Of several, they go to the
 // one that is named after the type, so that no token reaches the wrong service.
-func (s SealStanza) hasTwin(seals []SealStanza) bool {
-	return s.Multi && s.Name != s.Type && slices.ContainsFunc(seals, func(o SealStanza) bool { return o.Type == s.Type && o.Name != s.Name })
+func (s Stanza) hasTwin(seals Stanzas) bool {
+	return s.Multi && s.Name != s.Type && slices.ContainsFunc(seals, func(o Stanza) bool { return o.Type == s.Type && o.Name != s.Name })
 }
 
-func multiseal(seals []SealStanza) bool { return len(seals) > 0 && seals[0].Multi }
+// Multi reports whether the configuration has enable_multiseal.
+func (seals Stanzas) Multi() bool { return len(seals) > 0 && seals[0].Multi }
+
+// Equal reports whether a and b have the same stanzas, in any order.
+func Equal(a, b Stanzas) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(x Stanza) bool {
+		return !slices.ContainsFunc(b, func(y Stanza) bool {
+			return x.Type == y.Type && x.Name == y.Name && x.Priority == y.Priority && x.Disabled == y.Disabled && maps.Equal(x.Params, y.Params)
+		})
+	})
+}

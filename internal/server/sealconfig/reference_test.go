@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"slices"
@@ -25,7 +25,7 @@ func TestTransitSealReferences(t *testing.T) {
 			t.Errorf("%s: got %q, %v", value, got["token"], err)
 		}
 	}
-	_, err := openSeal(SealStanza{Type: "transit", Params: map[string]string{"address": "http://127.0.0.1:1", "mount_path": "transit", "key_name": "k", "token": "env://SEAL_UNSET"}})
+	_, err := openSeal(Stanza{Type: "transit", Params: map[string]string{"address": "http://127.0.0.1:1", "mount_path": "transit", "key_name": "k", "token": "env://SEAL_UNSET"}})
 	if err == nil || !strings.Contains(err.Error(), "SEAL_UNSET") {
 		t.Errorf("the seal does not resolve its token: %v", err)
 	}
@@ -57,7 +57,7 @@ func TestEverySealResolvesItsSecrets(t *testing.T) {
 func TestSealKeyIsWhatAReferenceContains(t *testing.T) {
 	write(t, map[string]string{"key": "alias/unseal\n"})
 	var o unseal.Options
-	err := OpenSeals(&o, []SealStanza{{Type: "awskms", Multi: true, Params: map[string]string{"kms_key_id": "file://key", "secret_key": "file://missing"}}})
+	err := Open(&o, Stanzas{{Type: "awskms", Multi: true, Params: map[string]string{"kms_key_id": "file://key", "secret_key": "file://missing"}}})
 	if err != nil || o.Configured[0].Key != "alias/unseal" {
 		t.Errorf("got %+v: %v", o.Configured, err)
 	}

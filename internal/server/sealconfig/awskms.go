@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -43,8 +43,8 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 	if restores {
 		p[awsSharedVariables] = "true"
 	}
-	keyID, _ := readSetting("kms_key_id", p["kms_key_id"])
-	endpoint, _ := readSetting("endpoint", p["endpoint"])
+	keyID, _ := ReadSetting("kms_key_id", p["kms_key_id"])
+	endpoint, _ := ReadSetting("endpoint", p["endpoint"])
 	regions := []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
 	var hidden []string
 	switch {

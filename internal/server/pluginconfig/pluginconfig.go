@@ -1,4 +1,5 @@
-package server
+// Package pluginconfig decodes the plugin settings and plugin blocks of a server's configuration.
+package pluginconfig
 
 import (
 	"crypto/sha256"
@@ -14,12 +15,14 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// pluginSettings are the top-level settings for plugins of every type.
-type pluginSettings struct {
-	directory, tempDir string
-	file               pluginhost.FileRule
-	noRegister         bool // plugin_auto_register = false
-	blocks             []pluginBlock
+// Settings are the top-level settings for plugins of every type.
+type Settings struct {
+	Directory string // plugin_directory
+
+	tempDir    string
+	file       pluginhost.FileRule
+	noRegister bool // plugin_auto_register = false
+	blocks     []pluginBlock
 }
 
 // pluginBlock is a plugin "TYPE" "NAME" block. Its body is decoded when something uses the plugin.
@@ -29,13 +32,10 @@ type pluginBlock struct {
 	used       bool
 }
 
-func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setters {
+// Setters returns the top-level keys that fill p.
+func (p *Settings) Setters(d *settings.Decoder) settings.Setters {
 	return settings.Setters{
-		"plugin_directory": func(f settings.Field) error {
-			err := settings.Text(&p.directory)(f)
-			c.Audit.plugins = p.directory
-			return err
-		},
+		"plugin_directory":        settings.Text(&p.Directory),
 		"plugin_tmpdir":           settings.Text(&p.tempDir),
 		"plugin_auto_register":    settings.Not(&p.noRegister),
 		"plugin_file_permissions": d.Mode(&p.file.Mode),
@@ -57,8 +57,8 @@ func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setter
 	}
 }
 
-// claimBlock returns a plugin's block, or nil, and marks it as used.
-func (p *pluginSettings) claimBlock(kind, name string) (body *settings.Block, err error) {
+// ClaimBlock returns a plugin's block, or nil, and marks it as used.
+func (p *Settings) ClaimBlock(kind, name string) (body *settings.Block, err error) {
 	for i := range p.blocks {
 		b := &p.blocks[i]
 		if b.kind != kind || b.name != name {
@@ -72,7 +72,8 @@ func (p *pluginSettings) claimBlock(kind, name string) (body *settings.Block, er
 	return body, nil
 }
 
-func (p *pluginSettings) warnOfUnused(d *settings.Decoder) {
+// WarnOfUnused warns of the blocks that neither ClaimBlock nor Catalog has used.
+func (p *Settings) WarnOfUnused(d *settings.Decoder) {
 	for _, b := range p.blocks {
 		switch {
 		case b.used:
@@ -84,8 +85,8 @@ func (p *pluginSettings) warnOfUnused(d *settings.Decoder) {
 	}
 }
 
-// command decodes a plugin block. Path stays empty if the block has no command.
-func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (pluginhost.Command, error) {
+// Command decodes a plugin block. Path stays empty if the block has no command.
+func (p *Settings) Command(d *settings.Decoder, body *settings.Block) (pluginhost.Command, error) {
 	c := pluginhost.Command{TempDir: p.tempDir, File: p.file}
 	known := settings.Setters{
 		"command":   settings.Parsed(&c.Path, p.resolve),
@@ -112,14 +113,14 @@ func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (plu
 }
 
 // resolve returns the path of a binary in the plugin directory.
-func (p *pluginSettings) resolve(command string) (string, error) {
+func (p *Settings) resolve(command string) (string, error) {
 	switch {
-	case p.directory == "":
+	case p.Directory == "":
 		return "", errors.New("plugin_directory is missing: set it to the directory that has the binary")
 	case !filepath.IsLocal(command):
 		return "", errors.New("must be the name of a file in plugin_directory")
 	}
-	return filepath.Abs(filepath.Join(p.directory, command))
+	return filepath.Abs(filepath.Join(p.Directory, command))
 }
 
 func parseSHA256(text string) ([]byte, error) {

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"errors"
@@ -12,9 +12,9 @@ import (
 // maxSeals bounds the size of core/seal, and the time that a node needs to try every seal.
 const maxSeals = 8
 
-// checkSeals rejects stanzas that are ambiguous or would lock the operator out.
-func checkSeals(seals []SealStanza) error {
-	taken := map[string]SealStanza{}
+// Check rejects stanzas that are ambiguous or would lock the operator out.
+func (seals Stanzas) Check() error {
+	taken := map[string]Stanza{}
 	for _, s := range seals {
 		if s.Disabled && s.Type == seal.Shamir && !s.Multi {
 			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: remove the block; a migration from shamir needs only the new seal's block", s.at)
@@ -31,9 +31,9 @@ func checkSeals(seals []SealStanza) error {
 }
 
 // uniqueKey returns a key that must be unique among the stanzas, and the advice for a conflict.
-func (s SealStanza) uniqueKey() (slot, problem string) {
+func (s Stanza) uniqueKey() (slot, problem string) {
 	switch {
-	case s.Type == peerSeal:
+	case s.Type == Peer:
 		return "peer:", "keep one"
 	case s.Multi:
 		return strings.ToLower(strings.ReplaceAll(s.Name, "-", "_")), fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
@@ -42,8 +42,8 @@ func (s SealStanza) uniqueKey() (slot, problem string) {
 }
 
 // checkSingletons refuses a second Shamir seal: a cluster has one set of key shares.
-func checkSingletons(seals []SealStanza) error {
-	isShamir := func(s SealStanza) bool { return s.Type == seal.Shamir }
+func checkSingletons(seals Stanzas) error {
+	isShamir := func(s Stanza) bool { return s.Type == seal.Shamir }
 	if i := slices.IndexFunc(seals, isShamir); i >= 0 && slices.ContainsFunc(seals[i+1:], isShamir) {
 		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: remove one of the two stanzas", seals[i].at)
 	}
@@ -51,20 +51,20 @@ func checkSingletons(seals []SealStanza) error {
 }
 
 // checkPerNode requires, with a per-node seal, another seal that can unseal the data on a different machine.
-func checkPerNode(seals []SealStanza) error {
-	i := slices.IndexFunc(seals, func(s SealStanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
-	portable := slices.ContainsFunc(seals, func(s SealStanza) bool { return !s.Disabled && s.Type != peerSeal && !sealKinds[s.Type].perNode })
+func checkPerNode(seals Stanzas) error {
+	i := slices.IndexFunc(seals, func(s Stanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
+	portable := slices.ContainsFunc(seals, func(s Stanza) bool { return !s.Disabled && s.Type != Peer && !sealKinds[s.Type].perNode })
 	if i >= 0 && (!seals[i].Multi || !portable) {
 		return fmt.Errorf("%s: %s needs a second seal, in case the data volume moves to another machine or the hardware fails: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
 	}
 	return nil
 }
 
-// checkSelfInitialization rejects Shamir as one of several seals in a self-initializing cluster: nobody would receive the key shares.
-func (c *Config) checkSelfInitialization() error {
-	enabled := slices.DeleteFunc(slices.Clone(c.Seals), func(s SealStanza) bool { return s.Disabled || s.Type == peerSeal })
-	i := slices.IndexFunc(enabled, func(s SealStanza) bool { return s.Type == seal.Shamir })
-	if c.Declared == nil || i < 0 || len(enabled) < 2 {
+// CheckSelfInitialization rejects Shamir as one of several seals in a self-initializing cluster: nobody would receive the key shares.
+func (seals Stanzas) CheckSelfInitialization() error {
+	enabled := slices.DeleteFunc(slices.Clone(seals), func(s Stanza) bool { return s.Disabled || s.Type == Peer })
+	i := slices.IndexFunc(enabled, func(s Stanza) bool { return s.Type == seal.Shamir })
+	if i < 0 || len(enabled) < 2 {
 		return nil
 	}
 	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas. A cluster that initializes itself returns no key shares. Replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)

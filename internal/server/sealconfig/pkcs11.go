@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"errors"
@@ -43,7 +43,7 @@ func pkcs11Key(params map[string]string) string {
 	return name.Describe()
 }
 
-func configurePKCS11(c *kmsplugin.Config, s SealStanza) {
+func configurePKCS11(c *kmsplugin.Config, s Stanza) {
 	c.Public = pkcs11PublicParameters()
 	c.Params = func() (map[string]string, error) { return resolvePKCS11(s.Params) }
 	c.Command = func() (command pluginhost.Command, err error) {

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"fmt"
@@ -22,8 +22,8 @@ func readReference(value string) ([]byte, error) {
 	return []byte(value), nil
 }
 
-// readSetting resolves value to a single trimmed line.
-func readSetting(name, value string) (string, error) {
+// ReadSetting resolves value to a single trimmed line.
+func ReadSetting(name, value string) (string, error) {
 	content, err := readReference(value)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
@@ -49,7 +49,7 @@ func (k sealKind) resolve(params map[string]string) (resolved map[string]string,
 		if p.raw || params[p.name] == "" {
 			continue
 		}
-		if text, err := readSetting(p.name, params[p.name]); err == nil {
+		if text, err := ReadSetting(p.name, params[p.name]); err == nil {
 			resolved[p.name] = text
 		} else if failure == nil {
 			failure = err

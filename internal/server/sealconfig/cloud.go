@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ func sealFlag(p map[string]string, name string) (bool, error) {
 
 // unlessDisallowed hides the environment from a stanza that has disallow_env_vars.
 func unlessDisallowed(p map[string]string, _ bool, getenv func(string) string) func(string) string {
-	value, _ := readSetting("disallow_env_vars", p["disallow_env_vars"]) // openSeal reports the errors
+	value, _ := ReadSetting("disallow_env_vars", p["disallow_env_vars"]) // openSeal reports the errors
 	if disallowed, _ := strconv.ParseBool(value); disallowed {
 		return func(string) string { return "" }
 	}

@@ -1,4 +1,4 @@
-package server
+package sealconfig
 
 import (
 	"cmp"
@@ -51,7 +51,7 @@ func azureCredentials(p map[string]string) (c azurekeyvault.Credentials, err err
 	}
 	if reference := p["client_secret"]; reference != "" {
 		c.ReloadSecret = func() (secret.Bytes, error) { // client secrets expire, and a mounted Secret changes in place
-			value, err := readSetting("client_secret", reference)
+			value, err := ReadSetting("client_secret", reference)
 			return secret.Bytes(value), err
 		}
 		if c.ClientSecret, err = c.ReloadSecret(); err != nil {
