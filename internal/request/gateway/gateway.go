@@ -273,10 +273,17 @@ func (g *Gateway) runExternalHandler(ctx context.Context, v *visit) (*Response, 
 // runHandler runs the handler, and stores any token, lease and wrapped response in the same transaction. Wrapping needs the
 // finished response, so it comes last.
 func (g *Gateway) runHandler(ctx context.Context, v *visit) (*Response, error) {
-	resp, err := g.logins.attempt(ctx, v)
+	var resp *engine.Response
+	var err error
+	if g.logins.lockoutApplies(v) {
+		resp, err = g.logins.runWithLockout(ctx, v)
+	} else {
+		resp, err = v.handler(ctx, v.engReq)
+	}
 	if err != nil {
 		return nil, err
 	}
+
 	if isLoginOrRenewal(v) {
 		v.Tx.MarkRoutine()
 	}

@@ -23,12 +23,14 @@ type logins struct {
 	logger   hclog.Logger
 }
 
-// attempt runs the handler. For a login, it refuses locked-out users and counts failures.
+// lockoutApplies reports whether v is a login whose failures can lock the user out.
+func (l *logins) lockoutApplies(v *visit) bool {
+	return v.route.Login != nil && l.guard != nil
+}
+
+// runWithLockout runs the handler of a login. It refuses locked-out users and counts failures.
 // The response reveals neither whether the user exists, nor whether they are locked out.
-func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error) {
-	if v.route.Login == nil || l.guard == nil {
-		return v.handler(ctx, v.engReq)
-	}
+func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response, error) {
 	name := lockout.Name{Namespace: v.Namespace, Accessor: v.Mount.Entry.Accessor, Alias: v.route.Login(v.engReq)}
 	config := l.defaults.For(v.Mount.Entry.Type, v.Mount.Entry.Config.UserLockout.Config())
 	if l.guard.Locked(name, config) {
