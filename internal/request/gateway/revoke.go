@@ -55,7 +55,7 @@ func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *plugin
 	r := &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
 		failures: registry.Counter("expire.lease_expiration.error"), settled: map[string]bool{}, acting: map[string]chan struct{}{}}
 	r.stopped, r.stop = context.WithCancelCause(context.Background())
-	r.scheduler = newScheduler(store, leaseHandler{r}, logger, "cannot revoke some leases; will retry")
+	r.scheduler = newScheduler(store, r, logger, "cannot revoke some leases; will retry")
 	return r
 }
 
@@ -133,21 +133,20 @@ func (r *LeaseRevoker) systemOf(ctx context.Context, ns string, rec *lease.Lease
 	return rec.Mount
 }
 
-// leaseHandler is the queueHandler for leases.
-type leaseHandler struct{ *LeaseRevoker }
-
-func (h leaseHandler) system(ctx context.Context, q lease.MountQueue, it lease.Item) string {
-	rec, _, _ := lease.Open(q.Namespace).Get(ctx, storage.Begin(h.store), it.ID) // process reports any error
+// system implements queueHandler.
+func (r *LeaseRevoker) system(ctx context.Context, q lease.MountQueue, it lease.Item) string {
+	rec, _, _ := lease.Open(q.Namespace).Get(ctx, storage.Begin(r.store), it.ID) // process reports any error
 	if rec == nil {
 		return ""
 	}
-	return h.systemOf(ctx, q.Namespace, rec)
+	return r.systemOf(ctx, q.Namespace, rec)
 }
 
-func (h leaseHandler) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
-	rec, err := h.revokeLease(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
+// process implements queueHandler.
+func (r *LeaseRevoker) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
+	rec, err := r.revokeLease(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
 	if err == nil && rec == nil {
-		return h.deleteStaleItem(ctx, q.Namespace, it)
+		return r.deleteStaleItem(ctx, q.Namespace, it)
 	}
 	return err
 }

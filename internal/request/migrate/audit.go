@@ -22,7 +22,7 @@ type oldDevice struct {
 
 // importAuditDevices imports the audit devices if [Options.InPlace] is set. Otherwise the devices' files and sockets are on other
 // machines, so it only reports the command that enables each device.
-func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
 		if err != nil {
@@ -40,7 +40,7 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 	return r.snapshot.Skip(ns.prefix + "audit/")
 }
 
-func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
+func (r *importRun) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
 		r.report.Note(apiPath, "this server's configuration file defines an audit device at this path. That device replaces the old server's device, and produces different hashes")
 		return nil
@@ -85,7 +85,7 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var headers map[string]audit.Header
 	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
 		return err

@@ -16,7 +16,7 @@ const (
 	reasonAlreadySet  = "not imported: this cluster already has its own value for this setting"
 )
 
-func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importCORS(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	const apiPath = "sys/config/cors"
 	var old struct {
 		browser.CORS
@@ -36,7 +36,7 @@ func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *b
 	})
 }
 
-func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var old struct{ Headers map[string][]string }
 	if _, err := r.readJSON(ns.prefix+"sys/uiconfig", &old); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 
 // importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function applies the setting, and returns
 // false if the cluster already has a different value.
-func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
+func (r *importRun) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
 	case ns.moved:
 		r.report.AddLoss(apiPath, reasonClusterWide)

@@ -37,7 +37,7 @@ func (ns *oldNamespace) cubbyholePrefix(t *storedToken) string {
 
 // importCubbyhole imports the old token's cubbyhole or wrapped response. It updates the Cubbyhole or Path field of the new token t,
 // and reports whether t is usable.
-func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, t *token.Token) (bool, error) {
+func (r *importRun) importCubbyhole(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, t *token.Token) (bool, error) {
 	prefix := ns.cubbyholePrefix(old)
 	if t.Wraps {
 		return r.importWrapped(ctx, ns, w, prefix, t)
@@ -62,7 +62,7 @@ func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w 
 	return true, nil
 }
 
-func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string, t *token.Token) (bool, error) {
+func (r *importRun) importWrapped(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string, t *token.Token) (bool, error) {
 	var wrapped struct {
 		Response string
 		Path     string `json:"creation_path"`

@@ -28,16 +28,14 @@ type oldEntity struct {
 	secrets map[string]*mfa.TOTPConfig
 }
 
-type identityImporter struct{ *importRun }
-
 // importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
 // entities.
 //
 // No entity or group is ever skipped. Either may be disabled, have a deny policy or require a second factor. If it were
 // skipped, its users could log in without that restriction.
-func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
+func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
-	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {
+	if err := (mfaImporter{r, w}).importConfig(ctx, ns); err != nil {
 		return err
 	}
 	i := slices.IndexFunc(ns.mounts, func(m *oldMount) bool { return m.mountType() == "identity" })
@@ -67,7 +65,7 @@ func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
 		}
-		return mfaImporter{r.importRun, w}.importSecrets(ctx, ns, e)
+		return mfaImporter{r, w}.importSecrets(ctx, ns, e)
 	}); err != nil {
 		return err
 	}
@@ -100,7 +98,7 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 
 // importEntity stores e. If this server does not accept e's name, the entity is renamed. A renamed entity is also disabled,
 // because the new name could change which paths its templated policies allow or deny.
-func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
+func (r *importRun) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
@@ -114,7 +112,7 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 
 // importGroup stores g. If this server does not accept g's name, the group is renamed. But if the namespace's policy templates
 // may depend on group names, the import fails instead.
-func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
+func (r *importRun) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
 	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
@@ -136,7 +134,7 @@ func refuseImport(err error, label string) error {
 }
 
 // importGroups returns the group IDs of each entity, by entity ID.
-func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
+func (r *importRun) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
 	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
 		g, ids, err := readGroup(message)

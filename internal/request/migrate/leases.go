@@ -14,7 +14,7 @@ import (
 
 // importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
 // this server revokes the leases. Token leases are read separately, when the tokens are imported.
-func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
+func (r *importRun) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 }
 
 // convertLease leaves the lease's owner to bindToToken.
-func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
+func (r *importRun) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
 	e := ns.findMount(old.Path)
 	if e == nil {
 		return nil, errors.New("the lease's mount is not imported")
@@ -73,7 +73,7 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 }
 
 // bindToToken makes l expire no later than the token raw, because the old server would have revoked both together.
-func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
+func (r *importRun) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
 		capExpiry(l, expires)
@@ -112,7 +112,7 @@ func (ns *oldNamespace) findMount(path string) *mount.Entry {
 }
 
 // prepareEngine caches the engine until releasePrepared.
-func (r tokenImporter) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Mounted, error) {
+func (r *importRun) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Mounted, error) {
 	if m := r.prepared[e.UUID]; m != nil {
 		return m, nil
 	}
@@ -123,7 +123,7 @@ func (r tokenImporter) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.M
 	return m, err
 }
 
-func (r tokenImporter) releasePrepared() {
+func (r *importRun) releasePrepared() {
 	for _, m := range r.prepared {
 		m.Release()
 	}

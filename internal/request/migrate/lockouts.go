@@ -18,7 +18,7 @@ const defaultLockout = 15 * time.Minute
 
 // importLockouts imports the users who are still locked out. A record's key contains the namespace, mount accessor and alias. The
 // record's value is the time of the last failed login.
-func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var locks []lockout.Lock
 	err := r.eachRecord(ns.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
 		id, name, _ := strings.Cut(name, "/")

@@ -90,7 +90,7 @@ func (r *importRun) importAll(ctx context.Context) error {
 		}
 	}
 	for _, ns := range r.namespaces {
-		for _, step := range []func(context.Context, *oldNamespace) error{r.importPolicies, identityImporter{r}.importIdentities, identityImporter{r}.checkTemplates, tokenImporter{r}.importTokensAndRoles, tokenImporter{r}.importLeases, r.importQuotas} {
+		for _, step := range []func(context.Context, *oldNamespace) error{r.importPolicies, r.importIdentities, r.checkTemplates, r.importTokensAndRoles, r.importLeases, r.importQuotas} {
 			if err := step(ctx, ns); err != nil {
 				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(ns.path, "/"), "root"), err)
 			}

@@ -44,7 +44,7 @@ type oldSigningKey struct {
 }
 
 // importOIDC imports the identity token and OIDC provider settings below identityPrefix.
-func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
+func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
 	e, ok := ns.table.Find("identity/")
 	if !ok {
 		return nil
@@ -101,7 +101,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 }
 
 // readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object must not be imported.
-func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
+func (r *importRun) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
 	apiPath, old, fields := ns.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
 	for _, into := range []any{old, &fields} {
 		if _, err := r.readJSON(key, into); err != nil {
@@ -130,7 +130,7 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 
 // readSigningKey converts a named key, and generates its first key pairs if it was never used. It returns nil
 // for an unused "default" key that allows all clients, so that the built-in default key applies.
-func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
+func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {
 		return nil, err

@@ -19,15 +19,12 @@ var internalPrefixes = []string{
 	"auth/", "logical/",
 }
 
-// settingsImporter imports the server-wide settings: audit, CORS, UI headers and lockouts.
-type settingsImporter struct{ *importRun }
-
 // importSettings imports the server-wide settings, and reports any record of the snapshot that the import has not read. It must
 // therefore run after the other records have been imported.
 func (r *importRun) importSettings(ctx context.Context) error {
-	w, s := &batchWriter{store: r.store}, settingsImporter{r}
+	w := &batchWriter{store: r.store}
 	for _, ns := range r.namespaces {
-		for _, step := range []func(context.Context, *oldNamespace, *batchWriter) error{s.importAuditDevices, s.importAuditedHeaders, s.importCORS, s.importUIHeaders, s.importLockouts, s.reportUnsupported} {
+		for _, step := range []func(context.Context, *oldNamespace, *batchWriter) error{r.importAuditDevices, r.importAuditedHeaders, r.importCORS, r.importUIHeaders, r.importLockouts, r.reportUnsupported} {
 			if err := step(ctx, ns, w); err != nil {
 				return err
 			}
@@ -55,7 +52,7 @@ func (r *source) reportEmpty() {
 }
 
 // reportUnsupported reports known settings that cannot be imported, and marks the records under internalPrefixes as read.
-func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
+func (r *importRun) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
 		report             func(path, text string)

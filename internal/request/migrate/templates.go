@@ -14,7 +14,7 @@ import (
 
 // checkTemplates reports templated policies that grant an entity less access than on the old server. Vault allows a slash in a template's
 // value, but here such a value grants nothing unless the policy's options allow it.
-func (r identityImporter) checkTemplates(ctx context.Context, ns *oldNamespace) error {
+func (r *importRun) checkTemplates(ctx context.Context, ns *oldNamespace) error {
 	affected, example := map[string]int{}, map[string]string{}
 	prefix := "ns/" + ns.id + "/identity/entity/id/"
 	for key, err := range r.store.Keys(ctx, prefix, "") {

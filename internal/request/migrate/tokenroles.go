@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
+func (r *importRun) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err

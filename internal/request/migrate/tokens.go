@@ -13,10 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-type tokenImporter struct{ *importRun }
-
 // importTokensAndRoles imports token roles, and valid tokens with their cubbyholes.
-func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
+func (r *importRun) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
 	}
@@ -43,7 +41,7 @@ func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespac
 }
 
 // oldKeys returns the keys that decrypt the batch tokens of ns.
-func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
+func (r *importRun) oldKeys(ns *oldNamespace) token.OldKeys {
 	keys := token.OldKeys{Keys: map[uint32][]byte{}, Issuers: ns.issuers}
 	for term, key := range r.snapshot.EncryptionKeys() {
 		keys.Keys[term] = slices.Clone(key)
@@ -51,7 +49,7 @@ func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
 	return keys
 }
 
-func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
+func (r *importRun) importTokens(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.AdoptKeys(tx, r.oldKeys(ns)) }); err != nil {
 		return err
 	}
@@ -73,7 +71,7 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 
 // reportMovedTokens reports the tokens that are lost when the old root namespace is imported into a non-root namespace. A token
 // cannot move to another namespace, because its ID encodes its namespace.
-func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
+func (r *importRun) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0
 	err := r.eachToken(ns, func(old *storedToken) error {
 		if r.tokenTree[r.tokenKey(old.ID)].state != tokenRevoked {
@@ -87,7 +85,7 @@ func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ 
 	return err
 }
 
-func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, node *tokenNode) error {
+func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, node *tokenNode) error {
 	t := &token.Token{
 		ID: ns.tokens.IDOf(old.ID), Accessor: old.Accessor, Policies: old.Policies, Path: old.Path, DisplayName: old.DisplayName, Meta: old.Meta,
 		Role: old.Role, FollowsRole: old.Role != "", EntityID: old.EntityID, BoundCIDRs: old.BoundCIDRs, Uses: old.NumUses, MaxUses: old.NumUses,
@@ -127,7 +125,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 }
 
 // importProof sets t.Proof to the data that the auth method needs to renew t.
-func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
+func (r *importRun) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
 	if !t.Renewable || issuer.Fixed() {
 		return nil
 	}
@@ -157,7 +155,7 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 // On the old server, the configuration file supplied the default max_lease_ttl of each mount. That file is not imported, so we
 // know only that the old default was at least the lifetime already granted. If the mount sets no limit, maxTTL uses this server's
 // limit or the granted lifetime, whichever is longer. This keeps a renewal from shortening the lifetime.
-func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
+func (r *importRun) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {
 		limit = max(seconds(r.Mounts.Limits().Max), granted)

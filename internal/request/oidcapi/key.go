@@ -11,12 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-type keyring struct{ keys *oidc.KeyCache }
-
 // keyInfo is the type that describes a key in the OpenAPI document.
 type keyInfo = oidc.Key
 
-func (a keyring) keyRoutes() []engine.Route {
+func (a *API) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. A value of 0 invalidates all tokens that the current key pair signed."}
@@ -32,7 +30,7 @@ func (a keyring) keyRoutes() []engine.Route {
 	}
 }
 
-func (a keyring) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
+func (a *API) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 	if err == nil && k == nil {
 		err = engine.Invalidf("there is no key %q: create it at identity/oidc/key/%s", name, name)
@@ -41,12 +39,12 @@ func (a keyring) requireKey(ctx context.Context, req *engine.Request, name strin
 }
 
 // keyExists is true for the default key even before it is stored, so that create cannot change it.
-func (a keyring) keyExists(ctx context.Context, req *engine.Request) (bool, error) {
+func (a *API) keyExists(ctx context.Context, req *engine.Request) (bool, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, req.Data.String("name"))
 	return k != nil, err
 }
 
-func (a keyring) readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) readKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, req.Data.String("name"))
 	if err != nil {
 		return nil, err
@@ -57,7 +55,7 @@ func (a keyring) readKey(ctx context.Context, req *engine.Request) (*engine.Resp
 	return &engine.Response{Data: param.Show(k)}, nil
 }
 
-func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) writeKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if err := checkName("key", name); err != nil {
 		return nil, err
@@ -85,7 +83,7 @@ func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Res
 }
 
 // saveKey stores k and schedules its rotation. It generates key pairs if k has none for k.Algorithm. old is nil for a new key.
-func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
+func (a *API) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
 	if !k.HasPairs() || k.Next.Algorithm != k.Algorithm {
 		pairs, err := generateTwoPairs(req, k.Algorithm)
 		if err != nil {
@@ -126,7 +124,7 @@ func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair
 }
 
 // ensureKey is like requireKey, but if the default key has no key pairs yet, ensureKey generates and stores them.
-func (a keyring) ensureKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
+func (a *API) ensureKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.requireKey(ctx, req, name)
 	if err != nil || k.HasPairs() {
 		return k, err
@@ -135,7 +133,7 @@ func (a keyring) ensureKey(ctx context.Context, req *engine.Request, name string
 	return &initialized, a.saveKey(req, name, nil, &initialized)
 }
 
-func (a keyring) deleteKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) deleteKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 	if err != nil || k == nil {
@@ -156,7 +154,7 @@ func (a keyring) deleteKey(ctx context.Context, req *engine.Request) (*engine.Re
 	return nil, nil
 }
 
-func (a keyring) rotateKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) rotateKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	k, err := a.ensureKey(ctx, req, name)
 	if err != nil {
@@ -188,7 +186,7 @@ func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verif
 const rotationPrefix = "oidc/key/"
 
 // Work runs the scheduled key rotation with the given ID. It implements engine.Worker.
-func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
+func (a *API) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
 	name, ok := strings.CutPrefix(id, rotationPrefix)
 	if !ok {
 		return nil
@@ -211,7 +209,7 @@ func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, 
 }
 
 // algorithmIfDue returns the named key's algorithm if the key is due for rotation, and "" otherwise.
-func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer, name string) (algorithm string, err error) {
+func (a *API) algorithmIfDue(ctx context.Context, committer engine.Committer, name string) (algorithm string, err error) {
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		algorithm = ""
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)

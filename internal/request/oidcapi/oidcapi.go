@@ -20,16 +20,13 @@ import (
 
 // API serves identity/oidc/ in all namespaces. It is safe for concurrent use.
 type API struct {
-	keyring
-	serverAddress
+	keys *oidc.KeyCache
+	addr string // the URL at which clients reach this node, and the default OIDC issuer
 }
-
-// serverAddress is the URL at which clients reach this node. This URL is the default OIDC issuer.
-type serverAddress struct{ addr string }
 
 // New returns the API for a node that clients reach at the URL addr. addr is empty if the URL is unknown.
 func New(addr string) *API {
-	return &API{keyring{oidc.NewKeyCache()}, serverAddress{strings.TrimSuffix(addr, "/")}}
+	return &API{keys: oidc.NewKeyCache(), addr: strings.TrimSuffix(addr, "/")}
 }
 
 // Routes returns the API's routes, relative to identity/.
@@ -173,7 +170,7 @@ func cleanIssuer(issuer string) (string, error) {
 }
 
 // baseURL returns the URL of identity/oidc in c's namespace, based on the configured issuer or else this node's address.
-func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
+func (a *API) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
 	}
@@ -183,7 +180,7 @@ func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) 
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
 
-func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
+func (a *API) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	conf := new(config)
 	if _, err := storage.GetJSON(ctx, req.Storage, configKey, conf); err != nil {
 		return "", err

@@ -190,7 +190,7 @@ func (p *provider) allows(client string) bool {
 	return slices.Contains(p.AllowedClients, "*") || slices.Contains(p.AllowedClients, client)
 }
 
-func (a serverAddress) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
+func (a *API) providerIssuer(c *call.Call, p *provider, name string) (string, error) {
 	base, err := a.baseURL(c, p.Issuer)
 	return base + "/provider/" + name, err
 }
@@ -238,7 +238,7 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 }
 
 // providerKeys returns the public keys for all clients that may use the provider.
-func (a keyring) providerKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (a *API) providerKeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	p, err := requireProvider(ctx, req)
 	if err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 }
 
 // recoverRole copies a role from a snapshot. As on a write, its key must exist, with a verification TTL of at least the role's TTL.
-func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+func (a *API) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
 	if err != nil || !result.Writes() {
@@ -216,7 +216,7 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 }
 
 // verify checks the signature against the namespace's keys. It returns the claims, or why the token is invalid.
-func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
+func (a *API) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
 	var algorithms []jose.SignatureAlgorithm
 	for _, name := range oidc.Algorithms() {
 		algorithms = append(algorithms, jose.SignatureAlgorithm(name))
@@ -253,7 +253,7 @@ func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request)
 	return okResponse(keys)
 }
 
-func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
+func (a *API) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
 	names, err := oidc.ListKeys(ctx, req.Storage)
 	if err != nil {

@@ -26,11 +26,7 @@ type Leases interface {
 	StartRevocation(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
 	// QueueRevocation is StartRevocation for a caller that does not wait.
 	QueueRevocation(ctx context.Context, tx *storage.Tx, ns, id string) error
-	leaseWatcher
-}
-
-// leaseWatcher reports the leases that are left after their mounts were disabled or moved.
-type leaseWatcher interface {
+	// Watch reports the leases that are left after their mounts were disabled or moved.
 	Watch(ctx context.Context, ns string, mounts []string, prefix, advice string) (call.AfterCommit, error)
 }
 

@@ -22,7 +22,7 @@ import (
 type mountRoutes struct {
 	mounts  *mount.Manager
 	plugins *pluginmount.Host
-	leases  leaseWatcher
+	leases  Leases
 }
 
 func (r mountRoutes) routes() []engine.Route {

@@ -255,7 +255,7 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 }
 
 // watchNamespace returns a function that warns of the leases that keep n from being deleted.
-func watchNamespace(ctx context.Context, store storage.Store, n *namespace.Namespace, leases leaseWatcher) (call.AfterCommit, error) {
+func watchNamespace(ctx context.Context, store storage.Store, n *namespace.Namespace, leases Leases) (call.AfterCommit, error) {
 	queues, err := lease.Queues(ctx, store)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/remount). A mount's data
 // is stored by its UUID, so a move is one write of the mount table. Its leases and tokens name the old
 // path, and are revoked in the background.
-func remountRoutes(leases leaseWatcher) []engine.Route {
+func remountRoutes(leases Leases) []engine.Route {
 	write := func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return remount(ctx, c, req, leases)
 	}
@@ -69,7 +69,7 @@ const keptMoves = 64
 
 func movesKey(ns string) string { return "ns/" + ns + "/moves" }
 
-func remount(ctx context.Context, c *call.Call, req *engine.Request, leases leaseWatcher) (*engine.Response, error) {
+func remount(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
 	from, err := mount.CleanPath(req.Data.String("from"))
 	if err != nil {
 		return nil, err
