@@ -49,7 +49,10 @@ type Config struct {
 	PIDFile     string // empty: none
 	Trial       *bool  // nil: not set; see leaveTrial
 
-	SelfInit
+	// For a cluster that initializes itself.
+	Declared           *declare.Plan // nil: nothing
+	EmergencyTokenFile string        // empty: none
+
 	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none
 
@@ -59,12 +62,6 @@ type Config struct {
 	DisableMlock    bool
 	DefaultLeaseTTL time.Duration
 	MaxLeaseTTL     time.Duration
-}
-
-// SelfInit is the configuration of a cluster that initializes itself.
-type SelfInit struct {
-	Declared           *declare.Plan // nil: nothing
-	EmergencyTokenFile string        // empty: none
 }
 
 // Storage says where a node keeps its data. All kinds are one engine; "file" and "inmem" are clusters of one.

@@ -57,23 +57,16 @@ type message struct {
 	data []byte
 }
 
-// subscriptions serves subscriptions to events.
-type subscriptions struct {
-	*forwarder
-	admission time.Duration // bounds what comes before the first event
-	wait      time.Duration // a subscriber may take over one event
-}
+// subscribe serves a subscription, from this node or from the leader.
+func (h *Handler) subscribe(x *exchange) { h.atLeader(x, h.serveEvents, h.relayEvents) }
 
-// serve serves a subscription, from this node or from the leader.
-func (s *subscriptions) serve(x *exchange) { s.atLeader(x, s.tell, s.relay) }
-
-// tell serves a subscription from this node, which leads, until it ends.
-func (s *subscriptions) tell(x *exchange, session node.Session) error {
+// serveEvents serves a subscription from this node, which leads, until it ends.
+func (h *Handler) serveEvents(x *exchange, session node.Session) error {
 	req, err := x.request()
 	if err != nil {
 		return err
 	}
-	admission, cancel := context.WithTimeout(x.ctx, s.admission)
+	admission, cancel := context.WithTimeout(x.ctx, h.config.MaxDuration)
 	defer cancel()
 	sub, err := session.Subscribe(admission, req)
 	if err != nil {
@@ -84,27 +77,27 @@ func (s *subscriptions) tell(x *exchange, session node.Session) error {
 	ctx, stop := context.WithCancel(x.ctx)
 	defer stop()
 	if x.forwarded {
-		to, err = s.beginRelay(x.w)
+		to, err = h.beginRelay(x.w)
 	} else {
-		to, ctx, err = s.accept(ctx, x)
+		to, ctx, err = h.acceptSubscriber(ctx, x)
 	}
 	if err != nil {
 		return nil // it has been answered
 	}
-	s.tellAll(ctx, x, sub, to)
+	h.sendEvents(ctx, x, sub, to)
 	return nil
 }
 
-// tellAll sends what sub yields to the audience.
-func (s *subscriptions) tellAll(ctx context.Context, x *exchange, sub *gateway.Subscription, to audience) {
+// sendEvents sends what sub yields to the audience.
+func (h *Handler) sendEvents(ctx context.Context, x *exchange, sub *gateway.Subscription, to audience) {
 	asJSON, _ := strconv.ParseBool(x.r.URL.Query().Get("json"))
-	leader, _ := s.node.Member().Leader()
-	cluster, _ := s.node.Member().Position()
+	leader, _ := h.node.Member().Leader()
+	cluster, _ := h.node.Member().Position()
 	for {
 		e, err := sub.Next(ctx)
 		if err != nil {
 			code, reason := why(err)
-			s.logger.Debug("closing an event subscription", "request_id", x.id, "reason", reason, "error", err)
+			h.logger.Debug("closing an event subscription", "request_id", x.id, "reason", reason, "error", err)
 			to.end(code, reason)
 			return
 		}
@@ -158,15 +151,15 @@ type socket struct {
 	wait time.Duration
 }
 
-// accept makes x a WebSocket. The context ends with its client.
-func (s *subscriptions) accept(ctx context.Context, x *exchange) (audience, context.Context, error) {
+// acceptSubscriber makes x a WebSocket. The context ends with its client.
+func (h *Handler) acceptSubscriber(ctx context.Context, x *exchange) (audience, context.Context, error) {
 	conn, err := websocket.Accept(x.w, x.r, nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	ctx = conn.CloseRead(ctx)
 	go ping(ctx, conn) // ends with the client, or with whoever serves it
-	return socket{conn, s.wait}, ctx, nil
+	return socket{conn, h.config.EventWait}, ctx, nil
 }
 
 func ping(ctx context.Context, conn *websocket.Conn) {

@@ -37,10 +37,10 @@ type relayed struct {
 }
 
 // beginRelay tells the standby that its client may subscribe.
-func (s *subscriptions) beginRelay(w http.ResponseWriter) (audience, error) {
+func (h *Handler) beginRelay(w http.ResponseWriter) (audience, error) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.WriteHeader(http.StatusOK)
-	r := relayed{w, http.NewResponseController(w), s.wait}
+	r := relayed{w, http.NewResponseController(w), h.config.EventWait}
 	return r, r.control.Flush()
 }
 
@@ -73,9 +73,9 @@ func readFrame(r io.Reader) (kind byte, data []byte, err error) {
 	return head[0], data, err
 }
 
-// relay has the leader serve x, a client's subscription, and passes its messages
+// relayEvents has the leader serve x, a client's subscription, and passes its messages
 // on; false if the leader does not lead, so that nothing has happened.
-func (s *subscriptions) relay(x *exchange, leader member.Leader) bool {
+func (h *Handler) relayEvents(x *exchange, leader member.Leader) bool {
 	if x.redirect(leader) {
 		return true
 	}
@@ -83,11 +83,11 @@ func (s *subscriptions) relay(x *exchange, leader member.Leader) bool {
 	defer stop()
 	out, err := x.forwardedRequest(asking, leader, nil)
 	if err != nil {
-		s.respondError(x.w, x.id, err)
+		h.respondError(x.w, x.id, err)
 		return true
 	}
 	out.Header.Set(relayHeader, "1")
-	resp, err := s.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
+	resp, err := h.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	if err != nil {
 		return false
 	}
@@ -99,12 +99,12 @@ func (s *subscriptions) relay(x *exchange, leader member.Leader) bool {
 		copyResponse(x.w, resp)
 		return true
 	}
-	to, ctx, err := s.accept(x.ctx, x)
+	to, ctx, err := h.acceptSubscriber(x.ctx, x)
 	if err != nil {
 		return true // it has been answered
 	}
 	defer context.AfterFunc(ctx, stop)() // the client is gone: so is the request to the leader
-	go s.untilSealed(ctx, stop)          // ends with the client, whom to.end lets go
+	go h.untilSealed(ctx, stop)          // ends with the client, whom to.end lets go
 	to.end(passOn(ctx, bufio.NewReader(resp.Body), to))
 	return true
 }
@@ -127,9 +127,9 @@ func passOn(ctx context.Context, from io.Reader, to audience) (websocket.StatusC
 }
 
 // untilSealed calls stop when this node is sealed: then it serves nobody.
-func (s *subscriptions) untilSealed(ctx context.Context, stop func()) {
+func (h *Handler) untilSealed(ctx context.Context, stop func()) {
 	for {
-		now, changed := s.node.Watch()
+		now, changed := h.node.Watch()
 		if now.Sealed {
 			stop()
 			return

@@ -41,7 +41,7 @@ func (c *client) end(code websocket.StatusCode, reason string) {
 // message, and how it ended; a stream that breaks off is never a silent end.
 func TestRelay(t *testing.T) {
 	w := httptest.NewRecorder()
-	s := &subscriptions{wait: time.Second}
+	s := &Handler{config: Config{EventWait: time.Second}}
 	stream, err := s.beginRelay(w)
 	if err != nil {
 		t.Fatal(err)

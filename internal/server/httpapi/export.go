@@ -17,7 +17,7 @@ const maxExportBody = 1 << 20
 
 // export streams all cluster data, decrypted from storage and encrypted for the recipients in the request. If it fails after the
 // response has started, it aborts the connection, so that a partial export does not look complete.
-func (s *snapshots) export(x *exchange, session node.Session) error {
+func (h *Handler) export(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
@@ -45,11 +45,11 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
-	s.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
-	err = s.node.Snapshots.Export(x.ctx, w, recipients)
+	h.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
+	err = h.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err
 	}
-	s.logger.Error("an export was interrupted", "request_id", x.id, "error", err)
+	h.logger.Error("an export was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }

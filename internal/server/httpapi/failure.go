@@ -31,8 +31,8 @@ func (x *exchange) wrapServeError(err error) error {
 }
 
 // respondError responds as Vault does: {"errors": [text]}. The text says how much of the request was done, if that is known.
-func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
-	code, text := r.describeError(id, err)
+func (h *Handler) respondError(w http.ResponseWriter, id string, err error) {
+	code, text := h.describeError(id, err)
 	partial, _ := errors.AsType[*gateway.PartialError](err)
 	if partial != nil && partial.Progress != "" {
 		text += ". " + partial.Progress
@@ -46,7 +46,7 @@ func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
 }
 
 // describeError returns the status and message for err. It logs details that the client must not see.
-func (r *responder) describeError(id string, err error) (code int, text string) {
+func (h *Handler) describeError(id string, err error) (code int, text string) {
 	outcome, retry := "", ""
 	served, _ := errors.AsType[servedError](err)
 	if served.noEffect {
@@ -57,11 +57,11 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 	switch e, ok := errors.AsType[*engine.Error](err); {
 	case ok && (e.Kind != engine.Internal || e.Text != ""):
 		if e.Err != nil {
-			r.logger.Warn("request failed", "request_id", id, "error", e.Err)
+			h.logger.Warn("request failed", "request_id", id, "error", e.Err)
 		}
 		return statusCodes[e.Kind], e.Text
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		r.logger.Error("a write has an unknown outcome", "request_id", id, "error", err)
+		h.logger.Error("a write has an unknown outcome", "request_id", id, "error", err)
 		text = "leadership or storage was lost during the write"
 		if served.timedOut() || cancelled {
 			text = "the request timed out or was cancelled during the write"
@@ -73,7 +73,7 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 	case isDiskFull:
 		return http.StatusServiceUnavailable, fullDisk.Error() + outcome
 	case errors.Is(err, barrier.ErrSealed):
-		return http.StatusServiceUnavailable, r.whySealed()
+		return http.StatusServiceUnavailable, h.whySealed()
 	case errors.Is(err, storage.ErrBusy):
 		return http.StatusServiceUnavailable, "too many writes are queued" + outcome + retry
 	case errors.Is(err, storage.ErrTooLarge):
@@ -85,7 +85,7 @@ func (r *responder) describeError(id string, err error) (code int, text string) 
 	case cancelled:
 		return http.StatusServiceUnavailable, "the client cancelled the request" + outcome
 	}
-	r.logger.Error("request failed", "request_id", id, "error", err)
+	h.logger.Error("request failed", "request_id", id, "error", err)
 	if raftstore.IsDamage(err) {
 		return http.StatusInternalServerError, "a file on the server's disk is damaged: run \"vault operator doctor\", and search the log for request " + id
 	}

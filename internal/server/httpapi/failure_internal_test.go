@@ -152,7 +152,7 @@ func checkFailure(t *testing.T, path string, fault commitFault) bool {
 		return true
 	}
 	w := httptest.NewRecorder()
-	(&responder{logger: hclog.NewNullLogger()}).respondError(w, "id", new(exchange).wrapServeError(err))
+	(&Handler{logger: hclog.NewNullLogger()}).respondError(w, "id", new(exchange).wrapServeError(err))
 	text, changed := w.Body.String(), fault.written > 0 || changes > 0 || !slices.Equal(users, accounts.ExistingUsers())
 	says := func(phrase string) bool { return strings.Contains(strings.ToLower(text), phrase) }
 	_, explained := errors.AsType[*engine.Error](err)

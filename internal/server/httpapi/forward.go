@@ -48,24 +48,21 @@ func (x *exchange) withBody() *http.Request {
 	return r
 }
 
-// forwarder sends the leader the requests that this node cannot serve.
-type forwarder struct{ *responder }
-
 // forward sends x to the leader. For the length of a failover, it retries requests that are safe to repeat: those that were never
 // sent, those rejected before their first commit, and reads and revocations whose token has no use limit. A repeated read may
 // issue a second lease; the undelivered one expires. forward returns false without responding if this node has become the leader.
-func (f *forwarder) forward(x *exchange) (answered bool) {
+func (h *Handler) forward(x *exchange) (answered bool) {
 	grace := patience // extends the deadline, because a leader may hold the request while it drains its plugins
-	for deadline := f.deadline(); ; {
-		leader, ok := f.node.Member().Leader()
+	for deadline := h.forwardDeadline(); ; {
+		leader, ok := h.node.Member().Leader()
 		if ok && !leader.Self {
 			if x.redirect(leader) {
 				return true
 			}
-			once := f.mayReachPlugin(x) // now, because this node may have no Session during a failover
-			revocation := f.repeatableRevocation(x)
+			once := h.mayReachPlugin(x) // now, because this node may have no Session during a failover
+			revocation := h.repeatableRevocation(x)
 			start := time.Now()
-			resp, sent, err := f.send(x, leader)
+			resp, sent, err := h.sendToLeader(x, leader)
 			resumed := false
 			switch {
 			case err == nil && resp.Header.Get(failoverHeader) != "":
@@ -83,10 +80,10 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			case revocation != nil:
 				x.recordInterruption(*revocation, lostRevocationText)
 				resumed = true
-			case !once && f.repeatable(x):
+			case !once && h.repeatable(x):
 				x.repeated = true
 			default:
-				f.logger.Warn("the leader was lost while it was serving a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
+				h.logger.Warn("the leader was lost while it was serving a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
 				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it was serving the request, so the request may or may not have taken effect: read the current state before you retry")
 				return true
 			}
@@ -95,12 +92,12 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 		}
 		switch {
-		case f.node.Session() != nil && f.node.Member().VerifyLeader(x.ctx) == nil: // this node became the leader
+		case h.node.Session() != nil && h.node.Member().VerifyLeader(x.ctx) == nil: // this node became the leader
 			return false
-		case f.node.Membership.Departure.Removed() && f.refuse(x): // this node was removed permanently
+		case h.node.Membership.Departure.Removed() && h.refuse(x): // this node was removed permanently
 			return true
 		}
-		if !f.wait(x, deadline) {
+		if !h.waitForLeader(x, deadline) {
 			return true
 		}
 	}
@@ -108,10 +105,10 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 
 // atLeader calls serve if this node leads, and otherwise calls pass to send x to the leader. pass returns
 // false if nothing happened and a retry is safe.
-func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) error, pass func(*exchange, member.Leader) bool) {
-	for deadline := f.deadline(); ; {
-		if s := f.node.Session(); s != nil {
-			err := f.node.Member().VerifyLeader(x.ctx)
+func (h *Handler) atLeader(x *exchange, serve func(*exchange, node.Session) error, pass func(*exchange, member.Leader) bool) {
+	for deadline := h.forwardDeadline(); ; {
+		if s := h.node.Session(); s != nil {
+			err := h.node.Member().VerifyLeader(x.ctx)
 			if err == nil {
 				err = serve(x, s)
 				x.repeated = x.repeated || err != nil
@@ -120,27 +117,27 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 				return
 			}
 			if !errors.Is(err, storage.ErrNotLeader) && !errors.Is(err, barrier.ErrSealed) {
-				f.respondError(x.w, x.id, err)
+				h.respondError(x.w, x.id, err)
 				return
 			}
 		}
-		leader, ok := f.node.Member().Leader()
+		leader, ok := h.node.Member().Leader()
 		// The forwarding node may be unable to resend x, so wait if this node is about to become active, as after a restore.
-		if soon := ok && leader.Self && !f.node.State().Sealed; !soon && f.refuse(x) {
+		if soon := ok && leader.Self && !h.node.State().Sealed; !soon && h.refuse(x) {
 			return
 		}
 		if ok && !leader.Self && pass(x, leader) {
 			return
 		}
-		if !f.wait(x, deadline) {
+		if !h.waitForLeader(x, deadline) {
 			return
 		}
 	}
 }
 
-// deadline returns when a new request stops waiting for a leader.
-func (f *forwarder) deadline() time.Time {
-	if f.node.Member().TimeWithoutLeader() > patience {
+// forwardDeadline returns when a new request stops waiting for a leader.
+func (h *Handler) forwardDeadline() time.Time {
+	if h.node.Member().TimeWithoutLeader() > patience {
 		return time.Now().Add(impatience)
 	}
 	return time.Now().Add(patience)
@@ -155,8 +152,8 @@ func (x *exchange) redirect(leader member.Leader) bool {
 	return true
 }
 
-// wait pauses before a retry. After the deadline, it responds with 503 and returns false.
-func (f *forwarder) wait(x *exchange, deadline time.Time) bool {
+// waitForLeader pauses before a retry. After the deadline, it responds with 503 and returns false.
+func (h *Handler) waitForLeader(x *exchange, deadline time.Time) bool {
 	timing.Sleep(x.ctx, retryWait)
 	if time.Now().Before(deadline) && x.ctx.Err() == nil {
 		return true
@@ -169,7 +166,7 @@ func (f *forwarder) wait(x *exchange, deadline time.Time) bool {
 
 	text := "local node not active but active cluster node not found: " + outcome +
 		"check that a majority of the nodes are running and at least one is unsealed, then try again"
-	if warning := f.node.FaultWarning(); warning != "" {
+	if warning := h.node.FaultWarning(); warning != "" {
 		text += ". " + warning
 	}
 	writeErrors(x.w, http.StatusServiceUnavailable, text)
@@ -200,17 +197,17 @@ func (x *exchange) forwardedRequest(ctx context.Context, leader member.Leader, b
 
 // repeatable reports whether x is a read with no token, or with a token that has no use limit. This node may
 // be sealed by now, and then cannot check a token.
-func (f *forwarder) repeatable(x *exchange) bool {
-	token, s := clientToken(x.r), cmp.Or(f.node.Session(), f.node.Reader())
+func (h *Handler) repeatable(x *exchange) bool {
+	token, s := clientToken(x.r), cmp.Or(h.node.Session(), h.node.Reader())
 	return isRead(x.r.Method) && (token == "" || s != nil && !s.Spends(x.ctx, token))
 }
 
 // mayReachPlugin reports whether x is a read that may go to a plugin, and so must not be repeated (ADR 38).
-func (f *forwarder) mayReachPlugin(x *exchange) bool {
+func (h *Handler) mayReachPlugin(x *exchange) bool {
 	if !isRead(x.r.Method) || strings.HasPrefix(x.path, "sys/") {
 		return false
 	}
-	s := cmp.Or(f.node.Session(), f.node.Reader())
+	s := cmp.Or(h.node.Session(), h.node.Reader())
 	return s == nil || s.MayReachPlugin(x.ctx, x.namespace, x.path)
 }
 
@@ -229,8 +226,8 @@ func isRead(method string) bool {
 	return operations[method].Reads()
 }
 
-// send makes one attempt. sent reports whether the request may have arrived.
-func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response, sent bool, err error) {
+// sendToLeader makes one attempt. sent reports whether the request may have arrived.
+func (h *Handler) sendToLeader(x *exchange, leader member.Leader) (resp *http.Response, sent bool, err error) {
 	var wrote atomic.Bool // the transport writes in its own goroutine
 	deadline, _ := x.ctx.Deadline()
 	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // must outlive send, for reading the body
@@ -241,8 +238,8 @@ func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response
 		return nil, false, err
 	}
 	out.Header.Set(timeoutHeader, time.Until(deadline).String())
-	stop := f.untilReplaced(leader, abandon)
-	resp, err = f.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
+	stop := h.untilReplaced(leader, abandon)
+	resp, err = h.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	stop()
 	if err == nil && ctx.Err() != nil { // its body would be cut off
 		resp.Body.Close()
@@ -254,7 +251,7 @@ func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response
 
 // untilReplaced calls abandon shortly after leader is replaced, but never after stop returns. The delay lets
 // a leader that steps down gracefully respond.
-func (f *forwarder) untilReplaced(leader member.Leader, abandon func()) (stop func()) {
+func (h *Handler) untilReplaced(leader member.Leader, abandon func()) (stop func()) {
 	var mu sync.Mutex
 	stopped, replaced := false, false
 	var timer *time.Timer
@@ -264,7 +261,7 @@ func (f *forwarder) untilReplaced(leader member.Leader, abandon func()) (stop fu
 		if stopped {
 			return
 		}
-		now, ok := f.node.Member().Leader()
+		now, ok := h.node.Member().Leader()
 		other := ok && now.NodeID != leader.NodeID
 		if other && replaced {
 			abandon()

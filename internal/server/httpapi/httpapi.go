@@ -46,15 +46,14 @@ type Config struct {
 
 // Handler serves the API of one node. Safe for concurrent use.
 type Handler struct {
-	*responder
-	config        Config
-	browsers      *browsers
-	leaders       *forwarder
-	snapshots     *snapshots
-	subscriptions *subscriptions
-	guards        []guard                     // headers of every response; the values are shared, so never modify them
-	local         map[string]http.HandlerFunc // paths served in every node state
-	open          []openPath                  // paths that the active node serves outside the gateway's routes
+	node     *node.Node
+	logger   hclog.Logger
+	buffers  buffers
+	config   Config
+	browsers *browsers
+	guards   []guard                     // headers of every response; the values are shared, so never modify them
+	local    map[string]http.HandlerFunc // paths served in every node state
+	open     []openPath                  // paths that the active node serves outside the gateway's routes
 }
 
 // openPath serves one path on the active node, or all below it if it ends in a slash. The body authenticates
@@ -87,26 +86,36 @@ func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 	if config.Bodies == nil {
 		config.Bodies = NewBodies(0)
 	}
-	answers := &responder{node: n, logger: logger}
-	leaders := &forwarder{answers}
-	return &Handler{responder: answers, config: config, browsers: &browsers{node: n, ui: config.UI}, leaders: leaders, snapshots: &snapshots{leaders},
-		subscriptions: &subscriptions{forwarder: leaders, admission: config.MaxDuration, wait: cmp.Or(config.EventWait, eventWait)},
-		guards:        securityHeaders(), local: localPaths(config, answers), open: openPaths(config.Public, n)}
+	config.EventWait = cmp.Or(config.EventWait, eventWait)
+
+	h := &Handler{
+		node:     n,
+		logger:   logger,
+		config:   config,
+		browsers: &browsers{node: n, ui: config.UI},
+		guards:   securityHeaders(),
+		open:     openPaths(config.Public, n),
+	}
+	h.local = h.localPaths()
+	return h
 }
 
-func localPaths(config Config, answers *responder) map[string]http.HandlerFunc {
-	status := nodeStatus{answers.node}
-	setup := setup{answers, status}
+func (h *Handler) localPaths() map[string]http.HandlerFunc {
 	paths := map[string]http.HandlerFunc{
-		"sys/seal-status": status.seal, "sys/seal-backend-status": status.sealBackends, "sys/health": status.health, "sys/leader": status.leader,
-		"sys/init": setup.init, "sys/unseal": setup.unseal, "sys/storage/raft/join": setup.join,
+		"sys/seal-status":         h.serveSealStatus,
+		"sys/seal-backend-status": h.serveSealBackends,
+		"sys/health":              h.serveHealth,
+		"sys/leader":              h.serveLeader,
+		"sys/init":                h.serveInit,
+		"sys/unseal":              h.serveUnseal,
+		"sys/storage/raft/join":   h.serveJoin,
 	}
-	if config.NoSetup {
+	if h.config.NoSetup {
 		for _, path := range []string{"sys/init", "sys/unseal"} {
-			paths[path] = setup.refuseSetup(paths[path])
+			paths[path] = h.refuseSetup(paths[path])
 		}
 	}
-	inspection{answers, config}.add(paths)
+	h.addPublicInspection(paths)
 	return paths
 }
 
@@ -326,7 +335,7 @@ func (h *Handler) dispatch(x *exchange) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
-		if !h.leaders.handOver(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
+		if !h.handOver(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
@@ -343,7 +352,7 @@ func (h *Handler) dispatch(x *exchange) {
 		if o := h.matchOpenPath(x); o != nil {
 			x.guarded = o.needsToken(x)
 		}
-		if !h.leaders.forward(x) {
+		if !h.forward(x) {
 			h.dispatch(x)
 		}
 	}
@@ -410,17 +419,17 @@ func (h *Handler) streamHandler(x *exchange) func(*exchange) {
 	case x.path == inPlacePath && x.r.URL.Query().Get("help") == "" && !x.forwarded:
 		return h.importInPlace
 	case x.wantsEvents():
-		return h.subscriptions.serve
+		return h.subscribe
 	case x.path == snapshotPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "":
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.save) }
+		return func(x *exchange) { h.streamed(x, h.saveSnapshot) }
 	case (x.path == snapshotPath || x.path == snapshotForcePath) && isWrite(x.r.Method):
 		return h.restoreSnapshot
 	case x.path == snapshotLoadPath && isWrite(x.r.Method):
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.load) }
+		return func(x *exchange) { h.streamed(x, h.loadSnapshot) }
 	case x.path == snapshotImportPath && isWrite(x.r.Method):
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.importSnapshot) }
+		return func(x *exchange) { h.streamed(x, h.importSnapshot) }
 	case x.path == exportPath && isWrite(x.r.Method):
-		return func(x *exchange) { h.snapshots.streamed(x, h.snapshots.export) }
+		return func(x *exchange) { h.streamed(x, h.export) }
 	}
 	return nil
 }

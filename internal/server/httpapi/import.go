@@ -48,7 +48,7 @@ type importForm struct {
 }
 
 // importSnapshot imports a Vault or OpenBao snapshot, or a Strongroom export.
-func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
+func (h *Handler) importSnapshot(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	if formErr != nil {
 		return formErr
 	}
-	report, err := s.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
+	report, err := h.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
 	if err == nil {
 		writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
 	}

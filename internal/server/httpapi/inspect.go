@@ -15,24 +15,19 @@ import (
 // Rekey and GenerateRoot allow collecting key shares on the active node, as older servers did. Cancelling still needs a token.
 type Public struct{ Metrics, Pprof, InFlight, Rekey, GenerateRoot bool }
 
-// inspection serves the metrics, profiles and in-flight requests that config makes public.
-type inspection struct {
-	*responder
-	config Config
-}
-
-func (i inspection) add(local map[string]http.HandlerFunc) {
-	if i.config.Public.Metrics {
-		local["sys/metrics"] = i.publicHandler(func(r *http.Request) (*engine.Response, error) {
-			return sys.Metrics(i.config.Metrics, metrics.Format(r.URL.Query().Get("format"), r.Header))
+// addPublicInspection adds the metrics, profiles and in-flight requests that the configuration makes public.
+func (h *Handler) addPublicInspection(local map[string]http.HandlerFunc) {
+	if h.config.Public.Metrics {
+		local["sys/metrics"] = h.publicHandler(func(r *http.Request) (*engine.Response, error) {
+			return sys.Metrics(h.config.Metrics, metrics.Format(r.URL.Query().Get("format"), r.Header))
 		})
 	}
-	if i.config.Public.InFlight {
-		local["sys/in-flight-req"] = func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, i.config.Flights.All()) }
+	if h.config.Public.InFlight {
+		local["sys/in-flight-req"] = func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, h.config.Flights.All()) }
 	}
-	if i.config.Public.Pprof {
+	if h.config.Public.Pprof {
 		for _, name := range append(inspect.Profiles(), "profile", "trace") {
-			local["sys/pprof/"+name] = i.publicHandler(func(r *http.Request) (*engine.Response, error) {
+			local["sys/pprof/"+name] = h.publicHandler(func(r *http.Request) (*engine.Response, error) {
 				debug, _ := strconv.Atoi(r.URL.Query().Get("debug"))
 				length, err := engine.ParseDuration(r.URL.Query().Get("seconds"))
 				if err != nil {
@@ -45,7 +40,7 @@ func (i inspection) add(local map[string]http.HandlerFunc) {
 }
 
 // publicHandler adapts read to a handler for GET and HEAD.
-func (i inspection) publicHandler(read func(*http.Request) (*engine.Response, error)) http.HandlerFunc {
+func (h *Handler) publicHandler(read func(*http.Request) (*engine.Response, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
@@ -53,7 +48,7 @@ func (i inspection) publicHandler(read func(*http.Request) (*engine.Response, er
 		}
 		resp, err := read(r)
 		if err != nil {
-			i.respondError(w, "inspect", err)
+			h.respondError(w, "inspect", err)
 			return
 		}
 		w.Header().Set("Content-Type", resp.Raw.ContentType)

@@ -24,10 +24,10 @@ type joinRequest struct {
 	NonVoter            bool   `json:"non_voter"`
 }
 
-// join makes this node, which belongs to no cluster yet, join one. What it proves
+// serveJoin makes this node, which belongs to no cluster yet, join one. What it proves
 // to the cluster stands for a token; who can reach a node without a cluster could
 // initialize it as well.
-func (s setup) join(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 	if !isWrite(r.Method) {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
@@ -41,9 +41,9 @@ func (s setup) join(w http.ResponseWriter, r *http.Request) {
 		writeErrors(w, http.StatusBadRequest, problem)
 		return
 	}
-	joined, err := s.node.Joiner.Join(r.Context(), join.Order{Target: target, NonVoter: req.NonVoter, Retry: req.Retry})
+	joined, err := h.node.Joiner.Join(r.Context(), join.Order{Target: target, NonVoter: req.NonVoter, Retry: req.Retry})
 	if err != nil {
-		s.respondError(w, "join", err)
+		h.respondError(w, "join", err)
 		return
 	}
 	writeJSON(w, http.StatusOK, sys.Joined{Joined: joined})

@@ -6,12 +6,9 @@ import (
 	"maps"
 	"net/http"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
@@ -27,21 +24,14 @@ const (
 	removedText = "Vault is sealed: this node was removed from its cluster; to let it join again, " + member.RejoinSteps
 )
 
-// responder writes responses, and logs the details that clients must not see.
-type responder struct {
-	node    *node.Node
-	logger  hclog.Logger
-	buffers buffers
-}
-
 // respond writes a gateway's response in Vault's envelope.
-func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Response) {
+func (h *Handler) respond(w http.ResponseWriter, id string, resp *gateway.Response) {
 	maps.Copy(w.Header(), resp.Header)
 	switch {
 	case resp.Embedded:
 		inner, err := appendEnvelope(nil, id, resp)
 		if err != nil {
-			r.respondError(w, id, err)
+			h.respondError(w, id, err)
 			return
 		}
 		resp = &gateway.Response{MountType: "cubbyhole"}
@@ -58,11 +48,11 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	buf := r.buffers.get()
-	defer r.buffers.put(buf)
+	buf := h.buffers.get()
+	defer h.buffers.put(buf)
 	var err error
 	if *buf, err = appendEnvelope(*buf, id, resp); err != nil {
-		r.respondError(w, id, err)
+		h.respondError(w, id, err)
 		return
 	}
 	code := cmp.Or(resp.Status, http.StatusOK)
@@ -75,16 +65,16 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	writeBody(w, code, *buf)
 }
 
-func (r *responder) whySealed() string {
-	if r.node.Membership.Departure.Removed() {
+func (h *Handler) whySealed() string {
+	if h.node.Membership.Departure.Removed() {
 		return removedText
 	}
 	return sealedText
 }
 
 // refuse responds with an error if this node can neither serve nor forward x, and reports whether it did.
-func (r *responder) refuse(x *exchange) bool {
-	st := r.node.State()
+func (h *Handler) refuse(x *exchange) bool {
+	st := h.node.State()
 	if x.forwarded { // for any reason: another node may be able to serve it soon
 		x.w.Header().Set(cluster.NotActive, "1")
 		if x.repeated {
@@ -95,9 +85,9 @@ func (r *responder) refuse(x *exchange) bool {
 	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node must not start its own cluster
 		writeErrors(x.w, http.StatusConflict, st.Notice.Text)
 	case !st.Initialized:
-		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+r.node.Joiner.NextStep())
+		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+h.node.Joiner.NextStep())
 	case st.Sealed:
-		writeErrors(x.w, http.StatusServiceUnavailable, r.whySealed())
+		writeErrors(x.w, http.StatusServiceUnavailable, h.whySealed())
 	case x.forwarded:
 		writeErrors(x.w, http.StatusServiceUnavailable, "this node is not the active node")
 	default:

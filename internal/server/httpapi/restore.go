@@ -12,7 +12,7 @@ import (
 func (h *Handler) restoreSnapshot(x *exchange) {
 	switch {
 	case x.forwarded || h.node.Member() != nil:
-		h.snapshots.streamed(x, h.snapshots.restore)
+		h.streamed(x, h.restoreOnLeader)
 	case x.isRootPathInNamespace():
 		h.respondError(x.w, x.id, errRootOnly)
 	case h.config.NoSetup:

@@ -20,7 +20,7 @@ const (
 
 // handOver reports whether this node should forward x, because a step-down interrupted the revocation. If x
 // came from a standby, that node retries instead.
-func (f *forwarder) handOver(x *exchange, err error) bool {
+func (h *Handler) handOver(x *exchange, err error) bool {
 	partial, ok := errors.AsType[*gateway.PartialError](err)
 	switch {
 	case !ok || partial.Failover == nil:
@@ -29,10 +29,10 @@ func (f *forwarder) handOver(x *exchange, err error) bool {
 		value, _ := json.Marshal(partial.Failover) // it has only a bool and an int
 		x.w.Header().Set(failoverHeader, string(value))
 		return false
-	case header(x.r, "X-Vault-No-Request-Forwarding") != "", f.node.State().Sealed, f.node.Member().VerifyLeader(x.ctx) == nil:
+	case header(x.r, "X-Vault-No-Request-Forwarding") != "", h.node.State().Sealed, h.node.Member().VerifyLeader(x.ctx) == nil:
 		return false
 	}
-	_, report := f.describeError(x.id, err)
+	_, report := h.describeError(x.id, err)
 	x.recordInterruption(*partial.Failover, report)
 	return true
 }
@@ -51,7 +51,7 @@ func readFailover(resp *http.Response) (failover gateway.Failover, report string
 }
 
 // repeatableRevocation returns nil unless x is a lease revocation that is safe to retry after a lost response.
-func (f *forwarder) repeatableRevocation(x *exchange) *gateway.Failover {
+func (h *Handler) repeatableRevocation(x *exchange) *gateway.Failover {
 	rest, ok := strings.CutPrefix(x.path, "sys/")
 	if !ok || !isWrite(x.r.Method) {
 		return nil
@@ -60,7 +60,7 @@ func (f *forwarder) repeatableRevocation(x *exchange) *gateway.Failover {
 	if action != "revoke" && action != "revoke-prefix" && action != "revoke-force" {
 		return nil
 	}
-	if s := cmp.Or(f.node.Session(), f.node.Reader()); s == nil || s.Spends(x.ctx, clientToken(x.r)) {
+	if s := cmp.Or(h.node.Session(), h.node.Reader()); s == nil || s.Spends(x.ctx, clientToken(x.r)) {
 		return nil
 	}
 	return &gateway.Failover{Forced: action == "revoke-force"}

@@ -15,14 +15,14 @@ import (
 
 // Everything in this file is served without a token. It must never use SealHealth.Err, which may name hosts and keys.
 
-func (s nodeStatus) sealBackends(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveSealBackends(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
-	report := s.node.Unsealer.Report()
+	report := h.node.Unsealer.Report()
 	writeJSON(w, http.StatusOK, sys.SealBackendStatus{Healthy: report.Healthy, UnhealthySince: timestamp(report.UnhealthySince),
-		Backends: sealBackends(report), FullyWrapped: report.Pending == 0 && !s.node.State().Migration})
+		Backends: sealBackends(report), FullyWrapped: report.Pending == 0 && !h.node.State().Migration})
 }
 
 func sealBackends(report unseal.Report) (out []sys.SealBackend) {

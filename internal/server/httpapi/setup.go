@@ -19,12 +19,6 @@ import (
 // The paths in this file are answered in every state of the node, without a
 // token (https://developer.hashicorp.com/vault/api-docs/system).
 
-// setup initializes and unseals this node, and has it join a cluster.
-type setup struct {
-	*responder
-	status nodeStatus
-}
-
 // initRequest is the body of sys/init.
 type initRequest struct {
 	SecretShares      int      `json:"secret_shares"`
@@ -38,12 +32,12 @@ type initRequest struct {
 	Force             bool     `json:"force"`
 }
 
-func (s setup) init(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveInit(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
-		if id := s.node.Restorer.EmptyID(); id != "" {
+		if id := h.node.Restorer.EmptyID(); id != "" {
 			w.Header().Set(join.EmptyHeader, id)
 		}
-		writeJSON(w, http.StatusOK, sys.Initialized{Initialized: s.node.State().Initialized})
+		writeJSON(w, http.StatusOK, sys.Initialized{Initialized: h.node.State().Initialized})
 		return
 	}
 	if !isWrite(r.Method) {
@@ -54,16 +48,16 @@ func (s setup) init(w http.ResponseWriter, r *http.Request) {
 	if !decodeBody(w, r, &req) {
 		return
 	}
-	res, err := s.node.Init(r.Context(), node.InitRequest{Shares: req.SecretShares, Threshold: req.SecretThreshold,
+	res, err := h.node.Init(r.Context(), node.InitRequest{Shares: req.SecretShares, Threshold: req.SecretThreshold,
 		RecoveryShares: req.RecoveryShares, RecoveryThreshold: req.RecoveryThreshold,
 		PGPKeys: req.PGPKeys, RecoveryPGPKeys: req.RecoveryPGPKeys, RootTokenPGPKey: req.RootTokenPGPKey, Force: req.Force})
 	if err != nil {
-		s.respondError(w, "init", err)
+		h.respondError(w, "init", err)
 		return
 	}
 	hexes, b64 := []string{}, []string{}
-	for _, s := range res.Shares {
-		hexes, b64 = append(hexes, hex.EncodeToString(s)), append(b64, base64.StdEncoding.EncodeToString(s))
+	for _, h := range res.Shares {
+		hexes, b64 = append(hexes, hex.EncodeToString(h)), append(b64, base64.StdEncoding.EncodeToString(h))
 	}
 	out := sys.Founded{Keys: hexes, KeysB64: b64, RootToken: string(res.RootToken), KeysAlsoUnseal: res.Auto && res.SharesUnseal}
 	if res.Recovery {
@@ -72,7 +66,7 @@ func (s setup) init(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, out)
 }
 
-func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveUnseal(w http.ResponseWriter, r *http.Request) {
 	if !isWrite(r.Method) {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
@@ -85,40 +79,40 @@ func (s setup) unseal(w http.ResponseWriter, r *http.Request) {
 	if !decodeBody(w, r, &req) {
 		return
 	}
-	if s.node.InPlace.Notice() != nil {
-		s.node.Joiner.Invited(r.Context()) // another node may have imported the data just now
+	if h.node.InPlace.Notice() != nil {
+		h.node.Joiner.Invited(r.Context()) // another node may have imported the data just now
 	}
-	restored := s.node.Restorer.Status()
-	switch notice := s.node.InPlace.Notice(); {
+	restored := h.node.Restorer.Status()
+	switch notice := h.node.InPlace.Notice(); {
 	case notice != nil:
-		s.respondError(w, "unseal", notice.Err())
+		h.respondError(w, "unseal", notice.Err())
 		return
-	case s.node.Membership.Departure.Removed(): // it would collect keys for nothing
+	case h.node.Membership.Departure.Removed(): // it would collect keys for nothing
 		writeErrors(w, http.StatusBadRequest, removedText)
 		return
-	case restored != nil && restored.State == restore.Waiting && !s.node.Joiner.Invited(r.Context()) && s.node.Member() == nil: // do not suggest init
+	case restored != nil && restored.State == restore.Waiting && !h.node.Joiner.Invited(r.Context()) && h.node.Member() == nil: // do not suggest init
 		writeErrors(w, http.StatusBadRequest, "Vault is not initialized. "+restored.Text)
 		return
 	case req.Reset:
-		s.node.Unsealer.Reset(shareSource(r))
+		h.node.Unsealer.Reset(shareSource(r))
 	case req.Key == "":
 		writeErrors(w, http.StatusBadRequest, "'key' must be specified in request body as JSON, or 'reset' set to true")
 		return
 	default:
 		share, err := DecodeShare(req.Key)
 		if err == nil {
-			err = s.node.Unsealer.Unseal(r.Context(), share, shareSource(r), req.Migrate)
+			err = h.node.Unsealer.Unseal(r.Context(), share, shareSource(r), req.Migrate)
 		}
 		if err != nil {
-			s.respondError(w, "unseal", err)
+			h.respondError(w, "unseal", err)
 			return
 		}
 	}
-	if restored != nil && restored.Snapshot != nil && !s.node.State().Sealed { // with a threshold of one, this is the only response
-		s.status.writeSeal(w, "This server now serves "+restored.Snapshot.String()+".")
+	if restored != nil && restored.Snapshot != nil && !h.node.State().Sealed { // with a threshold of one, this is the only response
+		h.writeSealStatus(w, "This server now serves "+restored.Snapshot.String()+".")
 		return
 	}
-	s.status.writeSeal(w)
+	h.writeSealStatus(w)
 }
 
 // shareSource is who gives a key share, as far as an address tells.
@@ -130,10 +124,10 @@ func shareSource(r *http.Request) string {
 var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests (disable_unseal_endpoints): use another listener of this server")
 
 // refuseSetup answers for sys/init and sys/unseal where the listener does not serve them.
-func (s setup) refuseSetup(next http.HandlerFunc) http.HandlerFunc {
+func (h *Handler) refuseSetup(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if isWrite(r.Method) {
-			s.respondError(w, r.URL.Path, errNoSetup)
+			h.respondError(w, r.URL.Path, errNoSetup)
 			return
 		}
 		next(w, r)

@@ -30,14 +30,11 @@ const (
 	stall = 2 * time.Minute
 )
 
-// snapshots saves and restores snapshots on the active node.
-type snapshots struct{ *forwarder }
-
 // streamed serves x with serve on the active node, and elsewhere passes it on.
 // serve returns storage.ErrNotLeader only if nothing was read or written.
-func (s *snapshots) streamed(x *exchange, serve func(*exchange, node.Session) error) {
+func (h *Handler) streamed(x *exchange, serve func(*exchange, node.Session) error) {
 	x.extendDeadlines()
-	s.atLeader(x, serve, s.pass)
+	h.atLeader(x, serve, h.streamToLeader)
 }
 
 // extendDeadlines lets a transfer take any time, as long as it does not stall.
@@ -66,18 +63,18 @@ func withoutRetry(err error) error {
 	return err
 }
 
-// save sends a snapshot. Once it has begun, a failure breaks the
+// saveSnapshot sends a snapshot. Once it has begun, a failure breaks the
 // connection: half a snapshot must not look whole.
-func (s *snapshots) save(x *exchange, session node.Session) error {
+func (h *Handler) saveSnapshot(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
 	}
 	w := &archiveWriter{to: x.w, kind: "application/gzip", name: "vault.snap"}
-	err := s.node.Snapshots.Snapshot(x.ctx, w)
+	err := h.node.Snapshots.Snapshot(x.ctx, w)
 	if err == nil || !w.begun {
 		return err
 	}
-	s.logger.Error("a snapshot download was interrupted", "request_id", x.id, "error", err)
+	h.logger.Error("a snapshot download was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }
 
@@ -97,12 +94,12 @@ func (a *archiveWriter) Write(b []byte) (int, error) {
 	return a.to.Write(b)
 }
 
-// restore takes a snapshot.
-func (s *snapshots) restore(x *exchange, session node.Session) error {
+// restoreOnLeader takes a snapshot.
+func (h *Handler) restoreOnLeader(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
 	}
-	warning, err := s.node.Snapshots.Restore(x.ctx, x.r.Body, x.path == snapshotForcePath)
+	warning, err := h.node.Snapshots.Restore(x.ctx, x.r.Body, x.path == snapshotForcePath)
 	switch {
 	case err != nil:
 		return err
@@ -114,27 +111,27 @@ func (s *snapshots) restore(x *exchange, session node.Session) error {
 	return nil
 }
 
-// pass sends x to the leader and the answer back, byte by byte as they come; it
+// streamToLeader sends x to the leader and the answer back, byte by byte as they come; it
 // is false if nothing of the body has been used and another node may be asked.
-func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
+func (h *Handler) streamToLeader(x *exchange, leader member.Leader) bool {
 	if x.redirect(leader) {
 		return true
 	}
 	body := &untouched{from: x.r.Body}
 	out, err := x.forwardedRequest(x.ctx, leader, nil)
 	if err != nil {
-		s.respondError(x.w, x.id, err)
+		h.respondError(x.w, x.id, err)
 		return true
 	}
 	if x.r.ContentLength != 0 {
 		out.Body, out.ContentLength = body, x.r.ContentLength
 	}
-	resp, err := s.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
+	resp, err := h.node.Member().PeerTransport(leader.ClusterAddr).RoundTrip(out)
 	if err != nil {
 		if body.takeBack() {
 			return false
 		}
-		s.logger.Warn("the connection to the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
+		h.logger.Warn("the connection to the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
 		writeErrors(x.w, http.StatusBadGateway, "the leader was lost during the upload; the snapshot may or may not have been restored: check the cluster's data before you repeat the upload")
 		return true
 	}
@@ -149,7 +146,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 	}
 	x.w.WriteHeader(resp.StatusCode)
 	if _, err := io.Copy(x.w, resp.Body); err != nil {
-		s.logger.Warn("a snapshot download from the leader was interrupted", "request_id", x.id, "leader", leader.NodeID, "error", err)
+		h.logger.Warn("a snapshot download from the leader was interrupted", "request_id", x.id, "leader", leader.NodeID, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 	return true

@@ -13,8 +13,8 @@ import (
 
 const snapshotLoadPath = "sys/storage/raft/snapshot-load"
 
-// load loads the uploaded snapshot next to the live data.
-func (s *snapshots) load(x *exchange, session node.Session) error {
+// loadSnapshot loads the uploaded snapshot next to the live data.
+func (h *Handler) loadSnapshot(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
 	}
@@ -22,7 +22,7 @@ func (s *snapshots) load(x *exchange, session node.Session) error {
 	if err != nil {
 		return err
 	}
-	s.respond(x.w, x.id, &gateway.Response{Response: engine.Response{Data: status}, MountType: "system"})
+	h.respond(x.w, x.id, &gateway.Response{Response: engine.Response{Data: status}, MountType: "system"})
 	return nil
 }
 

@@ -19,7 +19,7 @@ func (h *Handler) sealStandby(x *exchange) {
 	ask.r.Method, ask.r.URL.Path, ask.r.URL.RawQuery, ask.r.URL.RawPath = http.MethodPost, "/v1/"+ask.path, "", ""
 	answer := &recorder{header: http.Header{}}
 	ask.w = answer
-	if !h.leaders.forward(&ask) {
+	if !h.forward(&ask) {
 		h.dispatch(&ask)
 	}
 	var got struct {

@@ -7,56 +7,52 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// nodeStatus tells the state of this node, without a token and in every state.
-type nodeStatus struct{ node *node.Node }
-
-func (s nodeStatus) seal(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveSealStatus(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
 
-	if s.rootLocked(r.Context()) {
-		s.writeSeal(w, rootLockedWarning)
+	if h.rootLocked(r.Context()) {
+		h.writeSealStatus(w, rootLockedWarning)
 		return
 	}
-	s.writeSeal(w)
+	h.writeSealStatus(w)
 }
 
 const rootLockedWarning = `The root namespace is locked, so requests fail. Run "vault namespace unlock" with a root token, or with -unlock-key.`
 
-func (s nodeStatus) rootLocked(ctx context.Context) bool {
-	session := cmp.Or(s.node.Session(), s.node.Reader())
+func (h *Handler) rootLocked(ctx context.Context) bool {
+	session := cmp.Or(h.node.Session(), h.node.Reader())
 	return session != nil && session.RootLocked(ctx)
 }
 
-func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
-	st := s.node.State()
+func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
+	st := h.node.State()
 	out := sys.SealStatus{Type: st.SealType, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: sys.APIVersion, Strongroom: st.Version, BuildDate: st.BuildDate, Migration: st.Migration, RecoverySeal: st.Recovery,
-		StorageType: st.StorageType, Trial: st.Trial, Removed: s.node.Membership.Departure.Removed()}
+		StorageType: st.StorageType, Trial: st.Trial, Removed: h.node.Membership.Departure.Removed()}
 	if st.Notice != nil {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
-	} else if !st.Initialized && s.node.Joiner.PeerHasData() && s.node.Restorer.Status() == nil {
-		out.Warnings = []string{"Do not initialize this node: " + s.node.Joiner.NextStep() + "."}
+	} else if !st.Initialized && h.node.Joiner.PeerHasData() && h.node.Restorer.Status() == nil {
+		out.Warnings = []string{"Do not initialize this node: " + h.node.Joiner.NextStep() + "."}
 	}
 	out.Warnings = append(out.Warnings, warnings...)
-	if text := s.node.Membership.Addresses.Warning(); text != "" {
+	if text := h.node.Membership.Addresses.Warning(); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
-	if text := s.node.FaultWarning(); text != "" {
+	if text := h.node.FaultWarning(); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
-	addRestoreStatus(&out, s.node.Restorer.Status())
-	if text := s.node.Restorer.SettingsWarning(); text != "" {
+	addRestoreStatus(&out, h.node.Restorer.Status())
+	if text := h.node.Restorer.SettingsWarning(); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
-	addSealHealth(&out, s.node.Unsealer.Report())
+	addSealHealth(&out, h.node.Unsealer.Report())
 	if st.Recovery {
 		out.RecoverySealType = seal.Shamir
 	}
@@ -66,16 +62,16 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 	writeJSON(w, http.StatusOK, out)
 }
 
-// health answers with the code that the state has, or that the query gives it
+// serveHealth answers with the code that the state has, or that the query gives it
 // (https://developer.hashicorp.com/vault/api-docs/system/health). A standby here
 // serves reads as Enterprise's performance standby does, and is called a standby all
 // the same, as in Vault's community edition: perfstandbyok counts like standbyok.
-func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
-	st, q := s.node.State(), r.URL.Query()
+	st, q := h.node.State(), r.URL.Query()
 	truthy := func(name string) bool { v := q.Get(name); return q.Has(name) && v != "false" && v != "0" }
 	code, err := http.StatusOK, error(nil)
 	pick := func(param string, normal int) {
@@ -86,11 +82,11 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
-	removed, healthy := s.node.Membership.Departure.Removed(), true
+	removed, healthy := h.node.Membership.Departure.Removed(), true
 	if !st.Active {
-		_, healthy = s.node.Member().Leader()
+		_, healthy = h.node.Member().Leader()
 	}
-	locked := s.rootLocked(r.Context())
+	locked := h.rootLocked(r.Context())
 	switch standby := !st.Active; {
 	case removed:
 		pick("removedcode", 530)
@@ -131,7 +127,7 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 	if st.Initialized && !st.Sealed && !st.Active {
 		out.Connected = &healthy
 	}
-	if text := s.node.FaultWarning(); text != "" { // the code stays, or probes would cut off the reads that still work
+	if text := h.node.FaultWarning(); text != "" { // the code stays, or probes would cut off the reads that still work
 		out.Warnings = append(out.Warnings, text)
 	}
 	if locked {
@@ -140,14 +136,14 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, code, out)
 }
 
-func (s nodeStatus) leader(w http.ResponseWriter, r *http.Request) {
+func (h *Handler) serveLeader(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
-	st := s.node.State()
+	st := h.node.State()
 	out := sys.Leader{HA: st.HA, Self: st.Active, CommittedIndex: st.CommittedIndex, AppliedIndex: st.AppliedIndex}
-	if l, ok := s.node.Member().Leader(); ok && !st.Sealed {
+	if l, ok := h.node.Member().Leader(); ok && !st.Sealed {
 		out.APIAddr = l.APIAddr
 		if l.ClusterAddr != "" {
 			out.ClusterAddr = "https://" + l.ClusterAddr
