@@ -94,7 +94,7 @@ type verifyingReader struct {
 	progress func(done, total int64)
 }
 
-func openVerified(ctx context.Context, from objectReader, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
+func openVerified(ctx context.Context, from store, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
 	r, size, err := from.Open(ctx, s.Key, s.version)
 	if errors.Is(err, bucket.ErrNotFound) && s.Receipt != nil {
 		return nil, damagedError(s, "its file is missing")

@@ -51,7 +51,7 @@ func (c *Catalog) Receipt(ctx context.Context, s Snapshot) (*Receipt, error) {
 	return parseReceipt(content, s)
 }
 
-func readReceipt(ctx context.Context, from objectReader, s Snapshot) ([]byte, error) {
+func readReceipt(ctx context.Context, from store, s Snapshot) ([]byte, error) {
 	r, _, err := from.Open(ctx, s.Key+receiptSuffix, s.receiptVersion)
 	if err != nil {
 		return nil, err

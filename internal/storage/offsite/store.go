@@ -10,18 +10,10 @@ import (
 
 // store is a bucket or a directory. Its methods behave like those of [bucket.Bucket].
 type store interface {
-	objectReader
-	objectWriter
-}
-
-type objectReader interface {
 	URL(key string) string
 	List(ctx context.Context, prefix string) iter.Seq2[bucket.Object, error]
 	// Open returns the content and size of an object. An empty version is the current one.
 	Open(ctx context.Context, key, version string) (io.ReadCloser, int64, error)
-}
-
-type objectWriter interface {
 	Put(ctx context.Context, key string, content io.ReaderAt, size int64) error
 	Delete(ctx context.Context, key string) error
 }

@@ -80,7 +80,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 	return s, nil
 }
 
-func readBack(ctx context.Context, from objectReader, s Snapshot, check func(io.Reader) error) error {
+func readBack(ctx context.Context, from store, s Snapshot, check func(io.Reader) error) error {
 	r, err := openVerified(ctx, from, s, nil)
 	if err != nil {
 		return err

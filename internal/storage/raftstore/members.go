@@ -19,150 +19,143 @@ type Server struct {
 	Leader  bool // as far as this node knows
 }
 
-// Members manages the cluster's membership and leadership.
-type Members struct {
-	peer      *peer
-	proposals *proposals
-	addr      raft.ServerAddress // this node's own
-}
-
 // Bootstrap creates a single-node cluster at addr, or at the transport's address if addr is "". It fails if the node has state.
-func (m *Members) Bootstrap(addr string) error {
+func (s *Store) Bootstrap(addr string) error {
 	address := raft.ServerAddress(addr)
 	if addr == "" {
-		address = m.addr
+		address = s.addr
 	}
-	f := m.peer.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: m.peer.id, Address: address}}})
-	if err := m.peer.await(context.Background(), f.Error); err != nil {
+	f := s.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: s.id, Address: address}}})
+	if err := s.await(context.Background(), f.Error); err != nil {
 		return fmt.Errorf("raftstore: bootstrap a cluster: %w", err)
 	}
-	m.peer.electIfAlone()
+	s.electIfAlone()
 	return nil
 }
 
 // HasState reports whether this node is or was in a cluster.
-func (m *Members) HasState() bool { return len(m.peer.members()) > 0 }
+func (s *Store) HasState() bool { return len(s.members()) > 0 }
 
 // AddVoter adds a voter, or changes a member's address. It returns storage.ErrNotLeader on a follower.
-func (m *Members) AddVoter(ctx context.Context, id, addr string) error {
-	return m.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
-		return m.peer.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
+func (s *Store) AddVoter(ctx context.Context, id, addr string) error {
+	return s.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
+		return s.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
 	})
 }
 
 // AddNonvoter adds a member that replicates the log but is not part of the quorum. It returns storage.ErrNotLeader on a follower.
-func (m *Members) AddNonvoter(ctx context.Context, id, addr string) error {
-	return m.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
-		return m.peer.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
+func (s *Store) AddNonvoter(ctx context.Context, id, addr string) error {
+	return s.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
+		return s.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
 	})
 }
 
 // SetAddress changes the address of the member id, and keeps its suffrage. The caller must ensure that id is a member.
 // It returns storage.ErrNotLeader on a follower.
-func (m *Members) SetAddress(ctx context.Context, id, addr string) error {
-	return m.change(ctx, "change the address of "+id, func(timeout time.Duration) raft.Future {
-		return m.peer.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout) // never demotes a voter
+func (s *Store) SetAddress(ctx context.Context, id, addr string) error {
+	return s.change(ctx, "change the address of "+id, func(timeout time.Duration) raft.Future {
+		return s.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout) // never demotes a voter
 	})
 }
 
 // RemoveServer removes another member. It returns storage.ErrNotLeader on a follower.
 //
 // A leader must not remove itself. If it is deposed before the change commits, it no longer stands for election, but may have the only log that can win.
-func (m *Members) RemoveServer(ctx context.Context, id string) error {
-	if raft.ServerID(id) == m.peer.id {
+func (s *Store) RemoveServer(ctx context.Context, id string) error {
+	if raft.ServerID(id) == s.id {
 		return fmt.Errorf("raftstore: remove %s: a node cannot remove itself; transfer leadership first", id)
 	}
 
-	return m.change(ctx, "remove "+id, func(timeout time.Duration) raft.Future {
-		return m.peer.raft.RemoveServer(raft.ServerID(id), 0, timeout)
+	return s.change(ctx, "remove "+id, func(timeout time.Duration) raft.Future {
+		return s.raft.RemoveServer(raft.ServerID(id), 0, timeout)
 	})
 }
 
 // change runs a membership change. Raft allows one at a time, so it may wait for another.
-func (m *Members) change(ctx context.Context, what string, do func(time.Duration) raft.Future) error {
-	if err := m.peer.writable(); err != nil {
+func (s *Store) change(ctx context.Context, what string, do func(time.Duration) raft.Future) error {
+	if err := s.writable(); err != nil {
 		return err
 	}
 	timeout := 10 * time.Second
 	if d, ok := ctx.Deadline(); ok {
 		timeout = max(time.Until(d), time.Millisecond)
 	}
-	if err := m.peer.await(ctx, func() error { return do(timeout).Error() }); err != nil {
+	if err := s.await(ctx, func() error { return do(timeout).Error() }); err != nil {
 		return fmt.Errorf("raftstore: %s: %w", what, toStorageError(err))
 	}
 	return nil
 }
 
 // Servers lists the members in the latest configuration this node knows.
-func (m *Members) Servers() []Server {
-	leader, _, _ := m.Leader()
+func (s *Store) Servers() []Server {
+	leader, _, _ := s.Leader()
 	var out []Server
-	for _, s := range m.peer.members() {
-		out = append(out, Server{string(s.ID), string(s.Address), s.Suffrage == raft.Voter, string(s.ID) == leader})
+	for _, server := range s.members() {
+		out = append(out, Server{string(server.ID), string(server.Address), server.Suffrage == raft.Voter, string(server.ID) == leader})
 	}
 	return out
 }
 
 // Leader returns the leader as far as this node knows.
-func (m *Members) Leader() (id, addr string, ok bool) {
-	a, i := m.peer.raft.LeaderWithID()
+func (s *Store) Leader() (id, addr string, ok bool) {
+	a, i := s.raft.LeaderWithID()
 	return string(i), string(a), i != ""
 }
 
 // Transfer hands leadership to the voter toID, or to the most up-to-date one if toID is "". It rejects writes meanwhile, and returns
 // once this node has stepped down. It fails if that voter cannot take over, and returns storage.ErrNotLeader on a follower.
-func (m *Members) Transfer(ctx context.Context, toID string) error {
-	if err := m.peer.writable(); err != nil {
+func (s *Store) Transfer(ctx context.Context, toID string) error {
+	if err := s.writable(); err != nil {
 		return err
 	}
 
-	if err := m.transfer(ctx, raft.ServerID(toID)); err != nil {
+	if err := s.transfer(ctx, raft.ServerID(toID)); err != nil {
 		return fmt.Errorf("raftstore: transfer leadership: %w", err)
 	}
 	return nil
 }
 
-func (m *Members) transfer(ctx context.Context, id raft.ServerID) error {
-	to, err := m.successor(id)
+func (s *Store) transfer(ctx context.Context, id raft.ServerID) error {
+	to, err := s.successor(id)
 	if err != nil {
 		return err
 	}
 
-	if busy := m.peer.transferring.Swap(true); busy {
+	if busy := s.transferring.Swap(true); busy {
 		return errTransferring
 	}
-	defer m.peer.transferring.Store(false)
+	defer s.transferring.Store(false)
 
 	// An entry that is still queued would make the successor's log too short to win.
-	drain, cancel := context.WithTimeout(ctx, m.peer.raft.ReloadableConfig().ElectionTimeout)
+	drain, cancel := context.WithTimeout(ctx, s.raft.ReloadableConfig().ElectionTimeout)
 	defer cancel()
-	if err := m.proposals.inflight.Acquire(drain, maxInflight); err != nil {
+	if err := s.proposals.inflight.Acquire(drain, maxInflight); err != nil {
 		return fmt.Errorf("wait for the writes in flight: %w", err)
 	}
-	m.proposals.inflight.Release(maxInflight)
+	s.proposals.inflight.Release(maxInflight)
 
-	if err := m.peer.barrier(drain); err != nil { // follows the barriers of reads, which are not proposals
+	if err := s.barrier(drain); err != nil { // follows the barriers of reads, which are not proposals
 		return fmt.Errorf("wait for the reads in flight: %w", err)
 	}
 
-	return m.peer.raft.Transfer(ctx, to)
+	return s.raft.Transfer(ctx, to)
 }
 
 // successor returns the voter id, or the most up-to-date other voter if id is "".
-func (m *Members) successor(id raft.ServerID) (raft.Server, error) {
+func (s *Store) successor(id raft.ServerID) (raft.Server, error) {
 	var candidates []raft.Server
-	for _, s := range m.peer.members() {
-		isOtherVoter := s.Suffrage == raft.Voter && s.ID != m.peer.id
-		isWanted := id == "" || s.ID == id
+	for _, server := range s.members() {
+		isOtherVoter := server.Suffrage == raft.Voter && server.ID != s.id
+		isWanted := id == "" || server.ID == id
 		if isOtherVoter && isWanted {
-			candidates = append(candidates, s)
+			candidates = append(candidates, server)
 		}
 	}
 
 	switch {
 	case len(candidates) > 0:
 		return slices.MaxFunc(candidates, func(a, b raft.Server) int {
-			return cmp.Compare(m.peer.raft.MatchIndex(a.ID), m.peer.raft.MatchIndex(b.ID))
+			return cmp.Compare(s.raft.MatchIndex(a.ID), s.raft.MatchIndex(b.ID))
 		}), nil
 	case id == "":
 		return raft.Server{}, errors.New("there is no other voter")

@@ -82,7 +82,6 @@ const (
 // Store is one node's storage. Make one with Open.
 type Store struct {
 	Reader
-	*Members
 	*peer
 	proposals  *proposals
 	restorer   *restorer
@@ -91,6 +90,7 @@ type Store struct {
 	log        logStore
 	logFile    io.Closer
 	transport  raft.Transport
+	addr       raft.ServerAddress // this node's own
 	logger     hclog.Logger
 	stop       context.CancelFunc // ends what waits to write
 	running    sync.WaitGroup     // the goroutines that start runs
@@ -208,7 +208,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 	f.peer.Store(p)
 	proposals := newProposals(p, ctx)
 	s := &Store{
-		Reader: Reader{h}, Members: &Members{p, proposals, cfg.Transport.LocalAddr()}, peer: p, proposals: proposals,
+		Reader: Reader{h}, addr: cfg.Transport.LocalAddr(), peer: p, proposals: proposals,
 		limit: &logLimit{log: log, peer: p, trailing: rc.TrailingLogs, most: cmp.Or(cfg.maxLog, maxLog)},
 		log:   log, transport: cfg.Transport, logger: cfg.Logger,
 	}
