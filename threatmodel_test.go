@@ -103,7 +103,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cli/pki_verify.go":                 "names and key IDs of certificates",
 		"internal/cli/pkihealth/mount.go":            "names of certificates' subjects",
 		"internal/agent/session/session.go":          "configurations, which name files",
-		"internal/cluster/node/snapshots.go":         "checksums of a file",
+		"internal/cluster/transfer/snapshots.go":     "checksums of a file",
 		"internal/cluster/ceremony/rewrite.go":       "a stored record, encrypted, with itself",
 		"internal/cluster/unseal/health.go":          "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/monitor.go":         "wrapped keys, which are stored outside the barrier",

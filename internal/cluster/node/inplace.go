@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -98,7 +99,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 	case errors.Is(err, vaultstorage.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
 	case err != nil:
-		return nil, asRequestError(err)
+		return nil, transfer.AsRequestError(err)
 	}
 	if source.Warning != "" {
 		add := report.Note

@@ -34,7 +34,7 @@ func TestDowngradeAndRestoreRestartTracking(t *testing.T) {
 	}{
 		{"failover", n.endSession, false},
 		{"downgrade", func() { put(m.Store, member.LeaderPath, `{"node_id":"a"}`); n.endSession() }, true},
-		{"restore", func() { noError(n.restore(ctx, m, func() error { return nil })) }, true},
+		{"restore", func() { noError(n.ReplaceState(ctx, m, func() error { return nil })) }, true},
 	} {
 		put(m.Barrier, "core/kv-tracking", `{}`)
 		test.event()

@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -73,7 +74,7 @@ type Node struct {
 	Joiner     *join.Joiner
 	Membership *membership.Membership
 	Restorer   *restore.Restorer
-	Snapshots  *Snapshots
+	Snapshots  *transfer.Snapshots
 	Unsealer   *unseal.Unsealer
 
 	taskGroup
@@ -140,7 +141,13 @@ func New(config Config) *Node {
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
 		Restore: pending, DelaysJoin: func() bool { return n.Restorer.DelaysJoin() }, Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, ceremonyNode{n}, n.Active, n.logger)
-	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
+	n.Snapshots = transfer.New(n.ctx, n, transfer.Config{
+		Lock:    lock,
+		Files:   files,
+		Version: config.Session.Version,
+		Types:   config.Session.Types,
+		Logger:  n.logger,
+	})
 	n.founder = &founder{InitConfig: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
 	n.Restorer = newRestorer(n, pending)
 	n.founder.restorer = n.Restorer

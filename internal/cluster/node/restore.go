@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -32,7 +33,7 @@ func (t restoreTarget) CreateCluster(ctx context.Context, open func() (io.Reader
 			t.founder.rollBackInit(made)
 		}
 	}()
-	if err := made.Store.Restore(ctx, open, isMembership); err != nil {
+	if err := made.Store.Restore(ctx, open, transfer.IsMembership); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
 	if err := accept(made.Member); err != nil {

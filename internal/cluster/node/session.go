@@ -162,8 +162,8 @@ func (n *Node) endSession() {
 	n.logger.Info("this node is no longer active", "node_id", n.config.NodeID)
 }
 
-// restore closes the Session, calls replace to replace the cluster's state, and then loads the restored keyring.
-func (n *Node) restore(ctx context.Context, m *member.Member, replace func() error) error {
+// ReplaceState closes the Session, calls replace to replace the cluster's state, and then loads the restored keyring.
+func (n *Node) ReplaceState(ctx context.Context, m *member.Member, replace func() error) error {
 	// The Session's caches belong to the old state.
 	n.restoring.Store(true)
 	defer func() {

@@ -38,7 +38,7 @@ func TestNoSessionStartsDuringRestore(t *testing.T) {
 
 	// Each restore wakes the loop, which then competes with the next one.
 	for range 200 {
-		if err := n.restore(ctx, m, replace); err != nil {
+		if err := n.ReplaceState(ctx, m, replace); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -76,7 +77,7 @@ func (st *State) setSeal(seals *unseal.Seals, c seal.Config) {
 // system gives the system engines access to the node.
 type system struct {
 	*membership.Membership
-	*Snapshots
+	*transfer.Snapshots
 	ceremony.Keyring
 	sealer
 	auditScan

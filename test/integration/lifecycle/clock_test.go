@@ -24,7 +24,7 @@ const (
 var skewedFiles = []string{
 	"internal/storage/schedule/*.go",
 	"internal/storage/offsite/*.go",
-	"internal/cluster/node/snapshot*.go",
+	"internal/cluster/transfer/snapshot*.go",
 	"internal/cluster/node/schedulehost.go",
 }
 

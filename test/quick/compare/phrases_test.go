@@ -69,7 +69,7 @@ var unrecordedPhrases = []struct{ text, client, file string }{
 	{"invalid mount accessor", hvacTests, "internal/request/identityapi/identity.go"},
 	{"unknown audit backend", hvacTests, "internal/observe/audit/admin.go"},
 	{"invalid 'tls_min_version'", hvacTests, "auth/ldapconn/server.go"},
-	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/node/snapshots.go"},
+	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/transfer/snapshots.go"},
 }
 
 // phrasesIn returns the phrases that a message contains.

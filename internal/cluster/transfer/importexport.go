@@ -1,4 +1,4 @@
-package node
+package transfer
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -24,7 +25,7 @@ import (
 )
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
-func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) importExport(ctx context.Context, session *active.Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
 	m, err := s.activeMember(ctx)
 	if err != nil {
 		return nil, err
@@ -41,7 +42,7 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	defer file.Close()
 	report := takeover.NewReport(o.DryRun)
 	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, o, report); err != nil {
-		return nil, preventForwarding(asRequestError(err))
+		return nil, preventForwarding(AsRequestError(err))
 	}
 
 	if o.Namespace != "" {
@@ -114,7 +115,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		_, err := file.Seek(0, io.SeekStart)
 		return file, err
 	}
-	err = s.node.restore(ctx, m, func() error {
+	err = s.node.ReplaceState(ctx, m, func() error {
 		s.logger.Warn("importing an export file; this replaces the new cluster's data")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
 			return err

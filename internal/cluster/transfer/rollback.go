@@ -1,4 +1,4 @@
-package node
+package transfer
 
 import (
 	"bytes"
@@ -27,8 +27,8 @@ import (
 // restoreLimit bounds the replacement of the state, once the whole snapshot has been received.
 const restoreLimit = 10 * time.Minute
 
-// isMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
-func isMembership(key string) bool {
+// IsMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
+func IsMembership(key string) bool {
 	switch key {
 	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
 		return true
@@ -116,14 +116,14 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	// From here on the restore finishes, even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit)
 	defer cancel()
-	err = s.node.restore(ctx, m, func() error {
+	err = s.node.ReplaceState(ctx, m, func() error {
 		s.logger.Warn("restoring a snapshot", "id", snap.Meta.ID, "created", snap.Meta.Created, "cluster_id", snap.Meta.ClusterID)
 		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta, snap.installation); err != nil {
 			return err
 		}
 		return m.Store.Restore(ctx, open, func(key string) bool {
 			isKeptKey := !foreign && isKeyMaterial(key)
-			return isMembership(key) || isKeptKey || key == schedule.RevisionKey
+			return IsMembership(key) || isKeptKey || key == schedule.RevisionKey
 		})
 	})
 	if err != nil {

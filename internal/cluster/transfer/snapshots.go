@@ -1,4 +1,5 @@
-package node
+// Package transfer moves all of a running cluster's data in and out: snapshots, rollbacks, exports and imports.
+package transfer
 
 import (
 	"bytes"
@@ -20,7 +21,7 @@ import (
 
 // Snapshots saves and restores the state of the whole cluster.
 type Snapshots struct {
-	node    restorer
+	node    Node
 	lock    member.Lock
 	files   member.Files
 	version string // of this server
@@ -29,12 +30,25 @@ type Snapshots struct {
 	logger  hclog.Logger
 }
 
-// restorer is what Snapshots needs of the node.
-type restorer interface {
+// Node is what Snapshots needs of the node.
+type Node interface {
 	Member() *member.Member
 	Active() (*member.Member, error)
-	// restore calls replace while no Session serves, and then loads the new state.
-	restore(ctx context.Context, m *member.Member, replace func() error) error
+	// ReplaceState calls replace while no Session serves, and then loads the new state.
+	ReplaceState(ctx context.Context, m *member.Member, replace func() error) error
+}
+
+type Config struct {
+	Lock    member.Lock
+	Files   member.Files
+	Version string // of this server
+	Types   map[string]mount.Type
+	Logger  hclog.Logger
+}
+
+// New returns the Snapshots of node. ctx is done when the node stops.
+func New(ctx context.Context, node Node, c Config) *Snapshots {
+	return &Snapshots{node: node, lock: c.Lock, files: c.Files, version: c.Version, types: c.Types, ctx: ctx, logger: c.Logger}
 }
 
 // activeMember returns the member if this node is active as of the call.

@@ -1,4 +1,4 @@
-package node
+package transfer
 
 import (
 	"bufio"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
@@ -15,7 +16,7 @@ import (
 
 // Import imports r, which is a Vault or OpenBao snapshot, or an export file. keys decrypt a snapshot, and token is
 // the caller's. The whole input is received and checked before any data is changed.
-func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys vaultstorage.Credentials, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) Import(ctx context.Context, session *active.Session, r io.Reader, token string, keys vaultstorage.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
 	}
@@ -25,16 +26,16 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	}
 	snapshot, err := vaultstorage.Open(whileAlive{ctx, file}, s.files.Path())
 	if err != nil {
-		return nil, asRequestError(err)
+		return nil, AsRequestError(err)
 	}
 	defer snapshot.Close()
 	if err := snapshot.UnsealWith(ctx, keys); err != nil {
-		return nil, asRequestError(err)
+		return nil, AsRequestError(err)
 	}
 	s.logger.Info("importing a snapshot from Vault or OpenBao", "records", snapshot.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)
-	return report, preventForwarding(asRequestError(err))
+	return report, preventForwarding(AsRequestError(err))
 }
 
 // checkMembersCanMerge returns an error if a member runs a release that does not support atomic imports. That member would halt at
@@ -50,9 +51,9 @@ func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	return nil
 }
 
-// asRequestError converts err to an invalid-request error if the cause is the uploaded file, its seal or the unseal keys.
+// AsRequestError converts err to an invalid-request error if the cause is the uploaded file, its seal or the unseal keys.
 // Other errors are returned unchanged.
-func asRequestError(err error) error {
+func AsRequestError(err error) error {
 	for _, target := range []error{exportfile.ErrDamaged, vaultstorage.ErrDamaged, vaultstorage.ErrKeys, vaultstorage.ErrSeal} {
 		if errors.Is(err, target) {
 			return engine.Invalidf("%v", err)
