@@ -13,14 +13,14 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/atomicfile"
-	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
 // prepareDev initializes and unseals a development server, enables KV version 2
 // at secret/ and shows its key and root token.
 func (s *running) prepareDev(ctx context.Context, opts Options, stdout io.Writer) error {
-	res, err := s.node.Init(ctx, node.InitRequest{Shares: 1, Threshold: 1})
+	res, err := s.node.Init(ctx, founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -91,7 +91,7 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 			defer k8s.Close()
 			stays, url, _ := raftNode(t, k8s.URL, "vault-0", "")
 			defer stays.close()
-			res, err := stays.node.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+			res, err := stays.node.Init(t.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
@@ -42,7 +43,7 @@ func startFullServer(t *testing.T) *fullServer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close() })
-	keys, err := n.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+	keys, err := n.Init(t.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

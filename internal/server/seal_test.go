@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
@@ -133,7 +134,7 @@ func TestStaticServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close()
-	res, err := n.Init(context.Background(), node.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
+	res, err := n.Init(context.Background(), founding.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
 	if err != nil || !res.Recovery {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -47,7 +47,7 @@ func TestOnlyAWaitingNodeFollowsSealFiles(t *testing.T) {
 		t.Error("an empty node must reopen its seal only when the key changes")
 	}
 
-	_, err = s.node.Init(t.Context(), node.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
+	_, err = s.node.Init(t.Context(), founding.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
 	check(err)
 	poll.Until(t, "the node is unsealed", func() bool { return !s.node.State().Sealed })
 	if adopts(3) {
@@ -70,7 +70,7 @@ func TestMigrationTargetIgnoresSealFiles(t *testing.T) {
 	}
 	defer s.close()
 
-	if _, err := s.node.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1}); err != nil {
+	if _, err := s.node.Init(t.Context(), founding.InitRequest{Shares: 1, Threshold: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if !s.node.Unsealer.AcceptsNewFiles() {

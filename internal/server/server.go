@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
@@ -345,7 +346,7 @@ func (s *running) leave() {
 func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, error) {
 	nc := node.Config{
 		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
-		Founding: node.InitConfig{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
+		Founding: founding.Options{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
 		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
 			Version: Version, BuildDate: BuildDate, Trial: c.isTrial()},
 	}

@@ -14,8 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cluster/node"
-
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -38,7 +37,7 @@ func startConfigured(t *testing.T, text string) *running {
 
 func initAndUnseal(t *testing.T, s *running) (share []byte, root string) {
 	t.Helper()
-	res, err := s.node.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+	res, err := s.node.Init(t.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

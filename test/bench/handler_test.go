@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/kv"
 	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/gateway"
@@ -32,7 +33,7 @@ import (
 //
 //	go test -tags integration ./test/bench -run '^$' -bench KVRead -cpuprofile cpu.out
 func handler(b testing.TB) (h http.Handler, token, jwt string) {
-	n := node.New(node.Config{NodeID: "bench", StorageType: "inmem", Founding: node.InitConfig{RootToken: "root"}, Logger: hclog.NewNullLogger(),
+	n := node.New(node.Config{NodeID: "bench", StorageType: "inmem", Founding: founding.Options{RootToken: "root"}, Logger: hclog.NewNullLogger(),
 		Session: active.Config{Types: map[string]mount.Type{"kv": {Factory: kv.Factory}, "kubernetes": {Factory: kubernetes.Factory, Auth: true}},
 			Limits: mount.Limits{Default: time.Hour, Max: time.Hour}}})
 	api := httpapi.New(n, httpapi.Config{MaxBody: 1 << 20, MaxDuration: time.Minute}, hclog.NewNullLogger())
@@ -40,7 +41,7 @@ func handler(b testing.TB) (h http.Handler, token, jwt string) {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { n.Close() })
-	made, err := n.Init(b.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+	made, err := n.Init(b.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -20,7 +21,7 @@ func TestDowngradeAndRestoreRestartTracking(t *testing.T) {
 	n := New(Config{NodeID: "a", StorageType: "inmem", Logger: hclog.NewNullLogger()})
 	noError(n.Start(nil))
 	defer n.Close()
-	keys, err := n.Init(ctx, InitRequest{Shares: 1, Threshold: 1})
+	keys, err := n.Init(ctx, founding.InitRequest{Shares: 1, Threshold: 1})
 	noError(err)
 	noError(n.Unsealer.Unseal(ctx, keys.Shares[0], "", false))
 	m := n.Member()

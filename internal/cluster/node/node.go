@@ -1,11 +1,12 @@
 // Package node tracks the server's state: uninitialized, sealed, standby or active. One goroutine opens and closes
-// the Session as leadership and the seal change. The node creates new clusters itself, and leaves joining,
-// unsealing and leaving to their own packages. The Session serves the API requests.
+// the Session as leadership and the seal change. Founding, joining, unsealing and leaving
+// have their own packages. The Session serves the API requests.
 package node
 
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/checkup"
 	"github.com/strongroom/strongroom/internal/cluster/compare"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -43,7 +45,7 @@ type Config struct {
 	ClusterAddr string           // advertised host:port
 	APIAddr     string           // advertised URL
 	Raft        raftstore.Config // timeouts only; the rest is filled in
-	Founding    InitConfig
+	Founding    founding.Options
 	Join        join.Options
 	Unseal      unseal.Options
 	Checkup     checkup.Options
@@ -70,7 +72,7 @@ type Session = *active.Session
 // Node is one server. Safe for concurrent use.
 type Node struct {
 	Ceremonies *ceremony.Ceremonies
-	InPlace    *InPlace
+	InPlace    *founding.InPlace
 	Joiner     *join.Joiner
 	Membership *membership.Membership
 	Restorer   *restore.Restorer
@@ -80,7 +82,7 @@ type Node struct {
 	taskGroup
 	config  Config
 	logger  hclog.Logger
-	founder *founder
+	founder *founding.Founder
 	checkup *checkup.Collector
 	compare *compare.Comparer
 	faults  *faultMonitor
@@ -148,10 +150,35 @@ func New(config Config) *Node {
 		Types:   config.Session.Types,
 		Logger:  n.logger,
 	})
-	n.founder = &founder{InitConfig: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
-	n.Restorer = newRestorer(n, pending)
-	n.founder.restorer = n.Restorer
-	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}
+
+	n.founder = founding.New(n, founding.Config{
+		Options:  config.Founding,
+		Joiner:   n.Joiner,
+		Unsealer: n.Unsealer,
+		Files:    files,
+		Volume:   config.Volume,
+		Lock:     lock,
+		Logger:   n.logger,
+	})
+	n.Restorer = restore.New(n.ctx, restore.Config{
+		Node:            n,
+		Joiner:          n.Joiner,
+		Pending:         pending,
+		Files:           files,
+		Volume:          config.Volume,
+		Lock:            lock,
+		Seals:           n.Unsealer,
+		Logger:          n.logger.Named("restore"),
+		Source:          config.Founding.Restore,
+		Founder:         config.Founding.Founder,
+		SelfInitializes: n.founder.SelfInitializes(),
+		Trial:           config.Session.Trial,
+		CheckSettings:   config.CheckSettings,
+	})
+	n.founder.Restorer = n.Restorer
+	addresses := founding.Addresses{Bind: config.ClusterBind, Cluster: config.ClusterAddr, API: config.APIAddr}
+	n.InPlace = founding.NewInPlace(n.ctx, n.founder, addresses)
+
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files, config.Founding.Restore)
 	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
@@ -178,7 +205,7 @@ func New(config Config) *Node {
 func (n *Node) Start(forwarded http.Handler) error {
 	n.forward = forwarded
 	if n.config.Volume.Stale() { // only report the conflict, and touch neither copy of the data
-		_, err := n.InPlace.start()
+		_, err := n.InPlace.Start()
 		return err
 	}
 	if err := errors.Join(n.config.Volume.Resume(), n.Membership.Departure.Resume(), n.Restorer.Resume()); err != nil {
@@ -196,7 +223,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 			return err
 		}
 	}
-	waits, err := n.InPlace.start()
+	waits, err := n.InPlace.Start()
 	if err != nil {
 		return err
 	}
@@ -208,8 +235,8 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.Restorer.Run)
 		n.Go(n.Restorer.FollowSettings)
 	}
-	if n.founder.selfInitializes() && !waits {
-		n.Go(n.founder.selfInitialize)
+	if n.founder.SelfInitializes() && !waits {
+		n.Go(n.founder.SelfInitialize)
 	}
 	if n.config.Founding.EmergencyTokenFile != "" {
 		n.Go(emergencyToken{n}.run)
@@ -238,7 +265,7 @@ func (n *Node) Close() error {
 	n.stop()
 	n.done.Wait()
 	defer n.Unsealer.Close()
-	n.InPlace.releasePort()
+	n.InPlace.ReleasePort()
 	n.endSession()
 	m := n.member.Load()
 	if m == nil {
@@ -286,11 +313,16 @@ func (n *Node) Active() (*member.Member, error) {
 }
 
 // Init creates a single-node cluster, which stays sealed unless it has an auto seal. A self-initializing node refuses it.
-func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
+func (n *Node) Init(ctx context.Context, r founding.InitRequest) (*founding.InitResult, error) {
 	if notice := n.InPlace.Notice(); notice != nil {
 		return nil, engine.Invalidf("Vault is already initialized. %s", notice.Text)
 	}
 	return n.founder.Init(ctx, r)
+}
+
+// CreateCluster implements restore.Node.
+func (n *Node) CreateCluster(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) error {
+	return n.founder.CreateFromSnapshot(ctx, open, accept)
 }
 
 // Changed wakes the loop.
@@ -303,21 +335,22 @@ func (n *Node) Changed() {
 
 // StartAsMember starts this node as a member with identity.
 func (n *Node) StartAsMember(identity *cluster.Identity) (*member.Member, error) {
-	m, err := n.open(identity)
+	m, err := n.OpenMember(identity)
 	if err == nil {
-		n.adoptMember(m)
+		n.AdoptMember(m)
 	}
 	return m, err
 }
 
-func (n *Node) adoptMember(m *member.Member) {
+// AdoptMember makes this node a member, with the result of OpenMember.
+func (n *Node) AdoptMember(m *member.Member) {
 	n.member.Store(m)
 	n.Changed()
 }
 
-// open starts the cluster port, Raft and a sealed barrier over it.
-func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
-	n.InPlace.releasePort()
+// OpenMember starts the cluster port, Raft and a sealed barrier over it.
+func (n *Node) OpenMember(identity *cluster.Identity) (*member.Member, error) {
+	n.InPlace.ReleasePort()
 	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: drainer{n}.drain, Logger: n.logger}
 	c.Trial = n.config.Session.Trial
 	if c.Bind != "" {

@@ -97,7 +97,7 @@ func (n *Node) settleReader(ctx context.Context, m *member.Member, state uint64,
 		return
 	}
 
-	s, err := active.Open(ctx, configForStore(n.config.Session, m.Barrier, true))
+	s, err := active.Open(ctx, n.SessionConfig(m.Barrier, true))
 	if err != nil { // this node is probably still catching up
 		n.logger.Debug("cannot serve reads yet", "error", err)
 		return
@@ -123,7 +123,7 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	if err := n.recordLeadership(ctx, m); err != nil {
 		return err
 	}
-	s, err := active.Open(ctx, configForStore(n.config.Session, m.Barrier, false))
+	s, err := active.Open(ctx, n.SessionConfig(m.Barrier, false))
 	if err != nil {
 		return err
 	}
@@ -204,8 +204,9 @@ func followKeyring(ctx context.Context, m *member.Member, logger hclog.Logger) {
 	}
 }
 
-// configForStore returns c for a Session that serves from store.
-func configForStore(c active.Config, store storage.Store, standby bool) active.Config {
+// SessionConfig returns the configuration of a Session that serves from store.
+func (n *Node) SessionConfig(store storage.Store, standby bool) active.Config {
+	c := n.config.Session
 	c.Store, c.Standby = store, standby
 	return c
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 )
 
 // A Session that ran during a restore would revoke leases and rotate passwords from caches of the replaced state.
@@ -16,7 +18,7 @@ func TestNoSessionStartsDuringRestore(t *testing.T) {
 	}
 	defer n.Close()
 
-	keys, err := n.Init(ctx, InitRequest{Shares: 1, Threshold: 1})
+	keys, err := n.Init(ctx, founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

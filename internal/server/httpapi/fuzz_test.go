@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 )
@@ -25,7 +26,7 @@ func FuzzAPI(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { n.Close() })
-	res, err := n.Init(f.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+	res, err := n.Init(f.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 	if err == nil {
 		err = n.Unsealer.Unseal(f.Context(), res.Shares[0], "", false)
 	}

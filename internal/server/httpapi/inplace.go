@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 )
 
 const (
@@ -42,7 +42,7 @@ func (h *Handler) importInPlace(x *exchange) {
 	if !decodeStrictly(x.w, x.r, &body) {
 		return
 	}
-	req := node.InPlaceRequest{LostNodes: body.LostNodes, DryRun: body.DryRun, FailOnLoss: body.FailOnLoss}
+	req := founding.InPlaceRequest{LostNodes: body.LostNodes, DryRun: body.DryRun, FailOnLoss: body.FailOnLoss}
 	for _, key := range body.Keys {
 		share, err := DecodeShare(key)
 		if err != nil {

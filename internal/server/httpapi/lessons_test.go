@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 )
@@ -38,7 +39,7 @@ func alone(t testing.TB, config httpapi.Config, logger hclog.Logger) *lone {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close() })
-	res, err := n.Init(t.Context(), node.InitRequest{Shares: 1, Threshold: 1})
+	res, err := n.Init(t.Context(), founding.InitRequest{Shares: 1, Threshold: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/join"
-	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
@@ -48,7 +48,7 @@ func (h *Handler) serveInit(w http.ResponseWriter, r *http.Request) {
 	if !decodeBody(w, r, &req) {
 		return
 	}
-	res, err := h.node.Init(r.Context(), node.InitRequest{Shares: req.SecretShares, Threshold: req.SecretThreshold,
+	res, err := h.node.Init(r.Context(), founding.InitRequest{Shares: req.SecretShares, Threshold: req.SecretThreshold,
 		RecoveryShares: req.RecoveryShares, RecoveryThreshold: req.RecoveryThreshold,
 		PGPKeys: req.PGPKeys, RecoveryPGPKeys: req.RecoveryPGPKeys, RootTokenPGPKey: req.RootTokenPGPKey, Force: req.Force})
 	if err != nil {

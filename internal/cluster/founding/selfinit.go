@@ -1,4 +1,4 @@
-package node
+package founding
 
 import (
 	"context"
@@ -15,9 +15,9 @@ import (
 // peerGrace is how long a node that initializes itself waits for a minority of its peers, which may be starting too.
 const peerGrace = 10 * time.Second
 
-// selfInitialize creates the cluster that the initialize blocks declare, unless this node finds one to join.
+// SelfInitialize creates the cluster that the initialize blocks declare, unless this node finds one to join.
 // It creates no root token, and discards the recovery key.
-func (f *founder) selfInitialize(ctx context.Context) {
+func (f *Founder) SelfInitialize(ctx context.Context) {
 	if !f.Founder {
 		if f.node.Member() == nil {
 			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; retry_join must start with the same node in every node's configuration")
@@ -30,7 +30,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
 			return
 		}
-		if !f.restorer.MayRestore() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
+		if !f.Restorer.MayRestore() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
 			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
 			if err == nil {
 				secret.Bytes(res.Shares[0]).Zero()
@@ -48,7 +48,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 }
 
 // warnOfUnlistedMembers logs once if the cluster outgrows this node's retry_join. It returns then, or when ctx is done.
-func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
+func (f *Founder) warnOfUnlistedMembers(ctx context.Context) {
 	listed, known := f.joiner.AddressCount()
 	for known && timing.Sleep(ctx, peerGrace) {
 		if m := f.node.Member(); m != nil && len(m.OtherMembers()) >= max(listed, 1) {
@@ -59,14 +59,14 @@ func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
 }
 
 // allPeersEmpty is false with auto_join, which may not find every node yet.
-func (f *founder) allPeersEmpty(ctx context.Context) bool {
+func (f *Founder) allPeersEmpty(ctx context.Context) bool {
 	_, known := f.joiner.AddressCount()
 	s := f.joiner.Survey(ctx)
 	return known && !s.DataSeen && s.Empty >= f.countNodes(s)
 }
 
 // countNodes returns the size of the cluster that retry_join describes, if no node has data.
-func (f *founder) countNodes(s join.Survey) int {
+func (f *Founder) countNodes(s join.Survey) int {
 	nodes := s.Empty + len(s.Unknown)
 	if addresses, known := f.joiner.AddressCount(); known {
 		return min(nodes, addresses) // the first address is this node's own, even if it does not respond
@@ -75,7 +75,7 @@ func (f *founder) countNodes(s join.Survey) int {
 }
 
 // checkPeers refuses to create a second cluster beside one that exists, or may exist.
-func (f *founder) checkPeers(ctx context.Context, r InitRequest) error {
+func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
 	if _, invited := f.joiner.Invitation(); invited || f.joiner.PollTargets(ctx) {
 		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster. To create a separate cluster, remove retry_join and restart this node")
 	}

@@ -1,4 +1,4 @@
-package node
+package founding
 
 import (
 	"encoding/base64"

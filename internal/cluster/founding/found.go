@@ -1,4 +1,5 @@
-package node
+// Package founding creates a cluster of one node: empty, from a snapshot, or from the data that Vault left on its volume.
+package founding
 
 import (
 	"context"
@@ -27,8 +28,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// InitConfig configures how a new cluster is created.
-type InitConfig struct {
+// Options configures how a new cluster is created.
+type Options struct {
 	ClusterName string // "" generates one
 	RootToken   string // for development servers: the initial root token
 	// Declared is applied to a new cluster, and may be nil. If it is set, a Founder with an auto seal also initializes the cluster.
@@ -39,37 +40,66 @@ type InitConfig struct {
 	EmergencyTokenFile string // see emergencyToken; "" for none
 }
 
-// founder creates a new single-node cluster.
-type founder struct {
-	InitConfig
-	node     founderNode
+type Config struct {
+	Options
+	Joiner   *join.Joiner
+	Unsealer *unseal.Unsealer
+	Files    member.Files
+	Volume   *inplace.Volume // may be nil
+	Lock     member.Lock
+	Logger   hclog.Logger
+}
+
+// Node is what a Founder needs of the node.
+type Node interface {
+	// Member is nil while the node belongs to no cluster.
+	Member() *member.Member
+	// OpenMember starts the cluster port, Raft and a sealed barrier.
+	OpenMember(*cluster.Identity) (*member.Member, error)
+	// AdoptMember makes the node a member.
+	AdoptMember(*member.Member)
+	// SessionConfig returns the configuration of a Session that serves from store.
+	SessionConfig(store storage.Store, standby bool) active.Config
+}
+
+// Founder creates a new single-node cluster.
+type Founder struct {
+	Options
+	Restorer *restore.Restorer // set it after New, because each needs the other
+
+	node     Node
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
-	restorer *restore.Restorer
 	files    member.Files
 	volume   *inplace.Volume // may be nil
 	lock     member.Lock
 	logger   hclog.Logger
 }
 
-// founderNode is what a founder needs of the node.
-type founderNode interface {
-	Member() *member.Member
-	open(*cluster.Identity) (*member.Member, error)
-	adoptMember(*member.Member)
+func New(node Node, c Config) *Founder {
+	return &Founder{
+		Options:  c.Options,
+		node:     node,
+		joiner:   c.Joiner,
+		unsealer: c.Unsealer,
+		files:    c.Files,
+		volume:   c.Volume,
+		lock:     c.Lock,
+		logger:   c.Logger,
+	}
 }
 
-// selfInitializes reports whether this cluster initializes itself.
-func (f *founder) selfInitializes() bool {
+// SelfInitializes reports whether this cluster initializes itself.
+func (f *Founder) SelfInitializes() bool {
 	return f.unsealer.Seals().Type() != seal.Shamir && !f.Declared.Empty()
 }
 
 // Init creates the cluster for the first caller. With an auto seal, it waits briefly for an active node.
-func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
-	if err := f.restorer.AllowInit(ctx); err != nil {
+func (f *Founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
+	if err := f.Restorer.AllowInit(ctx); err != nil {
 		return nil, err
 	}
-	if !r.alone && f.selfInitializes() { // otherwise anyone faster than the founder would own the cluster
+	if !r.alone && f.SelfInitializes() { // otherwise anyone faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
 	release, err := f.lock.Acquire(ctx)
@@ -85,7 +115,7 @@ func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 }
 
 // initialize is Init under the lock.
-func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, error) {
+func (f *Founder) initialize(ctx context.Context, r InitRequest) (*InitResult, error) {
 	seals := f.unsealer.Seals()
 	c, to, err := r.parse(seals)
 	if err != nil {
@@ -121,7 +151,7 @@ type pendingCluster struct {
 }
 
 // bootstrap starts Raft on this node, under an identity that is not saved yet.
-func (f *founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
+func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if f.files.Dir != "" {
 		if _, err := os.Stat(f.files.RaftDir()); err == nil {
 			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.RaftDir())
@@ -135,7 +165,7 @@ func (f *founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := f.node.open(identity)
+	m, err := f.node.OpenMember(identity)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +191,7 @@ func (f *founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 }
 
 // rollBackInit undoes a failed initialization. It deletes the identity first: a node with an identity but no data would act as a member.
-func (f *founder) rollBackInit(made *pendingCluster) {
+func (f *Founder) rollBackInit(made *pendingCluster) {
 	made.Close()
 	if f.files.Dir == "" {
 		return
@@ -175,7 +205,7 @@ func (f *founder) rollBackInit(made *pendingCluster) {
 }
 
 // writeInitialData writes the initial data. It saves the identity last, because that commits the node as a member.
-func (f *founder) writeInitialData(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
+func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
 		return nil, err
@@ -204,13 +234,13 @@ func (f *founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 	if err := f.files.SaveIdentity(made.identity); err != nil {
 		return nil, err
 	}
-	f.node.adoptMember(made.Member)
+	f.node.AdoptMember(made.Member)
 	return res, nil
 }
 
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
 // unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
-func (f *founder) writeCluster(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
+func (f *Founder) writeCluster(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
 	keys.RootKey = rootKey
@@ -261,7 +291,7 @@ func (f *founder) writeCluster(ctx context.Context, made *pendingCluster, keys s
 }
 
 // enrollSeals protects the root key with every enabled seal, and stores this node's keys for the per-node ones.
-func (f *founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (seal.Sealing, error) {
+func (f *Founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (seal.Sealing, error) {
 	sealing, err := seal.Enroll(ctx, keys)
 	if err == nil {
 		err = f.unsealer.InitNodeKeys(ctx, seal.Enabled(keys.Seals), sealing.Enrollment)
@@ -280,7 +310,7 @@ func (f *founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (sea
 }
 
 // name returns the new cluster's name and a new ID.
-func (f *founder) name() member.Name {
+func (f *Founder) name() member.Name {
 	name := member.Name{Name: f.ClusterName, ID: uuid.NewString()}
 	if name.Name == "" {
 		var b [4]byte

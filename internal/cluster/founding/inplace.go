@@ -1,10 +1,12 @@
-package node
+package founding
 
 import (
 	"context"
 	"errors"
 	"slices"
 	"sync"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
@@ -21,12 +23,26 @@ import (
 
 // InPlace creates a cluster from the data that Vault left in this node's storage directory.
 type InPlace struct {
-	node   *Node
-	volume *inplace.Volume // may be nil
-	lock   member.Lock
+	founder   *Founder
+	volume    *inplace.Volume // may be nil
+	addresses Addresses
+	ctx       context.Context // done when the node stops
+	logger    hclog.Logger
 
 	mu        sync.Mutex
 	stopPeers func() // nil unless the cluster port serves Vault's other nodes
+}
+
+// Addresses are where other nodes reach this one.
+type Addresses struct {
+	Bind    string // listen address of the cluster port; "" for none
+	Cluster string // advertised host:port
+	API     string // advertised URL
+}
+
+// NewInPlace returns the InPlace for f's volume. ctx is done when the node stops.
+func NewInPlace(ctx context.Context, f *Founder, addresses Addresses) *InPlace {
+	return &InPlace{founder: f, volume: f.volume, addresses: addresses, ctx: ctx, logger: f.logger}
 }
 
 type InPlaceRequest struct {
@@ -39,40 +55,41 @@ type InPlaceRequest struct {
 // Notice explains why this node is not serving Vault's data. It returns nil if there is no such data, or if the node belongs to a
 // cluster or has been invited to one.
 func (p *InPlace) Notice() *inplace.Notice {
-	if _, invited := p.node.Joiner.Invitation(); invited || p.node.Member() != nil {
+	if _, invited := p.founder.joiner.Invitation(); invited || p.founder.node.Member() != nil {
 		return nil
 	}
 	return p.volume.Notice()
 }
 
-// start logs the notice and starts serving peers on the cluster port. It reports whether the node has Vault data that is waiting
+// Start logs the notice and starts serving peers on the cluster port. It reports whether the node has Vault data that is waiting
 // to be imported.
-func (p *InPlace) start() (waiting bool, err error) {
+func (p *InPlace) Start() (waiting bool, err error) {
 	notice := p.Notice()
 	if notice == nil {
 		return false, nil
 	}
 	if err := p.volume.ReadError(); err != nil {
-		p.node.logger.Error("cannot read Vault's data", "error", err)
+		p.logger.Error("cannot read Vault's data", "error", err)
 	}
-	p.node.logger.Warn(notice.Text)
+	p.logger.Warn(notice.Text)
 	return true, p.listen()
 }
 
 func (p *InPlace) self() inplace.LocalNode {
-	return inplace.LocalNode{NodeID: p.node.config.NodeID, ClusterAddr: p.node.config.ClusterAddr}
+	return inplace.LocalNode{NodeID: p.founder.files.NodeID, ClusterAddr: p.addresses.Cluster}
 }
 
 func (p *InPlace) listen() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.stopPeers == nil && p.node.ctx.Err() == nil {
-		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.requestInvitation)
+	if p.stopPeers == nil && p.ctx.Err() == nil {
+		p.stopPeers, err = p.volume.Listen(p.addresses.Bind, p.self(), p.requestInvitation)
 	}
 	return err
 }
 
-func (p *InPlace) releasePort() {
+// ReleasePort stops serving Vault's other nodes, so that a member can listen on the cluster port.
+func (p *InPlace) ReleasePort() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopPeers != nil {
@@ -83,11 +100,11 @@ func (p *InPlace) releasePort() {
 
 // requestInvitation requests an invitation to join from the peer that created the cluster.
 func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
-	if p.node.Joiner.PollTargets(ctx) || apiAddr == "" {
+	if p.founder.joiner.PollTargets(ctx) || apiAddr == "" {
 		return
 	}
-	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
-		p.node.logger.Debug("the request to join the new cluster failed", "error", err)
+	if _, err := p.founder.joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
+		p.logger.Debug("the request to join the new cluster failed", "error", err)
 	}
 }
 
@@ -107,13 +124,13 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 			add = report.Alert
 		}
 		add("sys/storage/raft/configuration", source.Warning)
-		p.node.logger.Warn(source.Warning, "dry_run", r.DryRun)
+		p.logger.Warn(source.Warning, "dry_run", r.DryRun)
 	}
 	if report.DryRun = r.DryRun; !r.DryRun {
-		p.node.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
+		p.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
 		ctx = context.WithoutCancel(ctx) // both steps have their own timeouts
-		p.node.Unsealer.AwaitActive(ctx, p.node.Member())
-		source.AnnounceCluster(ctx, p.node.config.APIAddr)
+		p.founder.unsealer.AwaitActive(ctx, p.founder.node.Member())
+		source.AnnounceCluster(ctx, p.addresses.API)
 	}
 	return report, nil
 }
@@ -126,7 +143,7 @@ var (
 // initialSeal returns the single seal that the imported cluster starts with. With enable_multiseal, this is the first seal of the
 // type that Vault used. The other seals are enrolled later, by "vault operator seals apply".
 func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
-	seals := p.node.Unsealer.Seals()
+	seals := p.founder.unsealer.Seals()
 	enabled := seal.Enabled(seals.Configured)
 	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vaultSeal.Type }); i >= 0 {
 		return enabled[i]
@@ -140,23 +157,24 @@ func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
 // importLocked acquires the lock and runs the import. The source that it returns is already closed.
 func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
 	vaultSeal, _ := p.volume.Seal()
-	n, initial := p.node, p.initialSeal(vaultSeal)
+	f := p.founder
+	initial := p.initialSeal(vaultSeal)
 	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
-	release, err := p.lock.Acquire(ctx)
+	release, err := f.lock.Acquire(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer release()
-	if n.Member() != nil {
+	if f.node.Member() != nil {
 		return nil, nil, errInitialized
 	}
-	if _, invited := n.Joiner.Invitation(); invited {
+	if _, invited := f.joiner.Invitation(); invited {
 		return nil, nil, errInvited
 	}
 	if err := p.volume.Authorize(ctx, keys); err != nil {
 		return nil, nil, err
 	}
-	if n.Joiner.PollTargets(ctx) {
+	if f.joiner.PollTargets(ctx) {
 		return nil, nil, errInvited
 	}
 	source, err := p.volume.FindNewest(ctx, p.self(), r.LostNodes)
@@ -167,14 +185,14 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if source.MayLoseWrites && r.FailOnLoss && !r.DryRun {
 		return nil, nil, engine.Invalidf("nothing was imported: fail_on_loss is set. %s", source.Warning)
 	}
-	if err := p.volume.BeginImport(n.config.NodeID); err != nil {
+	if err := p.volume.BeginImport(f.files.NodeID); err != nil {
 		return nil, nil, err
 	}
 	defer p.cleanUp()
 	if err := source.Load(ctx, keys); err != nil {
 		return nil, nil, err
 	}
-	n.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
+	p.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
 	report, err := p.foundCluster(ctx, source, initial, r)
 	return source, report, err
 }
@@ -196,7 +214,7 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 // foundCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
 // then, the node is not a member.
 func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
-	f := p.node.founder
+	f := p.founder
 	created, err := f.bootstrap(ctx)
 	if err != nil {
 		return nil, err
@@ -207,7 +225,7 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 	}
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
 	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
-		config := configForStore(p.node.config.Session, created.Barrier, true)
+		config := f.node.SessionConfig(created.Barrier, true)
 		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
 			return err
 		}
@@ -221,20 +239,20 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 		f.rollBackInit(created)
 		return report, err
 	}
-	p.node.Unsealer.DiscardShares()
-	p.node.adoptMember(created.Member)
+	f.unsealer.DiscardShares()
+	f.node.AdoptMember(created.Member)
 	return report, nil
 }
 
 // cleanUp removes what an import left behind. If the node did not become a member, it goes back to waiting for an import.
 func (p *InPlace) cleanUp() {
 	var err error
-	if p.node.Member() != nil {
+	if p.founder.node.Member() != nil {
 		err = p.volume.FinishImport()
 	} else {
 		err = errors.Join(p.volume.AbortImport(), p.listen())
 	}
 	if err != nil {
-		p.node.logger.Error("cannot clean up after the import; restart this server", "error", err)
+		p.logger.Error("cannot clean up after the import; restart this server", "error", err)
 	}
 }
