@@ -37,7 +37,7 @@ type Options struct {
 	Founder  bool
 	Restore  *restore.Source // the restore block; may be nil
 
-	EmergencyTokenFile string // see emergencyToken; "" for none
+	EmergencyTokenFile string // see peerapi.EmergencyToken; "" for none
 }
 
 type Config struct {

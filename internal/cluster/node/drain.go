@@ -14,7 +14,7 @@ var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and
 // transferring leadership, so that clients need not wait for an election. After a transfer, the node is a standby.
 func (n *Node) HandOver() (transferred bool) {
 	n.stopping.Store(true)
-	kvReads{n}.flush() // while the cluster still has a leader
+	n.kvReads.Flush() // while the cluster still has a leader
 	m, s := n.member.Load(), n.session.Load()
 	if m == nil || s == nil {
 		return false
@@ -48,7 +48,7 @@ func (d drainer) drain(ctx context.Context) (resume func()) {
 func (d drainer) Seal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	defer d.drain(ctx)()
-	kvReads(d).flush()
+	d.node.kvReads.Flush()
 	if s := d.node.Session(); s != nil {
 		names, err := s.PendingBackups(ctx)
 		d.node.sealedWithPending.Store(len(names) > 0)

@@ -25,12 +25,12 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/peerapi"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/stage"
@@ -87,6 +87,10 @@ type Node struct {
 	compare *compare.Comparer
 	faults  *faultMonitor
 	forward http.Handler // serves what other nodes forward
+
+	history   peerapi.History
+	kvReads   *peerapi.KVReads
+	emergency peerapi.EmergencyToken
 
 	member      atomic.Pointer[member.Member]
 	session     atomic.Pointer[active.Session]
@@ -181,16 +185,26 @@ func New(config Config) *Node {
 
 	n.watch.last, n.watch.changed = n.condition(), make(chan struct{})
 	n.config.Session.APIAddr, n.config.Session.Host = config.APIAddr, scheduleHost(n.Member, files, config.Founding.Restore)
-	n.config.Session.Reads = stale.NewRecorder(kvReads{n}.store)
+	n.kvReads = peerapi.NewKVReads(n, n.logger)
+	n.config.Session.Reads = n.kvReads.Recorder
 	n.config.Session.AllowNamespaceLog = n.Membership.AllowsNamespaceLog
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.StagingStore, error) { return stage.OpenScratch(files.Path()) }
-	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}, auditScan{n}}, n.logger
+	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}, peerapi.AuditScan{Node: n}}, n.logger
 	if config.History != nil {
-		n.config.Session.History = clusterHistory{n}.report
+		n.history = peerapi.History{Node: n, NodeID: config.NodeID, Recorder: config.History}
+		n.config.Session.History = n.history.Report
 	}
 	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer, Ceremonies: n.Ceremonies})
+	n.emergency = peerapi.EmergencyToken{
+		Node:       n,
+		NodeID:     config.NodeID,
+		File:       config.Founding.EmergencyTokenFile,
+		Unsealer:   n.Unsealer,
+		RecordFile: n.checkup.RecordEmergencyFile,
+		Logger:     n.logger,
+	}
 	n.faults = &faultMonitor{node: n, wake: make(chan struct{}, 1)}
 	n.compare = compare.New(n, config.NodeID, n.logger)
 	n.config.Session.Inspect.Doctor = n.checkup.Report
@@ -239,7 +253,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.founder.SelfInitialize)
 	}
 	if n.config.Founding.EmergencyTokenFile != "" {
-		n.Go(emergencyToken{n}.run)
+		n.Go(n.emergency.Run)
 	}
 	n.Go(n.run)
 	n.Go(n.faults.run)
@@ -252,7 +266,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(n.Membership.RunMaintenance)
 	n.Go(n.Membership.Addresses.Run)
 	if n.config.History != nil {
-		n.Go(clusterHistory{n}.run)
+		n.Go(n.history.Run)
 	}
 	return nil
 }
@@ -261,7 +275,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 // Every acknowledged write is on disk.
 func (n *Node) Close() error {
 	n.HandOver()
-	kvReads{n}.flushBeforeExit()
+	n.kvReads.FlushBeforeExit()
 	n.stop()
 	n.done.Wait()
 	defer n.Unsealer.Close()
@@ -361,14 +375,14 @@ func (n *Node) OpenMember(identity *cluster.Identity) (*member.Member, error) {
 		mux.Handle("POST "+checkup.Path, n.checkup)
 		mux.Handle("POST "+member.FitnessPath, n.faults)
 		mux.Handle("POST "+compare.Path, n.compare)
-		mux.Handle("POST "+auditScanPath, auditScan{n})
-		mux.Handle("POST "+kvReadsPath, kvReads{n})
-		mux.Handle("POST "+emergencyPath, emergencyToken{n})
+		peerapi.AuditScan{Node: n}.Serve(mux)
+		n.kvReads.Serve(mux)
+		n.emergency.Serve(mux)
 		for _, step := range []shutdownStep{flattenStep(n), backupStep(n)} {
 			mux.Handle("POST "+step.path, step)
 		}
 		if n.config.History != nil {
-			clusterHistory{n}.serve(mux)
+			n.history.Serve(mux)
 		}
 		mux.Handle("/v1/", n.forward)
 		c.Handler = mux

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -209,4 +210,12 @@ func (n *Node) SessionConfig(store storage.Store, standby bool) active.Config {
 	c := n.config.Session
 	c.Store, c.Standby = store, standby
 	return c
+}
+
+// restartTrackingAfterDowngrade must run before this node replaces the previous leader's record.
+func restartTrackingAfterDowngrade(ctx context.Context, m *member.Member) error {
+	if tracked, err := member.LeaderTrackedReads(ctx, m); err != nil || tracked {
+		return err
+	}
+	return stale.RestartTracking(ctx, m.Barrier)
 }

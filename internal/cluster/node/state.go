@@ -6,8 +6,10 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/peerapi"
 	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
@@ -80,7 +82,9 @@ type system struct {
 	*transfer.Snapshots
 	ceremony.Keyring
 	sealer
-	auditScan
+	peerapi.AuditScan
 }
+
+var _ audit.Peers = system{}
 
 type sealer interface{ Seal(context.Context) error }

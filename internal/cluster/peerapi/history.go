@@ -1,4 +1,4 @@
-package node
+package peerapi
 
 import (
 	"context"
@@ -28,33 +28,37 @@ type historyResponse struct {
 	history.Series
 }
 
-// clusterHistory samples this node, and collects the histories of all members.
-type clusterHistory struct{ node *Node }
+// History samples this node, and collects the histories of all members.
+type History struct {
+	Node     Node
+	NodeID   string
+	Recorder *history.Recorder
+}
 
-func (h clusterHistory) run(ctx context.Context) {
+func (h History) Run(ctx context.Context) {
 	var done sync.WaitGroup
-	done.Go(func() { h.node.config.History.Poll(ctx, func() { h.syncPeerHistories(ctx) }) })
-	h.node.config.History.Run(ctx, h.gauges)
+	done.Go(func() { h.Recorder.Poll(ctx, func() { h.syncPeerHistories(ctx) }) })
+	h.Recorder.Run(ctx, h.gauges)
 	done.Wait()
 }
 
-func (h clusterHistory) state() string {
-	switch m := h.node.Member(); {
+func (h History) state() string {
+	switch m := h.Node.Member(); {
 	case m == nil || m.Barrier.Sealed():
 		return history.Sealed
-	case h.node.Session() != nil:
+	case h.Node.Session() != nil:
 		return history.Active
 	}
 	return history.Standby
 }
 
-func (h clusterHistory) gauges(ctx context.Context) history.Gauges {
+func (h History) gauges(ctx context.Context) history.Gauges {
 	g := history.Gauges{Sealed: h.state() == history.Sealed}
-	if s := h.node.Session(); s != nil {
+	if s := h.Node.Session(); s != nil {
 		var done sync.WaitGroup
 		done.Go(func() { g.Leases = s.CountLeases(ctx) })
-		m := h.node.Member()
-		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.OtherMembers(), &h.node.config.History.Peers, m.FetchPeerState)
+		m := h.Node.Member()
+		g.Lag = replicationLag(ctx, m.Store.Stats().CommitIndex, m.OtherMembers(), &h.Recorder.Peers, m.FetchPeerState)
 		done.Wait()
 	}
 	return g
@@ -84,40 +88,38 @@ func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Ser
 	return lag
 }
 
-// serve sends histories to other members, even while sealed.
-func (h clusterHistory) serve(mux *http.ServeMux) {
-	recorder := h.node.config.History
+// Serve sends histories to other members, even while sealed.
+func (h History) Serve(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+historyPath, func(w http.ResponseWriter, r *http.Request) {
-		series := recorder.Series()
+		series := h.Recorder.Series()
 		if after, err := strconv.ParseInt(r.FormValue("after"), 10, 64); err == nil {
 			series.Samples = slices.DeleteFunc(series.Samples, func(s history.Sample) bool { return s.Time <= after })
 		}
-		if m := h.node.Member(); m != nil {
+		if m := h.Node.Member(); m != nil {
 			series.LastIndex = m.Store.Stats().LastIndex
 		}
-		member.WriteResponse(w, historyResponse{h.node.config.NodeID, h.state(), series})
+		member.WriteResponse(w, historyResponse{h.NodeID, h.state(), series})
 	})
 	mux.HandleFunc("GET "+historyCopyPath, func(w http.ResponseWriter, r *http.Request) {
-		member.WriteResponse(w, recorder.Peers.Series(r.FormValue("node")))
+		member.WriteResponse(w, h.Recorder.Peers.Series(r.FormValue("node")))
 	})
 }
 
-// report merges the histories of all members.
-func (h clusterHistory) report(ctx context.Context) history.Report {
-	recorder := h.node.config.History
+// Report merges the histories of all members.
+func (h History) Report(ctx context.Context) history.Report {
 	ids, states := h.syncPeerHistories(ctx)
-	nodes := []history.Node{{ID: h.node.config.NodeID, State: h.state(), Series: recorder.Series(), Received: time.Now()}}
+	nodes := []history.Node{{ID: h.NodeID, State: h.state(), Series: h.Recorder.Series(), Received: time.Now()}}
 	for i, id := range ids {
-		nodes = append(nodes, history.Node{ID: id, State: states[i], Series: recorder.Peers.Series(id), Received: time.Now()})
+		nodes = append(nodes, history.Node{ID: id, State: states[i], Series: h.Recorder.Peers.Series(id), Received: time.Now()})
 	}
-	return recorder.Merge(nodes)
+	return h.Recorder.Merge(nodes)
 }
 
 // syncPeerHistories updates the copies of the other members' histories, and returns those members.
-func (h clusterHistory) syncPeerHistories(ctx context.Context) (ids, states []string) {
+func (h History) syncPeerHistories(ctx context.Context) (ids, states []string) {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
-	m := h.node.Member()
+	m := h.Node.Member()
 	peers := m.OtherMembers()
 	ids, states = make([]string, len(peers)), make([]string, len(peers))
 	var done sync.WaitGroup
@@ -125,13 +127,13 @@ func (h clusterHistory) syncPeerHistories(ctx context.Context) (ids, states []st
 		done.Go(func() { ids[i], states[i] = peer.ID, h.fetchSamples(ctx, m, peer) })
 	}
 	done.Wait()
-	h.node.config.History.Peers.Retain(ids)
+	h.Recorder.Peers.Retain(ids)
 	return ids, states
 }
 
 // fetchSamples copies the new samples of peer, and returns its state.
-func (h clusterHistory) fetchSamples(ctx context.Context, m *member.Member, peer raftstore.Server) string {
-	copies, path := &h.node.config.History.Peers, historyPath
+func (h History) fetchSamples(ctx context.Context, m *member.Member, peer raftstore.Server) string {
+	copies, path := &h.Recorder.Peers, historyPath
 	if have := copies.Series(peer.ID).Samples; len(have) > 0 {
 		path += "?after=" + strconv.FormatInt(have[len(have)-1].Time, 10)
 	}
@@ -155,7 +157,7 @@ func (h clusterHistory) fetchSamples(ctx context.Context, m *member.Member, peer
 
 // restore fetches the copies that peer made before this node started, and reports whether it got them all.
 // It asks for one at a time, because together they can exceed the size limit of a response.
-func (h clusterHistory) restore(ctx context.Context, m *member.Member, peer raftstore.Server) bool {
+func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.Server) bool {
 	for _, s := range m.Store.Servers() {
 		if s.ID == peer.ID {
 			continue
@@ -164,10 +166,10 @@ func (h clusterHistory) restore(ctx context.Context, m *member.Member, peer raft
 		if err := m.CallPeer(ctx, historyTimeout, http.MethodGet, peer.Address, historyCopyPath+"?node="+url.QueryEscape(s.ID), nil, &series); err != nil {
 			return lacksHistoryRoute(err)
 		}
-		if s.ID == h.node.config.NodeID {
-			h.node.config.History.Restore(series)
+		if s.ID == h.NodeID {
+			h.Recorder.Restore(series)
 		} else {
-			h.node.config.History.Peers.Restore(s.ID, series)
+			h.Recorder.Peers.Restore(s.ID, series)
 		}
 	}
 	return true

@@ -1,4 +1,4 @@
-package node
+package peerapi
 
 import (
 	"bytes"
@@ -19,19 +19,22 @@ const (
 	maxAuditScanBody = 8 << 20 // a Scan has up to 5 MiB of records, in base64; Member.CallPeer accepts only 1 MiB
 )
 
-// auditScan carries the parts of an audit search between members.
-type auditScan struct{ node *Node }
+// AuditScan carries the parts of an audit search between members.
+type AuditScan struct{ Node Node }
 
-func (a auditScan) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// Serve registers the handler on the cluster port.
+func (a AuditScan) Serve(mux *http.ServeMux) { mux.Handle("POST "+auditScanPath, a) }
+
+func (a AuditScan) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var req audit.ScanRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxAuditScanBody)).Decode(&req); err != nil {
 		http.Error(w, "the query is malformed", http.StatusBadRequest)
 		return
 	}
 	result := audit.Scan{Failure: audit.NotReady}
-	if m := a.node.Member(); m == nil || m.Barrier.Sealed() {
+	if m := a.Node.Member(); m == nil || m.Barrier.Sealed() {
 		result.Failure = audit.Sealed
-	} else if s := cmp.Or(a.node.Session(), a.node.Reader()); s != nil {
+	} else if s := cmp.Or(a.Node.Session(), a.Node.Reader()); s != nil {
 		if scan, err := s.ScanAudit(r.Context(), req); err == nil {
 			result = scan
 		}
@@ -39,19 +42,17 @@ func (a auditScan) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	member.WriteResponse(w, result)
 }
 
-var _ audit.Peers = system{}
-
 // PeerIDs implements audit.Peers.
-func (a auditScan) PeerIDs() (ids []string) {
-	for _, peer := range a.node.Member().OtherMembers() {
+func (a AuditScan) PeerIDs() (ids []string) {
+	for _, peer := range a.Node.Member().OtherMembers() {
 		ids = append(ids, peer.ID)
 	}
 	return ids
 }
 
 // ScanAudit implements audit.Peers.
-func (a auditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest) audit.Scan {
-	m := a.node.Member()
+func (a AuditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest) audit.Scan {
+	m := a.Node.Member()
 	peer, ok := m.FindMember(id)
 	if !ok {
 		return audit.Scan{Failure: audit.Unreachable}

@@ -1,4 +1,4 @@
-package node
+package peerapi
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/atomicfile"
@@ -19,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -34,39 +36,45 @@ const (
 var errHasKeyHolders = errors.New("this cluster may have key holders: remove the setting, and use their keys with \"vault operator generate-root\". " +
 	"A cluster that initialized itself under an earlier release has no record that it lacks key holders, so the setting cannot help it")
 
-// emergencyToken lets the owner of a cluster without key holders back in. A node that starts with emergency_token_file,
+// EmergencyToken lets the owner of a cluster without key holders back in. A node that starts with emergency_token_file,
 // and whose own seal opens the cluster, writes a short-lived root token to that file.
-type emergencyToken struct{ node *Node }
+type EmergencyToken struct {
+	Node       Node
+	NodeID     string
+	File       string
+	Unsealer   *unseal.Unsealer
+	RecordFile func(path string) error // lets the doctor remind the owner to delete the file
+	Logger     hclog.Logger
+}
 
-// run writes the token once, as soon as the node is unsealed and the cluster has an active node.
-func (e emergencyToken) run(ctx context.Context) {
-	file, logger := e.node.config.Founding.EmergencyTokenFile, e.node.logger
-	logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting", "file", file)
+// Run writes the token once, as soon as the node is unsealed and the cluster has an active node.
+func (e EmergencyToken) Run(ctx context.Context) {
+	e.Logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting", "file", e.File)
 	var logged string
 	for timing.Sleep(ctx, time.Second) {
-		m := e.node.Member()
+		m := e.Node.Member()
 		if m == nil || m.Barrier.Sealed() {
 			continue
 		}
-		err := e.write(ctx, m, file)
+		err := e.write(ctx, m)
 		switch {
 		case err == nil:
-			logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file", "file", file, "ttl", emergencyTTL)
-			if err := e.node.checkup.RecordEmergencyFile(file); err != nil {
-				logger.Warn("the doctor cannot remind you to delete the emergency token's file", "error", err)
+			e.Logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file", "file", e.File, "ttl", emergencyTTL)
+			if err := e.RecordFile(e.File); err != nil {
+				e.Logger.Warn("the doctor cannot remind you to delete the emergency token's file", "error", err)
 			}
 			return
 		case errors.Is(err, errHasKeyHolders):
-			logger.Error("emergency_token_file is refused", "error", err)
+			e.Logger.Error("emergency_token_file is refused", "error", err)
 			return
 		case ctx.Err() == nil && err.Error() != logged:
 			logged = err.Error()
-			logger.Error("cannot write the emergency token; trying again", "error", err)
+			e.Logger.Error("cannot write the emergency token; trying again", "error", err)
 		}
 	}
 }
 
-func (e emergencyToken) write(ctx context.Context, m *member.Member, file string) error {
+func (e EmergencyToken) write(ctx context.Context, m *member.Member) error {
 	if err := refuseWithKeyHolders(ctx, m); err != nil {
 		return err
 	}
@@ -75,13 +83,13 @@ func (e emergencyToken) write(ctx context.Context, m *member.Member, file string
 	if err != nil {
 		return err
 	}
-	key, err := e.node.Unsealer.UnsealKey(ctx, c)
+	key, err := e.Unsealer.UnsealKey(ctx, c)
 	clear(key)
 	if err != nil {
 		return fmt.Errorf("this node's own seal must be able to unseal the cluster: %w", err)
 	}
 	// The token is created last, so that a directory that is not writable leaves none behind.
-	return atomicfile.WriteFunc(file, 0o600, func(f *os.File) error {
+	return atomicfile.WriteFunc(e.File, 0o600, func(f *os.File) error {
 		token, err := e.fetch(ctx, m)
 		defer token.Zero()
 		if err == nil {
@@ -101,8 +109,8 @@ func refuseWithKeyHolders(ctx context.Context, m *member.Member) error {
 
 // fetch gets the token from the active node. A stolen disk is enough to connect to the cluster port,
 // so the barrier encrypts both the request and the response, and binds them to the requesting node.
-func (e emergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Bytes, error) {
-	id := e.node.config.NodeID
+func (e EmergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Bytes, error) {
+	id := e.NodeID
 	leader, ok := m.Leader()
 	if !ok {
 		return nil, storage.ErrNotLeader
@@ -120,10 +128,13 @@ func (e emergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Byt
 	return m.Barrier.Decrypt(emergencyPath+"/response/"+id, box)
 }
 
+// Serve registers the handler on the cluster port.
+func (e EmergencyToken) Serve(mux *http.ServeMux) { mux.Handle("POST "+emergencyPath, e) }
+
 // ServeHTTP responds to a standby's fetch.
-func (e emergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (e EmergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	id, _ := cluster.PeerID(r.Context())
-	m := e.node.Member()
+	m := e.Node.Member()
 	box, err := io.ReadAll(io.LimitReader(r.Body, 1<<10))
 	if m == nil || err != nil {
 		http.Error(w, "the request was not received", http.StatusServiceUnavailable)
@@ -146,8 +157,8 @@ func (e emergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // issue creates the token on the active node, and returns it only if the audit log has recorded that.
-func (e emergencyToken) issue(ctx context.Context, nodeID string) (token secret.Bytes, err error) {
-	m, session := e.node.Member(), e.node.Session()
+func (e EmergencyToken) issue(ctx context.Context, nodeID string) (token secret.Bytes, err error) {
+	m, session := e.Node.Member(), e.Node.Session()
 	if session == nil {
 		return nil, storage.ErrNotLeader
 	}
@@ -163,6 +174,6 @@ func (e emergencyToken) issue(ctx context.Context, nodeID string) (token secret.
 		token.Zero()
 		return nil, err
 	}
-	e.node.logger.Warn("created an emergency root token", "for_node_id", nodeID, "ttl", emergencyTTL)
+	e.Logger.Warn("created an emergency root token", "for_node_id", nodeID, "ttl", emergencyTTL)
 	return token, nil
 }

@@ -1,4 +1,4 @@
-package node
+package peerapi
 
 import (
 	"bytes"
@@ -7,7 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -20,10 +21,21 @@ const (
 	finalFlushTimeout = time.Second
 )
 
-// kvReads delivers the KV reads of each node to the active one.
-type kvReads struct{ node *Node }
+// KVReads delivers the KV reads of each node to the active one.
+type KVReads struct {
+	Recorder *stale.Recorder
 
-func (k kvReads) store(ctx context.Context, report stale.Report) error {
+	node   Node
+	logger hclog.Logger
+}
+
+func NewKVReads(node Node, logger hclog.Logger) *KVReads {
+	k := &KVReads{node: node, logger: logger}
+	k.Recorder = stale.NewRecorder(k.store)
+	return k
+}
+
+func (k *KVReads) store(ctx context.Context, report stale.Report) error {
 	if s := k.node.Session(); s != nil {
 		return s.Stale.StoreReport(ctx, report)
 	}
@@ -39,8 +51,11 @@ func (k kvReads) store(ctx context.Context, report stale.Report) error {
 	return m.CallPeer(ctx, kvReadsTimeout, http.MethodPost, leader.ClusterAddr, kvReadsPath, bytes.NewReader(body), nil)
 }
 
+// Serve registers the handler on the cluster port.
+func (k *KVReads) Serve(mux *http.ServeMux) { mux.Handle("POST "+kvReadsPath, k) }
+
 // ServeHTTP stores a standby's report, and responds once it is committed.
-func (k kvReads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (k *KVReads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var report stale.Report
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxKVReadsBody)).Decode(&report); err != nil {
 		http.Error(w, "the report is malformed", http.StatusBadRequest)
@@ -56,34 +71,26 @@ func (k kvReads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// flush makes one attempt to store the pending reads. After a failure they stay pending.
-func (k kvReads) flush() {
+// Flush makes one attempt to store the pending reads. After a failure they stay pending.
+func (k *KVReads) Flush() {
 	ctx, cancel := context.WithTimeout(context.Background(), finalFlushTimeout)
 	defer cancel()
-	_ = k.node.config.Session.Reads.Flush(ctx)
+	_ = k.Recorder.Flush(ctx)
 }
 
-// flushBeforeExit retries, because the node that took over may not be active yet.
-func (k kvReads) flushBeforeExit() {
+// FlushBeforeExit retries, because the node that took over may not be active yet.
+func (k *KVReads) FlushBeforeExit() {
 	ctx, cancel := context.WithTimeout(context.Background(), finalFlushTimeout)
 	defer cancel()
 	for {
-		err := k.node.config.Session.Reads.Flush(ctx)
+		err := k.Recorder.Flush(ctx)
 		if err == nil {
 			return
 		}
 		if ctx.Err() != nil || len(k.node.Member().OtherMembers()) == 0 {
-			k.node.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date", "error", err)
+			k.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date", "error", err)
 			return
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-}
-
-// restartTrackingAfterDowngrade must run before this node replaces the previous leader's record.
-func restartTrackingAfterDowngrade(ctx context.Context, m *member.Member) error {
-	if tracked, err := member.LeaderTrackedReads(ctx, m); err != nil || tracked {
-		return err
-	}
-	return stale.RestartTracking(ctx, m.Barrier)
 }
