@@ -284,7 +284,7 @@ const (
 // It then leaves the cluster if the pod was scaled away, and stops the node.
 func (s *running) close() {
 	leaving := s.leaving()
-	node.Drain(s.node, s.stopServing)
+	s.node.Drain(s.stopServing)
 	if leaving {
 		s.leave()
 	}

@@ -33,29 +33,27 @@ func (n *Node) HandOver() (transferred bool) {
 	return false
 }
 
-// drainer lets calls to plugins finish before a node stops being active.
-type drainer struct{ node *Node }
-
-func (d drainer) drain(ctx context.Context) (resume func()) {
-	if s := d.node.Session(); s != nil {
+// drain lets calls to plugins finish before a node stops being active.
+func (n *Node) drain(ctx context.Context) (resume func()) {
+	if s := n.Session(); s != nil {
 		return s.Plugins().Gate.Drain(ctx)
 	}
 	return func() {}
 }
 
-// Seal implements sys.Node. It continues if the client disconnects. It does not wait for a backup: sealing is for
+// drainAndSeal continues if the client disconnects. It does not wait for a backup: sealing is for
 // emergencies, and the data stays on disk.
-func (d drainer) Seal(ctx context.Context) error {
+func (n *Node) drainAndSeal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
-	defer d.drain(ctx)()
-	d.node.kvReads.Flush()
-	if s := d.node.Session(); s != nil {
+	defer n.drain(ctx)()
+	n.kvReads.Flush()
+	if s := n.Session(); s != nil {
 		names, err := s.PendingBackups(ctx)
-		d.node.sealedWithPending.Store(len(names) > 0)
+		n.sealedWithPending.Store(len(names) > 0)
 		if err == nil && len(names) > 0 {
-			d.node.logger.Warn("sealing without a backup, so the latest changes may be in no snapshot; keep the data directories until "+
+			n.logger.Warn("sealing without a backup, so the latest changes may be in no snapshot; keep the data directories until "+
 				"'vault operator raft snapshot backup' succeeds", "schedules", names)
 		}
 	}
-	return d.node.Unsealer.Seal(ctx)
+	return n.Unsealer.Seal(ctx)
 }

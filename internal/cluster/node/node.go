@@ -79,7 +79,10 @@ type Node struct {
 	Snapshots  *transfer.Snapshots
 	Unsealer   *unseal.Unsealer
 
-	taskGroup
+	ctx  context.Context // done when the node stops
+	stop context.CancelFunc
+	done sync.WaitGroup
+
 	config  Config
 	logger  hclog.Logger
 	founder *founding.Founder
@@ -96,43 +99,30 @@ type Node struct {
 	session     atomic.Pointer[active.Session]
 	reader      atomic.Pointer[active.Session] // serves reads on an unsealed standby
 	readerState atomic.Uint64                  // Store.Replaced before the reader's keyring was loaded
-	flags
+
+	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
+	stopping          atomic.Bool // it must not be given leadership if another node can lead
+	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
 
 	sessionMu sync.Mutex // held while the loop or a restore opens or closes the Session
 	declaring stanzaRunner
 
-	loopState
+	changed chan struct{} // wakes the loop
+
+	// Only the loop uses these.
+	retryAt    time.Time // when to try again to become active, or to record that
+	unrecorded bool      // a full disk kept the active node from recording its leadership
+
 	watch  watch
 	failed chan error // see Failed
 }
 
-// flags are the conditions that any goroutine may set or read.
-type flags struct {
-	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
-	stopping          atomic.Bool // it must not be given leadership if another node can lead
-	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
-}
-
-// loopState is the state of the goroutine that owns the Session.
-type loopState struct {
-	changed    chan struct{} // wakes the loop
-	retryAt    time.Time     // when to try again to become active, or to record that
-	unrecorded bool          // a full disk kept the active node from recording its leadership
-}
-
-// taskGroup tracks the goroutines that stop with the node.
-type taskGroup struct {
-	ctx  context.Context
-	stop context.CancelFunc
-	done sync.WaitGroup
-}
-
 // Go runs task until the node stops.
-func (t *taskGroup) Go(task func(context.Context)) { t.done.Go(func() { task(t.ctx) }) }
+func (n *Node) Go(task func(context.Context)) { n.done.Go(func() { task(n.ctx) }) }
 
 // New creates a node. Call Start to run it.
 func New(config Config) *Node {
-	n := &Node{config: config, logger: config.Logger, loopState: loopState{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
+	n := &Node{config: config, logger: config.Logger, changed: make(chan struct{}, 1), failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
 	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Trial: config.Session.Trial, Logger: n.logger}
@@ -146,7 +136,7 @@ func New(config Config) *Node {
 	pending := restore.NewPending(files, config.CheckSettings, n.logger.Named("restore"))
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
 		Restore: pending, DelaysJoin: func() bool { return n.Restorer.DelaysJoin() }, Lock: lock, Logger: n.logger})
-	n.Ceremonies = ceremony.New(n.ctx, ceremonyNode{n}, n.Active, n.logger)
+	n.Ceremonies = ceremony.New(n.ctx, n, n.Active, n.logger)
 	n.Snapshots = transfer.New(n.ctx, n, transfer.Config{
 		Lock:    lock,
 		Files:   files,
@@ -191,7 +181,14 @@ func New(config Config) *Node {
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.StagingStore, error) { return stage.OpenScratch(files.Path()) }
-	n.config.Session.Node, n.config.Session.Logger = system{n.Membership, n.Snapshots, ceremony.Keyring{Member: n.Member, Logger: n.logger}, drainer{n}, peerapi.AuditScan{Node: n}}, n.logger
+	n.config.Session.Logger = n.logger
+	n.config.Session.Node = system{
+		Membership: n.Membership,
+		Snapshots:  n.Snapshots,
+		Keyring:    ceremony.Keyring{Member: n.Member, Logger: n.logger},
+		AuditScan:  peerapi.AuditScan{Node: n},
+		node:       n,
+	}
 	if config.History != nil {
 		n.history = peerapi.History{Node: n, NodeID: config.NodeID, Recorder: config.History}
 		n.config.Session.History = n.history.Report
@@ -365,7 +362,7 @@ func (n *Node) AdoptMember(m *member.Member) {
 // OpenMember starts the cluster port, Raft and a sealed barrier over it.
 func (n *Node) OpenMember(identity *cluster.Identity) (*member.Member, error) {
 	n.InPlace.ReleasePort()
-	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: drainer{n}.drain, Logger: n.logger}
+	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: n.drain, Logger: n.logger}
 	c.Trial = n.config.Session.Trial
 	if c.Bind != "" {
 		mux := http.NewServeMux()

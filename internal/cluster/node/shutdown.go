@@ -36,14 +36,14 @@ const revocationGrace = 2 * time.Second
 //
 // A snapshot needs a quorum, and all nodes may be stopping at once, in any order. So a standby also asks the active
 // node for the backup, and keeps voting until it is done.
-func Drain(n *Node, stopServing func()) {
+func (n *Node) Drain(stopServing func()) {
 	n.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
 	defer cancel()
 	var err error
 	if m := n.Member(); m != nil && !n.Membership.Departure.Removed() {
-		flattenNamespaces(ctx, n, m) // first, so that earlier releases can restore the backup too
-		err = backUpBeforeStopping(ctx, n, m)
+		n.flattenNamespaces(ctx, m) // first, so that earlier releases can restore the backup too
+		err = n.backUpBeforeStopping(ctx, m)
 	}
 	s := n.Session()
 	transferred := n.HandOver()
@@ -61,7 +61,7 @@ func Drain(n *Node, stopServing func()) {
 }
 
 // flattenNamespaces converts a large tree to the format of earlier releases, because this node may restart with one.
-func flattenNamespaces(ctx context.Context, n *Node, m *member.Member) {
+func (n *Node) flattenNamespaces(ctx context.Context, m *member.Member) {
 	if !namespace.MayGetLog(ctx, m.Store) {
 		return
 	}
@@ -77,7 +77,7 @@ func flattenNamespaces(ctx context.Context, n *Node, m *member.Member) {
 	}
 }
 
-func backUpBeforeStopping(ctx context.Context, n *Node, m *member.Member) error {
+func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error {
 	if n.config.Session.Trial {
 		return nil
 	}

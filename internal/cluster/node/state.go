@@ -81,10 +81,10 @@ type system struct {
 	*membership.Membership
 	*transfer.Snapshots
 	ceremony.Keyring
-	sealer
 	peerapi.AuditScan
+	node *Node
 }
 
 var _ audit.Peers = system{}
 
-type sealer interface{ Seal(context.Context) error }
+func (s system) Seal(ctx context.Context) error { return s.node.drainAndSeal(ctx) }

@@ -10,16 +10,19 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
 // sealManager owns the configured seals: it replaces and closes them, renews their tokens and checks their health.
 type sealManager struct {
-	unwrapper
 	node     Node
 	joiner   Joiner
 	removed  func() bool
 	instance seal.Instance
+	nodeKeys *nodeKeys
+	logger   hclog.Logger
 
 	seals        atomic.Pointer[Seals]
 	reconfigured chan struct{}  // wakes renewTokens
@@ -40,7 +43,7 @@ type sealID struct {
 func idOf(n seal.Named) sealID { return sealID{n.Name, n.Type, n.Key, n.Disabled} }
 
 func newSealManager(c Config) *sealManager {
-	s := &sealManager{node: c.Node, joiner: c.Joiner, removed: c.Removed, unwrapper: unwrapper{newNodeKeys(c.Files, c.Logger), c.Logger},
+	s := &sealManager{node: c.Node, joiner: c.Joiner, removed: c.Removed, nodeKeys: newNodeKeys(c.Files, c.Logger), logger: c.Logger,
 		reconfigured: make(chan struct{}, 1), recheck: make(chan time.Time), results: map[sealID]checkResult{}, logged: map[sealID]string{}}
 	s.instance.ID = rand.Text()
 	s.seals.Store(s.adoptSeals(c.Options))

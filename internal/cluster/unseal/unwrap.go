@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -24,12 +22,6 @@ const (
 )
 
 var errWrongKey = fmt.Errorf("the seal returned a key that does not unseal this cluster. Check that the address in the seal stanza points to the right service: %w", seal.ErrBadResponse)
-
-// unwrapper gets the unseal key out of stored copies.
-type unwrapper struct {
-	nodeKeys *nodeKeys
-	logger   hclog.Logger
-}
 
 // keyCheck reports whether a key is the cluster's unseal key.
 type keyCheck func(seal.Key) bool
@@ -59,7 +51,7 @@ func copiesFor(n seal.Named, copies []seal.Copy) []seal.Copy {
 }
 
 // unwrapCopy unwraps one copy, and checks the key with isKey.
-func (s unwrapper) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Copy, isKey keyCheck) (key seal.Key, err error) {
+func (s *sealManager) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Copy, isKey keyCheck) (key seal.Key, err error) {
 	if n.PerNode {
 		key, err = s.nodeKeys.unwrapCopy(ctx, n, stored)
 	} else {
@@ -76,7 +68,7 @@ func (s unwrapper) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 }
 
 // unwrapAny returns the unseal key from the first of copies that n opens, and that copy. Otherwise it returns the first error.
-func (s unwrapper) unwrapAny(ctx context.Context, n seal.Named, copies []seal.Copy, isKey keyCheck) (seal.Key, seal.Copy, error) {
+func (s *sealManager) unwrapAny(ctx context.Context, n seal.Named, copies []seal.Copy, isKey keyCheck) (seal.Key, seal.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
 	var first error
@@ -108,7 +100,7 @@ type unwrapResult struct {
 
 // firstKey asks seals in order, and returns the first attempt that succeeds. The next seal is asked when the one before
 // fails or has used its head start. Each seal must have a copy in c. report gets each failure.
-func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error)) (unwrapResult, error) {
+func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error)) (unwrapResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan unwrapResult)

@@ -32,7 +32,7 @@ func (l *warningLog) String() string {
 
 // shutDown stops p as the server does. lastRequests runs while the listeners drain.
 func (p *peer) shutDown(lastRequests func()) {
-	node.Drain(p.node, lastRequests)
+	p.node.Drain(lastRequests)
 	p.stop()
 }
 
@@ -136,7 +136,7 @@ func TestShutdownOfAWholeCluster(t *testing.T) {
 			}
 		},
 		"the successor is killed": func(leader *peer, standbys []*peer) {
-			node.Drain(leader.node, func() {})
+			leader.node.Drain(func() {})
 			for _, p := range append(standbys, leader) {
 				p.stop()
 			}
