@@ -1,12 +1,9 @@
 package ceremony
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,8 +11,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -23,13 +20,17 @@ import (
 )
 
 const (
-	sealsPath = "/cluster/v1/seals"
-
 	maxProbeSize   = 1 << 20
 	maxProbeCopies = 16
 	reportTimeout  = 3 * time.Second
 	probeTimeout   = 25 * time.Second // a per-node seal makes two calls of up to 10 s
 )
+
+var sealsRoute = rpc.Route[sealProbe, probeResult]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/seals",
+	MaxRequest: maxProbeSize,
+}
 
 var errOldRelease = errors.New("it runs an older release, which does not support multiple seals")
 
@@ -104,26 +105,28 @@ func (p sealProbe) unwrapCopy(ctx context.Context, c seal.Copy, configured []sea
 
 // Serve responds to the active node on the cluster port.
 func (s *SealChange) Serve(mux *http.ServeMux) {
-	mux.HandleFunc("POST "+sealsPath, func(w http.ResponseWriter, r *http.Request) {
-		// A stolen disk has a member's certificate. It must not make this node call its seals, or read their errors.
-		id, _ := cluster.PeerID(r.Context())
-		if leader, ok := s.node.Member().Leader(); !ok || leader.NodeID != id {
-			http.Error(w, "the requesting node is not this node's leader", http.StatusForbidden)
-			return
+	sealsRoute.Handle(mux, s.serveProbe)
+}
+
+func (s *SealChange) serveProbe(ctx context.Context, req rpc.Request[sealProbe]) (probeResult, error) {
+	// A stolen disk has a member's certificate. It must not make this node call its seals, or read their errors.
+	if leader, ok := s.node.Member().Leader(); !ok || leader.NodeID != req.PeerID {
+		return probeResult{}, rpc.Error(http.StatusForbidden, "the requesting node is not this node's leader")
+	}
+
+	p, err := req.Decode()
+	if err != nil || len(p.Copies) > maxProbeCopies {
+		return probeResult{}, rpc.Error(http.StatusBadRequest, "the list of seals is malformed")
+	}
+
+	result := probeResult{NodeSeals: s.node.SealReport(), Failures: make([]string, len(p.Copies))}
+	for i, err := range p.unwrapCopies(ctx, s.node.ConfiguredSeals()) {
+		if err != nil {
+			result.Failures[i] = err.Error()
 		}
-		var p sealProbe
-		if err := json.NewDecoder(io.LimitReader(r.Body, maxProbeSize)).Decode(&p); err != nil || len(p.Copies) > maxProbeCopies {
-			http.Error(w, "the list of seals is malformed", http.StatusBadRequest)
-			return
-		}
-		result := probeResult{NodeSeals: s.node.SealReport(), Failures: make([]string, len(p.Copies))}
-		for i, err := range p.unwrapCopies(r.Context(), s.node.ConfiguredSeals()) {
-			if err != nil {
-				result.Failures[i] = err.Error()
-			}
-		}
-		member.WriteResponse(w, result)
-	})
+	}
+
+	return result, nil
 }
 
 // peerResponse is a member's probeResult, or why there is none.
@@ -148,29 +151,21 @@ func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p
 	return out
 }
 
-func askPeer(ctx context.Context, m *member.Member, addr string, p sealProbe) (result probeResult, err error) {
-	body, err := json.Marshal(p)
-	if err != nil {
-		return result, err
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+sealsPath, bytes.NewReader(body))
-	if err != nil {
-		return result, err
-	}
-	resp, err := m.PeerTransport(addr).RoundTrip(req)
-	if err != nil {
-		return result, err
-	}
-	if resp.StatusCode == http.StatusNotFound {
-		resp.Body.Close()
+func askPeer(ctx context.Context, m *member.Member, addr string, p sealProbe) (probeResult, error) {
+	result, err := sealsRoute.Call(ctx, m, addr, p)
+	if rpc.IsUnsupported(err) {
 		st, _ := m.FetchPeerState(ctx, addr) // without it, the version stays empty
 		result.Version, result.Sealed = st.Version, st.Sealed
 		return result, errOldRelease
 	}
-	if err = member.ReadResponse(resp, &result); err == nil && len(result.Failures) != len(p.Copies) {
-		err = errors.New("the node's response does not match the request")
+	if err != nil {
+		return result, err
 	}
-	return result, err
+
+	if len(result.Failures) != len(p.Copies) {
+		return result, errors.New("the node's response does not match the request")
+	}
+	return result, nil
 }
 
 // checkPeers refuses a set of seals that would lock a member out. It returns warnings about members that lack only some seals.

@@ -3,8 +3,6 @@ package checkup
 import (
 	"cmp"
 	"context"
-	"errors"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -14,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/compare"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/doctor"
 )
@@ -114,12 +113,9 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	d.Data.Diverged = st.Data != nil && st.Data.Diverged
 	d.Data.Unreadable = isUnreadable(st.Data)
 
-	var resp response
 	sent := time.Now()
-	err = m.CallPeer(ctx, reportTimeout, http.MethodPost, d.Address, Path+"?max_age="+maxAge.String(), nil, &resp)
-	if status, ok := errors.AsType[*member.StatusError](err); ok {
-		d.Outdated = status.Code == http.StatusNotFound
-	}
+	resp, err := checkupRoute.WithQuery("max_age="+maxAge.String()).Call(ctx, m, d.Address, rpc.None{})
+	d.Outdated = rpc.IsUnsupported(err)
 	if err == nil {
 		// With equal clocks, neither message can arrive before it was sent.
 		d.Local, d.Skew = &resp.Local, max(0, sent.Sub(resp.Received), time.Until(resp.Sent))

@@ -1,6 +1,7 @@
 package checkup
 
 import (
+	"encoding/json"
 	"net/http"
 	"testing"
 	"time"
@@ -19,11 +20,11 @@ func TestClockSkewIsMeasured(t *testing.T) {
 	m, _, _ := membertest.StartLeader(t, seal.Shamir)
 	for _, skew := range []time.Duration{0, time.Hour, -time.Hour} {
 		mux := http.NewServeMux()
-		mux.HandleFunc(member.StatePath, func(w http.ResponseWriter, _ *http.Request) {
-			member.WriteResponse(w, member.PeerState{NodeID: "peer"})
+		mux.HandleFunc(member.StateRoute.Path, func(w http.ResponseWriter, _ *http.Request) {
+			json.NewEncoder(w).Encode(member.PeerState{NodeID: "peer"})
 		})
-		mux.HandleFunc(Path, func(w http.ResponseWriter, _ *http.Request) {
-			member.WriteResponse(w, response{Received: time.Now().Add(skew), Sent: time.Now().Add(skew)})
+		mux.HandleFunc(checkupRoute.Path, func(w http.ResponseWriter, _ *http.Request) {
+			json.NewEncoder(w).Encode(response{Received: time.Now().Add(skew), Sent: time.Now().Add(skew)})
 		})
 		port, err := cluster.Listen(cluster.Config{Listen: "127.0.0.1:0", Advertise: "127.0.0.1:1", Identity: m.Port.Identity(), Handler: mux, Admit: m.CheckCertificate, Logger: hclog.NewNullLogger()})
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/shirou/gopsutil/v4/disk"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/audit"
@@ -21,8 +22,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Path is where a node checks itself for the active node, on the cluster port.
-const Path = "/cluster/v1/checkup"
+// checkupRoute is where a node checks itself for the active node, on the cluster port.
+var checkupRoute = rpc.Route[rpc.None, response]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/checkup",
+	Timeout: reportTimeout,
+}
 
 type response struct {
 	doctor.Local
@@ -30,16 +35,18 @@ type response struct {
 	Sent     time.Time `json:"sent"`
 }
 
-// ServeHTTP serves Path, even while the node is sealed.
-func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// Serve responds on the cluster port, even while the node is sealed.
+func (c *Collector) Serve(mux *http.ServeMux) { checkupRoute.Handle(mux, c.serveCheckup) }
+
+func (c *Collector) serveCheckup(ctx context.Context, req rpc.Request[rpc.None]) (response, error) {
 	received, m := time.Now(), c.Node.Member()
-	maxAge, err := time.ParseDuration(r.URL.Query().Get("max_age"))
+	maxAge, err := time.ParseDuration(req.Query.Get("max_age"))
 	if m == nil || err != nil || maxAge < 0 {
-		http.Error(w, "this node is starting, or max_age is invalid", http.StatusServiceUnavailable)
-		return
+		return response{}, errors.New("this node is starting, or max_age is invalid")
 	}
-	local := c.checkLocalNode(r.Context(), m, maxAge)
-	member.WriteResponse(w, response{local, received, time.Now()})
+
+	local := c.checkLocalNode(ctx, m, maxAge)
+	return response{local, received, time.Now()}, nil
 }
 
 // checkLocalNode checks this node. Each goroutine sets different fields.

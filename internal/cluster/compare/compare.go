@@ -16,12 +16,17 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
-// Path is where a member asks the leader for a comparison, on the cluster port.
-const Path = "/cluster/v1/compare"
+// compareRoute is where a member asks the leader for a comparison, on the cluster port.
+var compareRoute = rpc.Route[rpc.None, rpc.None]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/compare",
+	Timeout: requestTimeout,
+}
 
 const (
 	tick = time.Second
@@ -83,13 +88,16 @@ func New(node Node, id string, logger hclog.Logger) *Comparer {
 	return &Comparer{node: node, id: id, logger: logger, judge: judge{self: id}}
 }
 
-// ServeHTTP serves Path.
-func (c *Comparer) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+// Serve registers the handler on the cluster port.
+func (c *Comparer) Serve(mux *http.ServeMux) { compareRoute.Handle(mux, c.serveRequest) }
+
+func (c *Comparer) serveRequest(_ context.Context, _ rpc.Request[rpc.None]) (rpc.None, error) {
 	if m := c.node.Member(); m == nil || m.Term() == 0 {
-		http.Error(w, "this node is not the leader", http.StatusServiceUnavailable)
-		return
+		return rpc.None{}, errors.New("this node is not the leader")
 	}
+
 	c.requested.Store(true)
+	return rpc.None{}, nil
 }
 
 // Run compares until ctx is done.
@@ -161,9 +169,8 @@ func (c *Comparer) askIfRejoined(ctx context.Context, m *member.Member) {
 		return
 	}
 
-	err := m.CallPeer(ctx, requestTimeout, http.MethodPost, addr, Path, nil, nil)
-	status, responded := errors.AsType[*member.StatusError](err)
-	earlierRelease := responded && status.Code == http.StatusNotFound // a later leader compares after its election
+	_, err := compareRoute.Call(ctx, m, addr, rpc.None{})
+	earlierRelease := rpc.IsUnsupported(err) // a later leader compares after its election
 	if err == nil || earlierRelease {
 		c.following = following{asked: true, replaced: replaced}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -63,7 +63,7 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 	if resp.StatusCode != http.StatusOK {
 		return readError(resp)
 	}
-	return member.ReadResponse(resp, &struct {
+	return rpc.ReadResponse(resp, &struct {
 		Data any `json:"data"`
 	}{out})
 }

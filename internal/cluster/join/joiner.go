@@ -25,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/timing"
@@ -373,7 +374,8 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		if !m.CaughtUp() {
 			return false, nil
 		}
-		return m.CallPeer(ctx, time.Second, http.MethodPost, l.ClusterAddr, membership.VotePath, nil, nil) == nil, nil
+		_, err := membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
+		return err == nil, nil
 	})
 	if err != nil && ctx.Err() == nil {
 		j.config.Logger.Error("this node has not been promoted to voter; restart it to try again", "error", err)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 )
 
 // EmptyHeader is set in the response to GET sys/init by a node without data. Its value identifies the process, so that a
@@ -105,7 +105,7 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	var status struct {
 		Initialized bool `json:"initialized"`
 	}
-	if err := member.ReadResponse(resp, &status); err != nil || status.Initialized {
+	if err := rpc.ReadResponse(resp, &status); err != nil || status.Initialized {
 		return status.Initialized, "", err
 	}
 	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {

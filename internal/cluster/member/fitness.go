@@ -4,16 +4,22 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 )
 
-// FitnessPath is where a node tests whether it could take over, on the cluster port. The test writes an audit record,
+// FitnessRoute is where a node tests whether it could take over, on the cluster port. The test writes an audit record,
 // so it is not part of the PeerState, which is polled.
-const FitnessPath = "/cluster/v1/fitness"
+var FitnessRoute = rpc.Route[rpc.None, Fitness]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/fitness",
+	Timeout: ProbeTimeout + candidateLimit,
+}
 
 // ProbeTimeout is how long a node waits for its audit devices in that test.
 const ProbeTimeout = time.Second
 
-// Fitness is the response of FitnessPath. Its zero value means unknown, as for a sealed node or an earlier release.
+// Fitness is the response of FitnessRoute. Its zero value means unknown, as for a sealed node or an earlier release.
 type Fitness struct {
 	Healthy bool   `json:"healthy"` // its storage works, and so does an audit device, if it has any
 	Fault   string `json:"fault"`
@@ -33,8 +39,8 @@ func (f Fitness) rank() int {
 }
 
 func (m *Member) fetchFitness(ctx context.Context, addr string) Fitness {
-	var f Fitness
-	if err := m.CallPeer(ctx, ProbeTimeout+candidateLimit, http.MethodPost, addr, FitnessPath, nil, &f); err != nil {
+	f, err := FitnessRoute.Call(ctx, m, addr, rpc.None{})
+	if err != nil {
 		return Fitness{}
 	}
 	return f

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"encoding/json"
 	"errors"
 	"net/http"
 	"sync/atomic"
@@ -47,7 +48,7 @@ func leaderAndFollower(t *testing.T) (leader *Member, lag *atomic.Uint64) {
 		must(t, leader.Store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: "k", Value: []byte("v")}}}))
 	}
 	follower := openInMemory(t, ca, "follower", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		WriteResponse(w, PeerState{NodeID: "follower", LastIndex: leader.Store.Raft().LastIndex() - lag.Load()})
+		json.NewEncoder(w).Encode(PeerState{NodeID: "follower", LastIndex: leader.Store.Raft().LastIndex() - lag.Load()})
 	}))
 	must(t, leader.Store.AddVoter(t.Context(), "follower", follower.Port.Addr().String()))
 	return leader, lag

@@ -1,22 +1,23 @@
 package member
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/autopilot"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// StatePath serves a node's PeerState on the cluster port.
-const StatePath = "/cluster/v1/state"
+// StateRoute serves a node's PeerState on the cluster port.
+var StateRoute = rpc.Route[rpc.None, PeerState]{
+	Method:  http.MethodGet,
+	Path:    "/cluster/v1/state",
+	Timeout: time.Second,
+}
 
 // PeerState is the status that a node reports to its peers.
 type PeerState struct {
@@ -95,51 +96,5 @@ func (m *Member) FindMember(id string) (raftstore.Server, bool) {
 
 // FetchPeerState fetches the state of the node at addr, with a timeout of one second.
 func (m *Member) FetchPeerState(ctx context.Context, addr string) (PeerState, error) {
-	var st PeerState
-	return st, m.CallPeer(ctx, time.Second, http.MethodGet, addr, StatePath, nil, &st)
-}
-
-// CallPeer sends body to the node at addr, with limit as the timeout. It decodes the response into out, unless out is nil.
-func (m *Member) CallPeer(ctx context.Context, limit time.Duration, method, addr, path string, body io.Reader, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+addr+path, body)
-	if err != nil {
-		return err
-	}
-	resp, err := m.PeerTransport(addr).RoundTrip(req)
-	if err != nil {
-		return err
-	}
-	return ReadResponse(resp, out)
-}
-
-// StatusError is a node's response with a status other than 200.
-type StatusError struct {
-	Code int
-	text string
-}
-
-func (e *StatusError) Error() string { return e.text }
-
-// ReadResponse decodes up to 1 MiB of JSON into out, unless out is nil. Any status but 200 yields a *StatusError.
-func ReadResponse(resp *http.Response, out any) error {
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	if err != nil {
-		return err
-	}
-	if resp.StatusCode != http.StatusOK {
-		return &StatusError{resp.StatusCode, fmt.Sprintf("%s: %s", resp.Status, bytes.TrimSpace(body))}
-	}
-	if out == nil {
-		return nil
-	}
-	return json.Unmarshal(body, out)
-}
-
-// WriteResponse writes v as JSON. It ignores errors, because a peer that disconnected retries.
-func WriteResponse(w http.ResponseWriter, v any) {
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(v)
+	return StateRoute.Call(ctx, m, addr, rpc.None{})
 }

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -10,12 +9,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 )
 
-// addressPath is where a member announces its own address. Its certificate says which member it is.
-const addressPath = "/cluster/v1/address"
+// addressRoute is where a member announces its own address. Its certificate says which member it is.
+var addressRoute = rpc.Route[addressRequest, addressResponse]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/address",
+	Timeout:    announceTimeout,
+	MaxRequest: maxAddressRequest,
+}
 
 const (
 	statusRefused   = http.StatusConflict // the sender may try again
@@ -37,38 +41,37 @@ type addressResponse struct {
 }
 
 // serve handles a member's announcement. Every node redirects Raft to the new address, and the leader updates the member list.
-func (a *Addresses) serve(w http.ResponseWriter, r *http.Request) {
-	ctx, m := r.Context(), a.roster.node.Member()
-	id, _ := cluster.PeerID(ctx)
-	if m == nil || id == a.roster.id { // a node that took another member's address reaches itself there
-		http.Error(w, "this node is starting, or is the sender", http.StatusServiceUnavailable)
-		return
+func (a *Addresses) serve(ctx context.Context, req rpc.Request[addressRequest]) (addressResponse, error) {
+	m := a.roster.node.Member()
+	if m == nil || req.PeerID == a.roster.id { // a node that took another member's address reaches itself there
+		return addressResponse{}, errors.New("this node is starting, or is the sender")
 	}
-	var request addressRequest
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxAddressRequest)).Decode(&request); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
+
+	request, err := req.Decode()
+	if err != nil {
+		return addressResponse{}, rpc.Error(http.StatusBadRequest, err.Error())
 	}
-	if _, ok := m.FindMember(id); !ok { // not a refusal: this node's list may be outdated
-		http.Error(w, "the sender is not a member", http.StatusServiceUnavailable)
-		return
+
+	if _, ok := m.FindMember(req.PeerID); !ok { // not a refusal: this node's list may be outdated
+		return addressResponse{}, errors.New("the sender is not a member")
 	}
-	if err := a.acceptNewAddress(ctx, m, id, request.Address); err != nil {
+
+	if err := a.acceptNewAddress(ctx, m, req.PeerID, request.Address); err != nil {
 		status := statusRefused
 		if errors.Is(err, errDuplicate) {
 			status = statusDuplicate
 		}
-		http.Error(w, err.Error(), status)
-		return
+		return addressResponse{}, rpc.Error(status, err.Error())
 	}
+
 	leader, _ := m.Leader()
 	if leader.Self {
-		if err := a.update(ctx, m, id, request.Address); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
+		if err := a.update(ctx, m, req.PeerID, request.Address); err != nil {
+			return addressResponse{}, err
 		}
 	}
-	member.WriteResponse(w, addressResponse{Updated: leader.Self, LeaderAddr: leader.ClusterAddr})
+
+	return addressResponse{Updated: leader.Self, LeaderAddr: leader.ClusterAddr}, nil
 }
 
 // acceptNewAddress verifies that the member id has moved to addr, and redirects Raft there.

@@ -1,12 +1,9 @@
 package membership
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
@@ -53,7 +51,7 @@ func (a *Addresses) Run(ctx context.Context) {
 			a.roster.logger.Warn("cannot update this node's address in the member list", "cluster_addr", a.own, "error", err)
 		}
 		a.warning.Store(&text)
-		if hasStatus(err, statusDuplicate) {
+		if rpc.Status(err) == statusDuplicate {
 			return // a copy of a member's disk must not take the member's place when the member restarts
 		}
 	}
@@ -99,12 +97,11 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 // announce sends this node's address to the nodes at addrs. It returns the responses of those that accepted it, and one refusal,
 // if there is any. Unreachable nodes and earlier releases do neither.
 func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []string) (accepted []addressResponse, refusal error) {
-	body, _ := json.Marshal(addressRequest{a.own}) // a string always encodes
 	responses, errs := make([]addressResponse, len(addrs)), make([]error, len(addrs))
 	var requests sync.WaitGroup
 	for i, addr := range addrs {
 		requests.Go(func() {
-			errs[i] = m.CallPeer(ctx, announceTimeout, http.MethodPost, addr, addressPath, bytes.NewReader(body), &responses[i])
+			responses[i], errs[i] = addressRoute.Call(ctx, m, addr, addressRequest{a.own})
 		})
 	}
 	requests.Wait()
@@ -112,14 +109,9 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 		switch {
 		case err == nil:
 			accepted = append(accepted, responses[i])
-		case hasStatus(err, statusDuplicate), hasStatus(err, statusRefused) && refusal == nil:
+		case rpc.Status(err) == statusDuplicate, rpc.Status(err) == statusRefused && refusal == nil:
 			refusal = fmt.Errorf("the node at %s responded %w", addrs[i], err)
 		}
 	}
 	return accepted, refusal
-}
-
-func hasStatus(err error, code int) bool {
-	status, ok := errors.AsType[*member.StatusError](err)
-	return ok && status.Code == code
 }

@@ -1,10 +1,8 @@
 package membership
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 	"time"
 
@@ -99,7 +97,6 @@ func (c *credentials) resaveIdentity(m *member.Member) error {
 }
 
 func requestCertificate(ctx context.Context, m *member.Member, addr string, csr []byte) ([]byte, error) {
-	var out struct{ Cert []byte }
-	err := m.CallPeer(ctx, 5*time.Second, http.MethodPost, addr, certificatePath, bytes.NewReader(csr), &out)
+	out, err := certificateRoute.Call(ctx, m, addr, csr)
 	return out.Cert, err
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
@@ -124,7 +124,7 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 		}
 		return errors.New("leadership is being transferred to another node")
 	}
-	err := m.CallPeer(ctx, leaveLimit, http.MethodPost, l.ClusterAddr, leavePath, nil, nil)
+	_, err := leaveRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
 	if err == nil {
 		return nil
 	}

@@ -5,6 +5,7 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"os"
 	"strconv"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/timing"
 )
@@ -78,18 +80,19 @@ func New(node Node, c Config) *Membership {
 
 // Serve registers the handlers for the cluster port, where every caller has presented a cluster certificate.
 func (m *Membership) Serve(mux *http.ServeMux) {
-	mux.HandleFunc("GET "+member.StatePath, func(w http.ResponseWriter, _ *http.Request) {
-		now := m.Roster.node.Member()
-		if now == nil {
-			http.Error(w, "this node is starting", http.StatusServiceUnavailable)
-			return
-		}
-		member.WriteResponse(w, m.state(now))
-	})
-	mux.HandleFunc("POST "+certificatePath, m.serveCertificate)
-	mux.HandleFunc("POST "+leavePath, m.serveLeave)
-	mux.HandleFunc("POST "+VotePath, m.serveVote)
-	mux.HandleFunc("POST "+addressPath, m.Addresses.serve)
+	member.StateRoute.Handle(mux, m.serveState)
+	certificateRoute.Handle(mux, m.serveCertificate)
+	leaveRoute.Handle(mux, m.serveLeave)
+	VoteRoute.Handle(mux, m.serveVote)
+	addressRoute.Handle(mux, m.Addresses.serve)
+}
+
+func (m *Membership) serveState(context.Context, rpc.Request[rpc.None]) (member.PeerState, error) {
+	now := m.Roster.node.Member()
+	if now == nil {
+		return member.PeerState{}, errors.New("this node is starting")
+	}
+	return m.state(now), nil
 }
 
 // state returns the status that this node reports to its peers.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,17 +15,32 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Paths on the cluster port.
-const (
-	certificatePath = "/cluster/v1/certificate"
-	leavePath       = "/cluster/v1/leave"
-	// VotePath is where a member asks to be promoted to voter.
-	VotePath = "/cluster/v1/vote"
-)
+// VoteRoute is where a member asks to be promoted to voter.
+var VoteRoute = rpc.Route[rpc.None, rpc.None]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/vote",
+	Timeout: time.Second,
+}
+
+var leaveRoute = rpc.Route[rpc.None, rpc.None]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/leave",
+	Timeout: leaveLimit,
+}
+
+var certificateRoute = rpc.Route[rpc.Raw, certificateResponse]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/certificate",
+	Timeout:    5 * time.Second,
+	MaxRequest: maxCSR,
+}
+
+type certificateResponse struct{ Cert []byte }
 
 // maxCSR bounds a certificate request, in bytes.
 const maxCSR = 16 << 10
@@ -183,12 +197,12 @@ func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
 }
 
 // serveLeave removes the member that asks, and no other.
-func (r *Roster) serveLeave(w http.ResponseWriter, req *http.Request) {
-	id, _ := cluster.PeerID(req.Context())
-	if err := r.removeOnRequest(req.Context(), id); err != nil {
-		r.logger.Warn("cannot remove a node that asked to leave the cluster", "node_id", id, "error", err)
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+func (r *Roster) serveLeave(ctx context.Context, req rpc.Request[rpc.None]) (rpc.None, error) {
+	if err := r.removeOnRequest(ctx, req.PeerID); err != nil {
+		r.logger.Warn("cannot remove a node that asked to leave the cluster", "node_id", req.PeerID, "error", err)
+		return rpc.None{}, err
 	}
+	return rpc.None{}, nil
 }
 
 // removeOnRequest removes id at its own request.
@@ -231,28 +245,27 @@ func (r *Roster) isActive() bool {
 }
 
 // serveVote makes the node that asks a voter.
-func (r *Roster) serveVote(w http.ResponseWriter, req *http.Request) {
-	id, _ := cluster.PeerID(req.Context())
-	if err := r.promote(req.Context(), id); err != nil {
-		r.logger.Warn("cannot promote a node to voter", "node_id", id, "error", err)
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+func (r *Roster) serveVote(ctx context.Context, req rpc.Request[rpc.None]) (rpc.None, error) {
+	if err := r.promote(ctx, req.PeerID); err != nil {
+		r.logger.Warn("cannot promote a node to voter", "node_id", req.PeerID, "error", err)
+		return rpc.None{}, err
 	}
+	return rpc.None{}, nil
 }
 
 // serveCertificate issues a certificate to the member that asks.
-func (r *Roster) serveCertificate(w http.ResponseWriter, req *http.Request) {
-	id, _ := cluster.PeerID(req.Context())
-	csr, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxCSR))
+func (r *Roster) serveCertificate(ctx context.Context, req rpc.Request[rpc.Raw]) (certificateResponse, error) {
+	csr, err := req.Decode()
 	var cert []byte
 	if err == nil {
-		cert, err = r.signCSR(req.Context(), id, csr)
+		cert, err = r.signCSR(ctx, req.PeerID, csr)
 	}
 	if err != nil {
-		r.logger.Warn("cannot renew the certificate of a node", "node_id", id, "error", err)
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
+		r.logger.Warn("cannot renew the certificate of a node", "node_id", req.PeerID, "error", err)
+		return certificateResponse{}, err
 	}
-	member.WriteResponse(w, struct{ Cert []byte }{cert})
+
+	return certificateResponse{cert}, nil
 }
 
 func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, error) {

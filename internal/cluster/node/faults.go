@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
@@ -228,16 +228,17 @@ func (f *faultMonitor) pollSuccessors(ctx context.Context, m *member.Member, los
 	return ids
 }
 
-// ServeHTTP serves member.FitnessPath.
-func (f *faultMonitor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), member.ProbeTimeout)
+// serveFitness serves member.FitnessRoute.
+func (f *faultMonitor) serveFitness(ctx context.Context, _ rpc.Request[rpc.None]) (member.Fitness, error) {
+	ctx, cancel := context.WithTimeout(ctx, member.ProbeTimeout)
 	defer cancel()
 
 	fitness := f.testFitness(ctx)
 	if at := f.lostCollectorAt.Load(); at != nil {
 		fitness.LostCollector = time.Since(*at) < collectorBackoff
 	}
-	member.WriteResponse(w, fitness)
+
+	return fitness, nil
 }
 
 func (f *faultMonitor) testFitness(ctx context.Context) member.Fitness {

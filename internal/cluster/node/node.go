@@ -369,14 +369,14 @@ func (n *Node) OpenMember(identity *cluster.Identity) (*member.Member, error) {
 		n.Membership.Serve(mux)
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
-		mux.Handle("POST "+checkup.Path, n.checkup)
-		mux.Handle("POST "+member.FitnessPath, n.faults)
-		mux.Handle("POST "+compare.Path, n.compare)
+		n.checkup.Serve(mux)
+		member.FitnessRoute.Handle(mux, n.faults.serveFitness)
+		n.compare.Serve(mux)
 		peerapi.AuditScan{Node: n}.Serve(mux)
 		n.kvReads.Serve(mux)
 		n.emergency.Serve(mux)
 		for _, step := range []shutdownStep{flattenStep(n), backupStep(n)} {
-			mux.Handle("POST "+step.path, step)
+			step.route().Handle(mux, step.serve)
 		}
 		if n.config.History != nil {
 			n.history.Serve(mux)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
@@ -115,6 +116,10 @@ func flattenStep(n *Node) shutdownStep {
 	}}
 }
 
+func (step shutdownStep) route() rpc.Route[rpc.None, rpc.None] {
+	return rpc.Route[rpc.None, rpc.None]{Method: http.MethodPost, Path: step.path, Timeout: finalBackupTimeout}
+}
+
 func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
 	for deadline := time.Now().Add(activeNodeTimeout); ; {
 		err := step.attempt(ctx, m)
@@ -132,8 +137,12 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 	if !ok || leader.Self {
 		return errNoActiveNode
 	}
-	err := m.CallPeer(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, step.path, nil, nil)
-	if refused, ok := errors.AsType[*member.StatusError](err); err == nil || ok && refused.Code != http.StatusServiceUnavailable {
+
+	_, err := step.route().Call(ctx, m, leader.ClusterAddr, rpc.None{})
+	if err == nil {
+		return nil
+	}
+	if status := rpc.Status(err); status != 0 && status != http.StatusServiceUnavailable {
 		return err
 	}
 	if ctx.Err() != nil {
@@ -142,12 +151,15 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 	return fmt.Errorf("%w: %w", errNoActiveNode, err)
 }
 
-// ServeHTTP responds to a stopping standby once the step has finished.
-func (step shutdownStep) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// serve responds to a stopping standby once the step has finished.
+func (step shutdownStep) serve(ctx context.Context, _ rpc.Request[rpc.None]) (rpc.None, error) {
 	s := step.node.Session()
 	if s == nil {
-		http.Error(w, storage.ErrNotLeader.Error(), http.StatusServiceUnavailable)
-	} else if err := step.perform(r.Context(), s); err != nil {
-		http.Error(w, err.Error(), http.StatusBadGateway)
+		return rpc.None{}, storage.ErrNotLeader
 	}
+
+	if err := step.perform(ctx, s); err != nil {
+		return rpc.None{}, rpc.Error(http.StatusBadGateway, err.Error())
+	}
+	return rpc.None{}, nil
 }

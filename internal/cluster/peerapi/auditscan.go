@@ -1,45 +1,49 @@
 package peerapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
-	"io"
 	"net/http"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 )
 
 const (
-	auditScanPath    = "/cluster/v1/audit-scan"
 	auditScanTimeout = 5 * time.Second
-	maxAuditScanBody = 8 << 20 // a Scan has up to 5 MiB of records, in base64; Member.CallPeer accepts only 1 MiB
+	maxAuditScanBody = 8 << 20 // a Scan has up to 5 MiB of records, in base64
 )
+
+var auditScanRoute = rpc.Route[audit.ScanRequest, audit.Scan]{
+	Method:      http.MethodPost,
+	Path:        "/cluster/v1/audit-scan",
+	MaxRequest:  maxAuditScanBody,
+	MaxResponse: maxAuditScanBody,
+}
 
 // AuditScan carries the parts of an audit search between members.
 type AuditScan struct{ Node Node }
 
 // Serve registers the handler on the cluster port.
-func (a AuditScan) Serve(mux *http.ServeMux) { mux.Handle("POST "+auditScanPath, a) }
+func (a AuditScan) Serve(mux *http.ServeMux) { auditScanRoute.Handle(mux, a.handle) }
 
-func (a AuditScan) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var req audit.ScanRequest
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxAuditScanBody)).Decode(&req); err != nil {
-		http.Error(w, "the query is malformed", http.StatusBadRequest)
-		return
+func (a AuditScan) handle(ctx context.Context, req rpc.Request[audit.ScanRequest]) (audit.Scan, error) {
+	query, err := req.Decode()
+	if err != nil {
+		return audit.Scan{}, rpc.Error(http.StatusBadRequest, "the query is malformed")
 	}
+
 	result := audit.Scan{Failure: audit.NotReady}
 	if m := a.Node.Member(); m == nil || m.Barrier.Sealed() {
 		result.Failure = audit.Sealed
 	} else if s := cmp.Or(a.Node.Session(), a.Node.Reader()); s != nil {
-		if scan, err := s.ScanAudit(r.Context(), req); err == nil {
+		if scan, err := s.ScanAudit(ctx, query); err == nil {
 			result = scan
 		}
 	}
-	member.WriteResponse(w, result)
+
+	return result, nil
 }
 
 // PeerIDs implements audit.Peers.
@@ -59,37 +63,14 @@ func (a AuditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest
 	}
 	ctx, cancel := context.WithTimeout(ctx, auditScanTimeout)
 	defer cancel()
-	scan, err := fetchAuditScan(ctx, m, peer.Address, r)
+	scan, err := auditScanRoute.Call(ctx, m, peer.Address, r)
 	switch {
 	case err == nil:
 		return scan
-	case ctx.Err() != nil:
+	case rpc.IsUnsupported(err):
+		return audit.Scan{Failure: audit.Unsupported}
+	case rpc.Status(err) == 0 && ctx.Err() != nil:
 		return audit.Scan{Failure: audit.TimedOut}
 	}
 	return audit.Scan{Failure: audit.Unreachable}
-}
-
-func fetchAuditScan(ctx context.Context, m *member.Member, addr string, r audit.ScanRequest) (scan audit.Scan, err error) {
-	body, err := json.Marshal(r)
-	if err != nil {
-		return scan, err
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+auditScanPath, bytes.NewReader(body))
-	if err != nil {
-		return scan, err
-	}
-	resp, err := m.PeerTransport(addr).RoundTrip(req)
-	if err != nil {
-		return scan, err
-	}
-	defer resp.Body.Close()
-	switch resp.StatusCode {
-	case http.StatusOK:
-		err = json.NewDecoder(io.LimitReader(resp.Body, maxAuditScanBody)).Decode(&scan)
-	case http.StatusNotFound:
-		scan.Failure = audit.Unsupported
-	default:
-		scan.Failure = audit.Unreachable
-	}
-	return scan, err
 }

@@ -1,12 +1,10 @@
 package peerapi
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"time"
@@ -16,10 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/atomicfile"
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -28,10 +26,16 @@ import (
 )
 
 const (
-	emergencyPath    = "/cluster/v1/emergency-token"
 	emergencyTTL     = time.Hour
 	emergencyTimeout = 10 * time.Second
 )
+
+var emergencyRoute = rpc.Route[rpc.Raw, []byte]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/emergency-token",
+	Timeout:    emergencyTimeout,
+	MaxRequest: 1 << 10,
+}
 
 var errHasKeyHolders = errors.New("this cluster may have key holders: remove the setting, and use their keys with \"vault operator generate-root\". " +
 	"A cluster that initialized itself under an earlier release has no record that it lacks key holders, so the setting cannot help it")
@@ -118,42 +122,41 @@ func (e EmergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Byt
 	if leader.Self {
 		return e.issue(ctx, id)
 	}
-	box, err := m.Barrier.Encrypt(emergencyPath+"/request/"+id, nil)
+	box, err := m.Barrier.Encrypt(emergencyRoute.Path+"/request/"+id, nil)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.CallPeer(ctx, emergencyTimeout, http.MethodPost, leader.ClusterAddr, emergencyPath, bytes.NewReader(box), &box); err != nil {
+	box, err = emergencyRoute.Call(ctx, m, leader.ClusterAddr, box)
+	if err != nil {
 		return nil, err
 	}
-	return m.Barrier.Decrypt(emergencyPath+"/response/"+id, box)
+	return m.Barrier.Decrypt(emergencyRoute.Path+"/response/"+id, box)
 }
 
 // Serve registers the handler on the cluster port.
-func (e EmergencyToken) Serve(mux *http.ServeMux) { mux.Handle("POST "+emergencyPath, e) }
+func (e EmergencyToken) Serve(mux *http.ServeMux) { emergencyRoute.Handle(mux, e.handle) }
 
-// ServeHTTP responds to a standby's fetch.
-func (e EmergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	id, _ := cluster.PeerID(r.Context())
+// handle responds to a standby's fetch.
+func (e EmergencyToken) handle(ctx context.Context, req rpc.Request[rpc.Raw]) ([]byte, error) {
 	m := e.Node.Member()
-	box, err := io.ReadAll(io.LimitReader(r.Body, 1<<10))
+	box, err := req.Decode()
+	if _, truncated := errors.AsType[*http.MaxBytesError](err); truncated {
+		err = nil // it fails to decrypt, like any other invalid request
+	}
 	if m == nil || err != nil {
-		http.Error(w, "the request was not received", http.StatusServiceUnavailable)
-		return
+		return nil, errors.New("the request was not received")
 	}
-	if _, err := m.Barrier.Decrypt(emergencyPath+"/request/"+id, box); err != nil {
-		http.Error(w, "both nodes must be unsealed", http.StatusForbidden)
-		return
+
+	if _, err := m.Barrier.Decrypt(emergencyRoute.Path+"/request/"+req.PeerID, box); err != nil {
+		return nil, rpc.Error(http.StatusForbidden, "both nodes must be unsealed")
 	}
-	token, err := e.issue(r.Context(), id)
+
+	token, err := e.issue(ctx, req.PeerID)
 	defer token.Zero()
-	if err == nil {
-		box, err = m.Barrier.Encrypt(emergencyPath+"/response/"+id, token)
-	}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
+		return nil, err
 	}
-	member.WriteResponse(w, box)
+	return m.Barrier.Encrypt(emergencyRoute.Path+"/response/"+req.PeerID, token)
 }
 
 // issue creates the token on the active node, and returns it only if the audit log has recorded that.

@@ -2,7 +2,6 @@ package peerapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,17 +10,26 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-const (
-	historyPath     = "/cluster/v1/history"
-	historyCopyPath = "/cluster/v1/history-copy"
-	historyTimeout  = 2 * time.Second
-)
+const historyTimeout = 2 * time.Second
 
-// historyResponse is what a node sends at historyPath.
+var historyRoute = rpc.Route[rpc.None, historyResponse]{
+	Method:  http.MethodGet,
+	Path:    "/cluster/v1/history",
+	Timeout: historyTimeout,
+}
+
+var historyCopyRoute = rpc.Route[rpc.None, history.Series]{
+	Method:  http.MethodGet,
+	Path:    "/cluster/v1/history-copy",
+	Timeout: historyTimeout,
+}
+
+// historyResponse is what a node sends at historyRoute.
 type historyResponse struct {
 	NodeID string `json:"node_id"`
 	State  string `json:"state"`
@@ -90,19 +98,23 @@ func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Ser
 
 // Serve sends histories to other members, even while sealed.
 func (h History) Serve(mux *http.ServeMux) {
-	mux.HandleFunc("GET "+historyPath, func(w http.ResponseWriter, r *http.Request) {
-		series := h.Recorder.Series()
-		if after, err := strconv.ParseInt(r.FormValue("after"), 10, 64); err == nil {
-			series.Samples = slices.DeleteFunc(series.Samples, func(s history.Sample) bool { return s.Time <= after })
-		}
-		if m := h.Node.Member(); m != nil {
-			series.LastIndex = m.Store.Stats().LastIndex
-		}
-		member.WriteResponse(w, historyResponse{h.NodeID, h.state(), series})
-	})
-	mux.HandleFunc("GET "+historyCopyPath, func(w http.ResponseWriter, r *http.Request) {
-		member.WriteResponse(w, h.Recorder.Peers.Series(r.FormValue("node")))
-	})
+	historyRoute.Handle(mux, h.serveOwn)
+	historyCopyRoute.Handle(mux, h.serveCopy)
+}
+
+func (h History) serveOwn(_ context.Context, req rpc.Request[rpc.None]) (historyResponse, error) {
+	series := h.Recorder.Series()
+	if after, err := strconv.ParseInt(req.Query.Get("after"), 10, 64); err == nil {
+		series.Samples = slices.DeleteFunc(series.Samples, func(s history.Sample) bool { return s.Time <= after })
+	}
+	if m := h.Node.Member(); m != nil {
+		series.LastIndex = m.Store.Stats().LastIndex
+	}
+	return historyResponse{h.NodeID, h.state(), series}, nil
+}
+
+func (h History) serveCopy(_ context.Context, req rpc.Request[rpc.None]) (history.Series, error) {
+	return h.Recorder.Peers.Series(req.Query.Get("node")), nil
 }
 
 // Report merges the histories of all members.
@@ -133,13 +145,13 @@ func (h History) syncPeerHistories(ctx context.Context) (ids, states []string) {
 
 // fetchSamples copies the new samples of peer, and returns its state.
 func (h History) fetchSamples(ctx context.Context, m *member.Member, peer raftstore.Server) string {
-	copies, path := &h.Recorder.Peers, historyPath
+	copies, route := &h.Recorder.Peers, historyRoute
 	if have := copies.Series(peer.ID).Samples; len(have) > 0 {
-		path += "?after=" + strconv.FormatInt(have[len(have)-1].Time, 10)
+		route = route.WithQuery("after=" + strconv.FormatInt(have[len(have)-1].Time, 10))
 	}
-	var resp historyResponse
-	err := m.CallPeer(ctx, historyTimeout, http.MethodGet, peer.Address, path, nil, &resp)
-	if lacksHistoryRoute(err) {
+
+	resp, err := route.Call(ctx, m, peer.Address, rpc.None{})
+	if rpc.IsUnsupported(err) {
 		return history.Unsupported
 	}
 	if err != nil || resp.NodeID != peer.ID { // another node may have taken over the address
@@ -162,9 +174,9 @@ func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.S
 		if s.ID == peer.ID {
 			continue
 		}
-		var series history.Series
-		if err := m.CallPeer(ctx, historyTimeout, http.MethodGet, peer.Address, historyCopyPath+"?node="+url.QueryEscape(s.ID), nil, &series); err != nil {
-			return lacksHistoryRoute(err)
+		series, err := historyCopyRoute.WithQuery("node="+url.QueryEscape(s.ID)).Call(ctx, m, peer.Address, rpc.None{})
+		if err != nil {
+			return rpc.IsUnsupported(err)
 		}
 		if s.ID == h.NodeID {
 			h.Recorder.Restore(series)
@@ -173,9 +185,4 @@ func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.S
 		}
 	}
 	return true
-}
-
-func lacksHistoryRoute(err error) bool {
-	status, ok := errors.AsType[*member.StatusError](err)
-	return ok && status.Code == http.StatusNotFound
 }

@@ -1,25 +1,30 @@
 package peerapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"net/http"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
 const (
-	kvReadsPath    = "/cluster/v1/kv-reads"
 	maxKVReadsBody = 16 << 20
 	kvReadsTimeout = 10 * time.Second
 	// finalFlushTimeout limits how long a flush delays sealing or shutdown, because the cluster may have no leader.
 	finalFlushTimeout = time.Second
 )
+
+var kvReadsRoute = rpc.Route[stale.Report, rpc.None]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/kv-reads",
+	Timeout:    kvReadsTimeout,
+	MaxRequest: maxKVReadsBody,
+}
 
 // KVReads delivers the KV reads of each node to the active one.
 type KVReads struct {
@@ -44,31 +49,27 @@ func (k *KVReads) store(ctx context.Context, report stale.Report) error {
 	if !ok || leader.Self {
 		return storage.ErrNotLeader
 	}
-	body, err := json.Marshal(report)
-	if err != nil {
-		return err
-	}
-	return m.CallPeer(ctx, kvReadsTimeout, http.MethodPost, leader.ClusterAddr, kvReadsPath, bytes.NewReader(body), nil)
+
+	_, err := kvReadsRoute.Call(ctx, m, leader.ClusterAddr, report)
+	return err
 }
 
 // Serve registers the handler on the cluster port.
-func (k *KVReads) Serve(mux *http.ServeMux) { mux.Handle("POST "+kvReadsPath, k) }
+func (k *KVReads) Serve(mux *http.ServeMux) { kvReadsRoute.Handle(mux, k.handle) }
 
-// ServeHTTP stores a standby's report, and responds once it is committed.
-func (k *KVReads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var report stale.Report
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxKVReadsBody)).Decode(&report); err != nil {
-		http.Error(w, "the report is malformed", http.StatusBadRequest)
-		return
-	}
-	err := storage.ErrNotLeader
-	// A deposed leader may lack a new secret, and would acknowledge its read without a write.
-	if s := k.node.Session(); s != nil && k.node.Member().VerifyLeader(r.Context()) == nil {
-		err = s.Stale.StoreReport(r.Context(), report)
-	}
+// handle stores a standby's report, and responds once it is committed.
+func (k *KVReads) handle(ctx context.Context, req rpc.Request[stale.Report]) (rpc.None, error) {
+	report, err := req.Decode()
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return rpc.None{}, rpc.Error(http.StatusBadRequest, "the report is malformed")
 	}
+
+	// A deposed leader may lack a new secret, and would acknowledge its read without a write.
+	s := k.node.Session()
+	if s == nil || k.node.Member().VerifyLeader(ctx) != nil {
+		return rpc.None{}, storage.ErrNotLeader
+	}
+	return rpc.None{}, s.Stale.StoreReport(ctx, report)
 }
 
 // Flush makes one attempt to store the pending reads. After a failure they stay pending.

@@ -1,12 +1,8 @@
 package unseal
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/clocktick"
@@ -85,30 +81,9 @@ func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string)
 	if err != nil {
 		return nil, err
 	}
-	body, err := json.Marshal(unsealRequest{Token: token, MultiSeal: true})
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, unsealLimit)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+addr+unsealPath, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	resp, err := m.PeerTransport(addr).RoundTrip(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode != http.StatusOK {
-		return nil, member.ReadResponse(resp, nil)
-	}
-	defer resp.Body.Close()
-	root := make(secret.Bytes, secret.KeySize)
-	if _, err := io.ReadFull(resp.Body, root); err != nil {
-		root.Zero()
-		return nil, fmt.Errorf("the peer's response is not a key: %w", err)
-	}
-	return root, nil
+
+	root, err := unsealRoute.Call(ctx, m, addr, unsealRequest{Token: token, MultiSeal: true})
+	return root.Bytes, err
 }
 
 // openWithRoot unseals with the root key from peer, unless the node was meanwhile unsealed, or sealed on purpose.

@@ -10,15 +10,16 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-const (
-	instancePath    = "/cluster/v1/instance"
-	instanceTimeout = 2 * time.Second
-)
+var instanceRoute = rpc.Route[rpc.None, seal.Instance]{
+	Method:  http.MethodGet,
+	Path:    "/cluster/v1/instance",
+	Timeout: 2 * time.Second,
+}
 
 // errFileChanged means that the running seal works, but one created from its current files does not.
 var errFileChanged = errors.New("a file that the seal's stanza names has changed; correct it before this node restarts")
@@ -26,8 +27,8 @@ var errFileChanged = errors.New("a file that the seal's stanza names has changed
 // Instance identifies this node until it stops.
 func (s *sealManager) Instance() seal.Instance { return s.instance }
 
-func (s *sealManager) serveInstance(w http.ResponseWriter, _ *http.Request) {
-	member.WriteResponse(w, s.instance)
+func (s *sealManager) serveInstance(_ context.Context, _ rpc.Request[rpc.None]) (seal.Instance, error) {
+	return s.instance, nil
 }
 
 // isMember implements seal.MemberCheck. It skips unreachable members, so that one dead node does not fail every transit seal.
@@ -41,8 +42,7 @@ func (s *sealManager) isMember(ctx context.Context, instance seal.Instance) bool
 	var calls sync.WaitGroup
 	for _, peer := range m.OtherMembers() {
 		calls.Go(func() {
-			var got seal.Instance
-			err := m.CallPeer(ctx, instanceTimeout, http.MethodGet, peer.Address, instancePath, nil, &got)
+			got, err := instanceRoute.Call(ctx, m, peer.Address, rpc.None{})
 			if err == nil && got == instance {
 				found.Store(true)
 			}

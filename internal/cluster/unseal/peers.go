@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
@@ -21,7 +23,6 @@ import (
 // API, and returns the root key only if the token is bound to that node's pod. Nothing is stored.
 
 const (
-	unsealPath    = "/cluster/v1/unseal"
 	maxToken      = 32 << 10         // in bytes
 	unsealLimit   = 20 * time.Second // for one request to a peer, which calls Kubernetes twice
 	unsealGap     = time.Second      // minimum interval between one node's requests to a peer
@@ -29,6 +30,13 @@ const (
 	longestAsk    = 5 * time.Second  // maximum backoff while no peer is unsealed
 	longestDenied = 30 * time.Second // maximum backoff while peers refuse
 )
+
+var unsealRoute = rpc.Route[unsealRequest, rpc.Key]{
+	Method:     http.MethodPost,
+	Path:       "/cluster/v1/unseal",
+	Timeout:    unsealLimit,
+	MaxRequest: maxToken + 1, // readUnsealRequest refuses the extra byte
+}
 
 // TokenReviewer is implemented by *kube.Client.
 type TokenReviewer interface {

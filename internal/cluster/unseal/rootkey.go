@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/reads"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -32,31 +32,28 @@ type rootKeyServer struct {
 // Serve registers the handlers for peer unseal and for the instance ID on the cluster port.
 func (u *Unsealer) Serve(mux *http.ServeMux) {
 	s := &rootKeyServer{peers: u.peers, id: u.id, member: u.node.Member, logger: u.logger}
-	mux.HandleFunc("POST "+unsealPath, s.serve)
-	mux.HandleFunc("GET "+instancePath, u.serveInstance)
+	unsealRoute.Handle(mux, s.serve)
+	instanceRoute.Handle(mux, u.serveInstance)
 }
 
 // serve responds with the raw root key.
-func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
-	id, _ := cluster.PeerID(r.Context())
-	root, who, err := s.releaseRootKey(r.Context(), id, r.Body)
+func (s *rootKeyServer) serve(ctx context.Context, req rpc.Request[unsealRequest]) (rpc.Key, error) {
+	root, who, err := s.releaseRootKey(ctx, req.PeerID, req.Body)
 	switch {
 	case err == nil:
-		defer root.Zero()
-		s.logger.Info("sending the root key to a peer so that it can unseal itself", "node_id", id, "pod", who.Name, "pod_uid", who.UID,
+		s.logger.Info("sending the root key to a peer so that it can unseal itself", "node_id", req.PeerID, "pod", who.Name, "pod_uid", who.UID,
 			"namespace", who.Namespace, "service_account", who.ServiceAccount)
-		w.Header().Set("Content-Type", "application/octet-stream")
-		w.Write(root)
+		return rpc.Key{Bytes: root}, nil
 	case errors.Is(err, errTooOften):
-		http.Error(w, err.Error(), http.StatusTooManyRequests)
+		return rpc.Key{}, rpc.Error(http.StatusTooManyRequests, err.Error())
 	case errors.Is(err, barrier.ErrSealed):
-		http.Error(w, "this node is sealed", http.StatusServiceUnavailable)
+		return rpc.Key{}, errors.New("this node is sealed")
 	case errors.Is(err, errRefused):
-		s.logger.Warn("refusing to unseal a peer", "node_id", id, "reason", err)
-		http.Error(w, err.Error(), http.StatusForbidden)
+		s.logger.Warn("refusing to unseal a peer", "node_id", req.PeerID, "reason", err)
+		return rpc.Key{}, rpc.Error(http.StatusForbidden, err.Error())
 	default:
-		s.logger.Error("cannot determine whether to unseal a peer", "node_id", id, "error", err)
-		http.Error(w, "cannot verify the requester's identity: see the log of the node that sent this response", http.StatusServiceUnavailable)
+		s.logger.Error("cannot determine whether to unseal a peer", "node_id", req.PeerID, "error", err)
+		return rpc.Key{}, errors.New("cannot verify the requester's identity: see the log of the node that sent this response")
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -195,7 +196,8 @@ func TestEmergencyTokenOnAStandby(t *testing.T) {
 
 	// A stolen disk has a node's identity, but not the keyring.
 	peers[1].want(204, "", "PUT", "sys/seal", token, "")
-	err := peers[1].node.Member().CallPeer(t.Context(), poll.Timeout, "POST", peers[0].config.ClusterAddr, "/cluster/v1/emergency-token", strings.NewReader("x"), nil)
+	route := rpc.Route[rpc.Raw, rpc.None]{Method: "POST", Path: "/cluster/v1/emergency-token", Timeout: poll.Timeout}
+	_, err := route.Call(t.Context(), peers[1].node.Member(), peers[0].config.ClusterAddr, rpc.Raw("x"))
 	if err == nil || !strings.Contains(err.Error(), "403") {
 		t.Errorf("a sealed node's request: %v", err)
 	}
