@@ -256,20 +256,15 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 // verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer or by one of the role's
 // OCSP CAs. The issuer or an OCSP CA may also delegate signing to a responder.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
-	var resp *ocsp.Response
-	var err error
-	for _, signer := range slices.Concat([]*x509.Certificate{issuer}, r.signers) {
-		resp, err = ocsp.ParseResponseForCert(der, leaf, signer)
-		if err != nil {
-			continue
-		}
-		if isAuthorizedResponder(resp.Certificate, signer) {
-			break
-		}
-		err = errors.New("the OCSP response is signed by a certificate that is not authorized to sign responses")
-	}
+	// Given an issuer, the library rejects an intermediate CA that includes its own certificate.
+	resp, err := ocsp.ParseResponseForCert(der, leaf, nil)
 	if err != nil {
 		return ocspResult{}, err
+	}
+
+	trusted := slices.Concat([]*x509.Certificate{issuer}, r.signers)
+	if !slices.ContainsFunc(trusted, func(ca *x509.Certificate) bool { return isSignedFor(resp, ca) }) {
+		return ocspResult{}, errors.New("the OCSP response is signed by a certificate that is not authorized to sign responses")
 	}
 
 	now := time.Now()
@@ -290,10 +285,18 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	return v, nil
 }
 
-// isAuthorizedResponder reports whether responder may sign OCSP responses for ca. It is nil if ca signed the response itself.
-func isAuthorizedResponder(responder, ca *x509.Certificate) bool {
-	if responder == nil || responder.Equal(ca) {
+// isSignedFor reports whether ca signed resp, or delegated that to the responder whose certificate resp includes.
+func isSignedFor(resp *ocsp.Response, ca *x509.Certificate) bool {
+	if resp.CheckSignatureFrom(ca) == nil {
 		return true
+	}
+
+	responder := resp.Certificate
+	if responder == nil || resp.CheckSignatureFrom(responder) != nil {
+		return false
+	}
+	if ca.CheckSignature(responder.SignatureAlgorithm, responder.RawTBSCertificate, responder.Signature) != nil {
+		return false
 	}
 	return slices.Contains(responder.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(responder.NotAfter)
 }

@@ -127,3 +127,50 @@ func TestOCSPAnswersAreKept(t *testing.T) {
 		t.Error("a cached response was used after the role changed")
 	}
 }
+
+// OpenSSL's responder includes the signer's certificate by default.
+func TestOCSPSignerIncludesItsOwnCertificate(t *testing.T) {
+	root := authority(t, nil, 1, "root")
+	intermediate := authority(t, &root, 2, "intermediate")
+	listed := authority(t, &root, 3, "listed")
+	unlisted := authority(t, &root, 4, "unlisted")
+	server := newResponder(t)
+	client := issue(t, &intermediate, 10, func(c *x509.Certificate) { c.OCSPServer = []string{server.url} })
+
+	login := func(status int, signer, included identity) error {
+		f := mount(t)
+		f.must(engine.Create, "certs/r", object{
+			"certificate":          intermediate.pem(),
+			"ocsp_enabled":         true,
+			"ocsp_ca_certificates": listed.pem(),
+			"ocsp_fail_open":       status == ocsp.Revoked,
+		})
+		server.setResponse(t, status, intermediate, signer, func(r *ocsp.Response) { r.Certificate = included.Certificate })
+
+		_, err := f.login("r", client)
+		return err
+	}
+
+	for _, signer := range []identity{intermediate, listed} {
+		if err := login(ocsp.Good, signer, signer); err != nil {
+			t.Errorf("good, by %s: %v", signer.Subject, err)
+		}
+		if err := login(ocsp.Revoked, signer, signer); err == nil || !strings.Contains(err.Error(), "revoked") {
+			t.Errorf("revoked, by %s: %v", signer.Subject, err)
+		}
+	}
+
+	for _, included := range []identity{unlisted, intermediate} {
+		if err := login(ocsp.Good, unlisted, included); err == nil {
+			t.Errorf("an unlisted CA may sign if it includes %s", included.Subject)
+		}
+	}
+
+	delegate := issue(t, &unlisted, 5, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning} })
+	if err := login(ocsp.Good, delegate, delegate); err == nil {
+		t.Error("an unlisted CA's responder may sign")
+	}
+	if err := login(ocsp.Good, unlisted, identity{}); err == nil {
+		t.Error("an unlisted CA may sign if it includes no certificate")
+	}
+}
