@@ -377,9 +377,9 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	}
 
 	key := r.known.key
-	omitsMACKey := r.spec.NoMAC || want.DataOnly
+	mayOmitMACKey := r.spec.NoMAC || want.DataOnly
 	switch {
-	case !r.known.salted && omitsMACKey:
+	case !r.known.salted && mayOmitMACKey:
 		key = nil
 	case r.known.salted && step == target.Keep && target.KeyOf(live) == nil:
 		step = target.Apply // store the key, or a restarted operator would generate different hashes

@@ -101,6 +101,7 @@ func instrumentTemplate(root *parse.ListNode) error {
 }
 
 // guardList inserts step before each action of list, and tick at the start of each loop body, recursively.
+// A {{template}} action gets calls that track its nesting instead of step.
 func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	if list == nil {
 		return nil

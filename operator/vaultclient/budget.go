@@ -151,7 +151,7 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 
 	switch {
 	case n == nil || n.exempt == a:
-	// Only the account's own limit applies.
+		// Only the account's own limit applies.
 	case total <= smallCost || n.cost+cost <= maxNamespaceCost:
 		n.cost += cost
 		a.shared += cost
