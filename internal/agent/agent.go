@@ -55,11 +55,13 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 	if a.diskCache, err = diskcache.Open(c.Persist, c.LoginFingerprint(), previous.diskCache, logger.Named("cache")); err != nil {
 		return nil, err
 	}
+
 	host := apiproxy.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: a.metrics, DiskCache: a.diskCache}
 	if c.Auth != nil {
 		if a.session, err = session.New(c, previous.session, host.Metrics, name, logger.Named("auth")); err != nil {
 			return nil, err
 		}
+
 		a.session.SetDiskCache(a.diskCache)
 		host.Login = a.session
 		if c.ExitAfterAuth {
@@ -68,15 +70,18 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 			}
 		}
 	}
+
 	if len(c.Files)+len(c.Env) > 0 {
 		if err := a.prepareTemplates(ctx, previous, logger.Named("template")); err != nil {
 			return nil, err
 		}
 	}
+
 	if len(c.Listeners) > 0 {
 		a.proxy, err = apiproxy.New(c, host, logger.Named("listener"))
 		return a, err
 	}
+
 	return a, nil
 }
 
@@ -85,10 +90,12 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
 		return err
 	}
+
 	a.store.SetDiskCache(a.diskCache)
 	if previous.store != nil && previous.config.LoginFingerprint() == c.LoginFingerprint() {
 		a.store.Inherit(previous.store)
 	}
+
 	if c.Exec != nil {
 		if a.process, err = newSupervisor(c, a.logger.Named("exec")); err != nil {
 			return err
@@ -117,6 +124,7 @@ func (a *Agent) run(ctx context.Context) error {
 	defer stopRendering()
 	workCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+
 	if a.session != nil {
 		a.running.Go(func() {
 			if err := a.session.Run(workCtx); err != nil {
@@ -124,6 +132,7 @@ func (a *Agent) run(ctx context.Context) error {
 			}
 		})
 	}
+
 	a.running.Go(func() {
 		a.metrics.Push(workCtx, func(err error) { a.logger.Warn("metrics are being dropped", "error", err) })
 	})
@@ -134,6 +143,7 @@ func (a *Agent) run(ctx context.Context) error {
 	if a.proxy != nil {
 		a.running.Go(func() { a.proxy.Run(workCtx) })
 	}
+
 	var rendered, renderer sync.WaitGroup
 	if a.renderer != nil {
 		rendered.Add(1)
@@ -145,6 +155,7 @@ func (a *Agent) run(ctx context.Context) error {
 	if a.process != nil && !a.config.ExitAfterAuth {
 		a.running.Go(func() { a.fail(a.process.run(workCtx)) })
 	}
+
 	var complete chan struct{}
 	if a.config.ExitAfterAuth && a.session != nil {
 		complete = make(chan struct{})
@@ -154,6 +165,7 @@ func (a *Agent) run(ctx context.Context) error {
 			close(complete)
 		}()
 	}
+
 	var err error
 	select {
 	case <-ctx.Done():
@@ -161,6 +173,7 @@ func (a *Agent) run(ctx context.Context) error {
 	case <-complete:
 		a.logger.Info("all files are written: exiting because exit_after_auth is set")
 	}
+
 	stopRendering()
 	renderer.Wait()
 	stop()
@@ -175,8 +188,10 @@ func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
+
 	revoked, err := a.session.Revoke(ctx)
 	if !revoked && err == nil && a.store != nil {
 		err = a.store.Revoke(ctx)
@@ -190,6 +205,7 @@ func writePID(path string) (remove func(), err error) {
 	if path == "" || atomicfile.IsNull(path) {
 		return func() {}, nil
 	}
+
 	if _, err := files.Replace(path, []byte(strconv.Itoa(os.Getpid())+"\n"), files.Options{Mode: 0o644, Owner: -1, Group: -1}); err != nil {
 		return nil, fmt.Errorf("pid_file: %w", err)
 	}

@@ -21,10 +21,12 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 		o.headers.Add(name, value)
 		return nil
 	})
+
 	flags.Func("mfa", "`method:passcode` of a second factor, sent as X-Vault-MFA; may be repeated", func(s string) error {
 		o.headers.Add("X-Vault-MFA", s)
 		return nil
 	})
+
 	onlyIfTrue := func(name, usage string, apply func() error) {
 		flags.BoolFunc(name, usage, func(s string) error {
 			if on, err := strconv.ParseBool(s); err != nil || !on {
@@ -37,6 +39,7 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 		o.headers.Set("X-Vault-Policy-Override", "true")
 		return nil
 	})
+
 	flags.Bool("non-interactive", false, "has no effect: the "+o.name+" never prompts")
 	for name, reason := range map[string]string{
 		"agent-address": "the " + o.name + " connects to the server at -address",
@@ -47,6 +50,7 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 			return nil
 		})
 	}
+
 	for _, name := range []string{"output-curl-string", "output-policy"} {
 		onlyIfTrue(name, "not supported: this flag applies to a single request, but this command sends many", func() error {
 			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use the flag with a command such as vault read")

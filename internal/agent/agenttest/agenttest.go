@@ -52,7 +52,12 @@ func token(ttl int64, renewable bool) Response {
 // Lease returns a response with new credentials and a lease of ttl seconds.
 func Lease(ttl int64, renewable bool) Response {
 	return func() (int, any) {
-		return http.StatusOK, object{"lease_id": rand.Text(), "lease_duration": ttl, "renewable": renewable, "data": object{"password": rand.Text()}}
+		return http.StatusOK, object{
+			"lease_id":       rand.Text(),
+			"lease_duration": ttl,
+			"renewable":      renewable,
+			"data":           object{"password": rand.Text()},
+		}
 	}
 }
 
@@ -65,11 +70,13 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 		if err != nil {
 			panic(err)
 		}
+
 		key, _ := x509.MarshalPKCS8PrivateKey(private) // cannot fail for Ed25519
 		return http.StatusOK, object{"data": object{
 			"certificate":   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 			"private_key":   string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
-			"serial_number": rand.Text(), "expiration": template.NotAfter.Unix(),
+			"serial_number": rand.Text(),
+			"expiration":    template.NotAfter.Unix(),
 		}}
 	}
 }
@@ -86,6 +93,7 @@ func Faults() []Fault {
 	certificate := func(name string, r Response, limit int) Fault {
 		return Fault{Name: "certificate " + name, Secret: r, Write: true, Certificate: true, MaxSecrets: limit}
 	}
+
 	return []Fault{
 		certificate("backdated by a day", Certificate(-24*time.Hour, 2*time.Hour), 1),
 		certificate("not yet valid", Certificate(time.Hour, 2*time.Hour), 1),
@@ -154,6 +162,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if respond == nil {
 		respond = healthy
 	}
+
 	s.mu.Lock()
 	*count++
 	hang := *count > maxRequests
@@ -162,6 +171,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		timing.Sleep(r.Context(), Duration)
 		return
 	}
+
 	status, body := respond()
 	w.WriteHeader(status)
 	if text, ok := body.(string); ok {
@@ -186,6 +196,7 @@ func (s *Server) Check(t testing.TB) {
 	if limit := max(s.MaxLogins, 1); logins > limit || logins < min(limit, 2) {
 		t.Errorf("%d logins, want %d to %d", logins, min(limit, 2), limit)
 	}
+
 	minSecrets := min(max(s.MaxSecrets, 1), 2)
 	if s.Login != nil {
 		minSecrets = 0
@@ -193,6 +204,7 @@ func (s *Server) Check(t testing.TB) {
 	if limit := max(s.MaxSecrets, 1); secrets > limit || secrets < minSecrets {
 		t.Errorf("%d requests for the secret, want %d to %d", secrets, minSecrets, limit)
 	}
+
 	if limit := int(Duration / time.Second); renewals > limit {
 		t.Errorf("%d renewals and lookups, want at most %d", renewals, limit)
 	}

@@ -71,6 +71,7 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s.reverseProxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(server)
@@ -90,13 +91,18 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Server, error) {
 		},
 		ErrorLog: logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
+
 	if c.Cache {
 		s.cache = newCache(s.reverseProxy, client, s.Metrics.Counter(s.Name+".cache.hit"), s.Metrics.Counter(s.Name+".cache.miss"), logger)
 		s.cache.attachDiskCache(s.DiskCache)
 		if s.Login != nil {
-			s.cache.agentToken = func() string { token, _ := s.Login.Token(); return token }
+			s.cache.agentToken = func() string {
+				token, _ := s.Login.Token()
+				return token
+			}
 		}
 	}
+
 	for _, l := range c.Listeners {
 		listener, err := listen(l)
 		if err != nil {
@@ -119,9 +125,11 @@ func (s *Server) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for i, l := range s.listeners {
 		server := &http.Server{
-			Handler: httplog.Recovering(s.logger, s.handler(s.config.Listeners[i])), ReadHeaderTimeout: readHeaderTimeout,
-			ErrorLog: s.logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+			Handler:           httplog.Recovering(s.logger, s.handler(s.config.Listeners[i])),
+			ReadHeaderTimeout: readHeaderTimeout,
+			ErrorLog:          s.logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 		}
+
 		running.Go(func() {
 			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				s.logger.Error("a listener failed", "address", l.Addr(), "error", err)
@@ -137,6 +145,7 @@ func (s *Server) Run(ctx context.Context) {
 		})
 		s.logger.Info("listening", "address", l.Addr())
 	}
+
 	if s.cache != nil {
 		running.Go(func() { s.cache.run(ctx) })
 	}
@@ -149,6 +158,7 @@ func (s *Server) handler(l config.Listener) http.Handler {
 	if l.OnlyMetrics {
 		return mux
 	}
+
 	if l.EnableQuit {
 		mux.HandleFunc("POST /"+s.Name+"/v1/quit", func(http.ResponseWriter, *http.Request) {
 			s.logger.Info("received a quit request")
@@ -161,6 +171,7 @@ func (s *Server) handler(l config.Listener) http.Handler {
 		writeError(w, http.StatusNotFound, "no endpoint at "+r.URL.Path)
 	})
 	mux.HandleFunc("/", s.forward)
+
 	if !l.RequireHeader {
 		return mux
 	}
@@ -185,9 +196,11 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 		r.Header.Del("Authorization")
 		r.Header.Set("X-Vault-Token", token)
 	}
+
 	if namespace := s.namespace(r.Header.Get("X-Vault-Namespace")); namespace != "" {
 		r.Header.Set("X-Vault-Namespace", namespace)
 	}
+
 	if s.cache != nil {
 		s.cache.ServeHTTP(w, r)
 		return
@@ -219,9 +232,11 @@ func (s *Server) checkToken(r *http.Response) {
 	if start, _ := body.Peek(body.Size()); !bytes.Contains(start, []byte("invalid token")) {
 		return
 	}
+
 	if s.cache != nil {
 		s.cache.evictIfInvalid(r.Request.Context(), token)
 	}
+
 	if s.Login == nil {
 		return
 	}
@@ -234,6 +249,7 @@ func (s *Server) checkToken(r *http.Response) {
 func (s *Server) awaitToken(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, firstLoginTimeout)
 	defer cancel()
+
 	for {
 		token, next := s.Login.Token()
 		if token != "" {
@@ -251,6 +267,7 @@ func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err er
 	if r.Context().Err() != nil {
 		return // the client has disconnected
 	}
+
 	s.Metrics.Counter(s.Name + ".proxy.error").Add(1)
 	s.logger.Warn("failed to forward a request", "path", r.URL.Path, "error", err)
 	writeError(w, http.StatusBadGateway, "cannot reach the server: "+err.Error())
@@ -267,6 +284,7 @@ func (s *Server) handleMetrics(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusInternalServerError, err.Error())
 		return
 	}
+
 	w.Header().Set("Content-Type", contentType)
 	_, _ = w.Write(body)
 }
@@ -281,6 +299,7 @@ func (s *Server) handleCacheClear(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
+
 	if s.cache != nil {
 		request.Namespace = s.namespace(request.Namespace)
 		s.cache.clear(request)

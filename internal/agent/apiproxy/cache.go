@@ -71,7 +71,16 @@ type entry struct {
 }
 
 func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter, logger hclog.Logger) *cache {
-	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, agentToken: func() string { return "" }, started: make(chan struct{}), entries: map[string]*entry{}}
+	return &cache{
+		next:       next,
+		client:     client,
+		hit:        hit,
+		miss:       miss,
+		logger:     logger,
+		agentToken: func() string { return "" },
+		started:    make(chan struct{}),
+		entries:    map[string]*entry{},
+	}
 }
 
 // run lets the cache renew leases, and blocks until ctx is done.
@@ -92,18 +101,21 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
+
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		writeError(w, http.StatusBadRequest, "the request body is incomplete")
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
+
 	key := cacheKey(r, body)
 	if cached := c.lookup(r.Context(), key); cached != nil {
 		c.hit.Add(1)
 		cached.write(w)
 		return
 	}
+
 	c.miss.Add(1)
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
@@ -112,6 +124,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if recorded.status < 300 || recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/") {
 		c.evictRevoked(r, body)
 	}
+
 	if recorded.status >= 300 || recorded.tooLarge {
 		return
 	}
@@ -129,16 +142,19 @@ var renewalPath = regexp.MustCompile(`(^|/)(auth/token/renew(-self|-accessor)?|s
 func (c *cache) forwardRenewal(w http.ResponseWriter, r *http.Request) {
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
 	c.next.ServeHTTP(recorded, r)
+
 	secret, err := api.ParseSecret(&recorded.body)
 	if err != nil || secret == nil {
 		return
 	}
+
 	e := c.find(func(e *entry) bool {
 		return e.leaseID != "" && e.leaseID == secret.LeaseID || secret.Auth != nil && e.accessor != "" && e.accessor == secret.Auth.Accessor
 	})
 	if e == nil {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
@@ -159,7 +175,12 @@ func targetsSnapshot(r *http.Request) bool {
 func cacheKey(r *http.Request, body []byte) string {
 	sum := sha256.New()
 	for _, part := range []string{
-		r.Method, r.URL.RequestURI(), r.Header.Get("X-Vault-Token"), r.Header.Get("Authorization"), r.Header.Get("X-Vault-Namespace"), r.Header.Get("X-Vault-Wrap-TTL"),
+		r.Method,
+		r.URL.RequestURI(),
+		r.Header.Get("X-Vault-Token"),
+		r.Header.Get("Authorization"),
+		r.Header.Get("X-Vault-Namespace"),
+		r.Header.Get("X-Vault-Wrap-TTL"),
 	} {
 		fmt.Fprintf(sum, "%q", part)
 	}
@@ -173,6 +194,7 @@ func (e *entry) write(w http.ResponseWriter) {
 	}
 	w.Header().Set("X-Cache", "HIT")
 	w.Header().Set("Age", strconv.Itoa(int(time.Since(e.At).Seconds())))
+
 	w.WriteHeader(e.Status)
 	_, _ = w.Write(e.Body)
 }
@@ -208,14 +230,21 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
 		return nil
 	}
+
 	ctx, e := newEntry(cachedResponse{
-		Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"), Token: requestToken(r),
-		Status: recorded.status, Header: recorded.Header().Clone(), Body: bytes.Clone(recorded.body.Bytes()), At: time.Now(),
+		Path:      strings.TrimPrefix(r.URL.Path, "/v1/"),
+		Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"),
+		Token:     requestToken(r),
+		Status:    recorded.status,
+		Header:    recorded.Header().Clone(),
+		Body:      bytes.Clone(recorded.body.Bytes()),
+		At:        time.Now(),
 	}, secret)
 	if e.Token != "" && e.Token != c.agentToken() && c.find(func(other *entry) bool { return other.issuedToken == e.Token }) == nil {
 		e.cancel()
 		return nil
 	}
+
 	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
 	return e
 }
@@ -268,11 +297,13 @@ func (c *cache) evictIfInvalid(ctx context.Context, token string) {
 func (c *cache) add(e *entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if old := c.entries[e.key]; old != nil {
 		old.cancel()
 	}
 	c.entries[e.key] = e
 	c.diskCache.Put(e.recordName(), e.cachedResponse)
+
 	if len(c.entries) <= maxEntries {
 		return
 	}
@@ -291,6 +322,7 @@ func (c *cache) drop(e *entry) {
 	e.cancel()
 	delete(c.entries, e.key)
 	c.diskCache.Delete(e.recordName())
+
 	if e.issuedToken == "" {
 		return
 	}
@@ -308,6 +340,7 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	case <-ctx.Done():
 		return
 	}
+
 	seconds, renewable := lifetime(secret)
 	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
 	schedule := lease.New(seconds, renewable, 0.9)
@@ -324,9 +357,11 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 		case <-c.ctx.Done():
 			return
 		}
+
 		if !renewable || schedule.Expired() {
 			break
 		}
+
 		var renewed *api.Secret
 		if e.issuedToken != "" {
 			renewed, err = client.Auth().Token().RenewSelfWithContext(ctx, 0)
@@ -343,6 +378,7 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 			schedule.ScheduleRetry()
 		}
 	}
+
 	c.logger.Debug("evicting a cached response", "path", e.Path, "error", err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -406,6 +442,7 @@ func (c *cache) evictRevoked(r *http.Request, body []byte) {
 	if !strings.Contains(path, "revoke") {
 		return
 	}
+
 	var params struct {
 		Token    string `json:"token"`
 		Accessor string `json:"accessor"`
@@ -416,6 +453,7 @@ func (c *cache) evictRevoked(r *http.Request, body []byte) {
 		_, after, _ := strings.Cut(path, prefix)
 		return strings.TrimPrefix(after, "/")
 	}
+
 	switch {
 	case path == "auth/token/revoke-self":
 		c.clear(clearRequest{Type: "token", Value: requestToken(r)})

@@ -24,6 +24,7 @@ func listen(l config.Listener) (listener net.Listener, err error) {
 	if l.CertFile == "" {
 		return listener, nil
 	}
+
 	secure, err := tlsConfig(l)
 	if err != nil {
 		_ = listener.Close()
@@ -37,6 +38,7 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	if _, err := pair.get(nil); err != nil {
 		return nil, err
 	}
+
 	c := &tls.Config{
 		MinVersion:       l.MinVersion,
 		MaxVersion:       l.MaxVersion,
@@ -45,6 +47,7 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 		GetCertificate:   pair.get,
 		NextProtos:       []string{"http/1.1"},
 	}
+
 	if l.RequireClientCert {
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 	}
@@ -57,6 +60,7 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 			return nil, fmt.Errorf("listener: tls_client_ca_file: %s: %w", l.ClientCAFile, err)
 		}
 	}
+
 	return c, nil
 }
 
@@ -73,6 +77,7 @@ func (c *certReloader) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		c.last.Store(&pair)
 		return &pair, nil
 	}
+
 	if last := c.last.Load(); last != nil {
 		return last, nil
 	}

@@ -52,6 +52,7 @@ func (c *cache) lookup(ctx context.Context, key string) *entry {
 		case <-ctx.Done():
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.entries[key]
@@ -80,10 +81,12 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	ctx, e := newEntry(a, secret)
 	defer e.cancel()
 	e.key = key
+
 	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
 	if err != nil {
 		return
 	}
+
 	record := lease.Record{Secret: secret, At: e.At}
 	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
 	for err = record.Resume(c.ctx, client); err != nil; err = record.Resume(c.ctx, client) {
@@ -92,6 +95,7 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 			c.diskCache.Delete(e.recordName())
 			return
 		}
+
 		markChecked()
 		if !timing.Sleep(c.ctx, backoff.Next()) {
 			return

@@ -35,6 +35,7 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 			_ = r.Body.Close()
 		}
 	}
+
 	backoff := remote.Backoff{Min: 250 * time.Millisecond, Max: time.Second}
 	for attempt := 0; ; attempt++ {
 		if body != nil {
@@ -43,10 +44,12 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 			// GetBody lets net/http retry on a new connection if the old connection closed before the request was sent.
 			r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		}
+
 		response, err := p.next.RoundTrip(r)
 		if !retryable || attempt >= p.retries || !wasNotServed(response, err) {
 			return response, err
 		}
+
 		if response != nil {
 			_ = response.Body.Close()
 		}

@@ -55,6 +55,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("cannot start the command: %w", err)
 	}
+
 	p := &Process{cmd: cmd, grouped: cmd.SysProcAttr.Setpgid, shell: o.Shell, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
@@ -81,6 +82,7 @@ func exitCode(err error, state *os.ProcessState) int {
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
 	}
+
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		return 1
@@ -127,6 +129,7 @@ func (p *Process) isShell() bool {
 	if !p.shell || p.exited() {
 		return false
 	}
+
 	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.cmd.Process.Pid))
 	return len(line) == 0 || string(line) == strings.Join(p.cmd.Args, "\x00")+"\x00"
 }
@@ -150,8 +153,10 @@ func (p *Process) Stop(s syscall.Signal) {
 	} else if time.Since(p.signalledAt) > GracePeriod {
 		return // the recorded process IDs may have been reused by now
 	}
+
 	signalled := p.isShell() || p.treeSignalled // do not signal descendants twice: that would interrupt their graceful shutdown
 	p.Signal(s)
+
 	for deadline := time.Now().Add(GracePeriod); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		if !p.exited() {
 			continue
@@ -164,6 +169,7 @@ func (p *Process) Stop(s syscall.Signal) {
 			signalled = true
 		}
 	}
+
 	all.signal(syscall.SIGKILL)
 	_ = p.cmd.Process.Kill() // the process may have left its process group
 	<-p.done
@@ -172,9 +178,11 @@ func (p *Process) Stop(s syscall.Signal) {
 // Signals starts catching the signals that should be forwarded to a child. The returned release function stops catching them.
 func Signals() (signals <-chan os.Signal, release func()) {
 	all := []os.Signal{
-		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
+		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT,
+		syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
 	}
 	signal.Reset(all...) // remove other handlers, which could make this process exit before its child does
+
 	received := make(chan os.Signal, 16)
 	signal.Notify(received, all...)
 	return received, func() { signal.Stop(received) }
@@ -192,6 +200,7 @@ func inForeground() bool {
 		return false
 	}
 	defer terminal.Close()
+
 	foreground, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
 	return err == nil && foreground == syscall.Getpgrp()
 }
@@ -209,6 +218,7 @@ func ParseSignal(name string) (syscall.Signal, error) {
 	if !strings.HasPrefix(upper, "SIG") {
 		upper = "SIG" + upper
 	}
+
 	if s := unix.SignalNum(upper); s != 0 {
 		return s, nil
 	}

@@ -29,6 +29,7 @@ func Run(args []string, variables map[string]string, timeout time.Duration) erro
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 	}
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the command comes from the configuration
 	cmd.Env, cmd.Stdout, cmd.Stderr = Environment(variables), os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: !inForeground()}
@@ -36,6 +37,7 @@ func Run(args []string, variables map[string]string, timeout time.Duration) erro
 		newTree(cmd.Process.Pid, cmd.SysProcAttr.Setpgid).signal(syscall.SIGKILL)
 		return nil
 	}
+
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -43,9 +45,11 @@ func Run(args []string, variables map[string]string, timeout time.Duration) erro
 		go cmd.Wait() //nolint:errcheck // this only reaps it
 		return nil
 	}
+
 	err := cmd.Wait()
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s was killed after %s: raise the timeout in the template's exec block if the command needs more time", args[0], timeout)
+		return fmt.Errorf("%s was killed after %s: raise the timeout in the template's exec block if the command needs more time",
+			args[0], timeout)
 	}
 	return err
 }

@@ -22,6 +22,7 @@ func newTree(pid int, grouped bool) tree {
 	if grouped {
 		return tree{group: pid}
 	}
+
 	pids := []int{pid}
 	all := processes()
 	for i := 0; i < len(pids); i++ {
@@ -68,10 +69,12 @@ func (t tree) running() bool {
 	if t.group != 0 && syscall.Kill(-t.group, 0) != nil {
 		return false
 	}
+
 	all := processes()
 	if len(all) == 0 { // there is no /proc
 		return t.group != 0
 	}
+
 	return slices.ContainsFunc(all, func(p procStat) bool {
 		return t.group != 0 && p.group == t.group || slices.Contains(t.pids, p.pid)
 	})
@@ -88,6 +91,7 @@ func processes() []procStat {
 		if err != nil {
 			continue
 		}
+
 		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat")
 		p, state := procStat{pid: pid}, ""
 		afterName := stat[bytes.LastIndexByte(stat, ')')+1:]

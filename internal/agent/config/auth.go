@@ -92,6 +92,7 @@ func (d *decoder) autoAuth(f settings.Field) error {
 	if err := rejectDuplicate(f, d.config.Auth != nil); err != nil {
 		return err
 	}
+
 	a := &Auth{}
 	d.config.Auth = a
 	setters := settings.Setters{
@@ -111,15 +112,18 @@ func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
 	if err := rejectDuplicate(f, m.Type != ""); err != nil {
 		return err
 	}
+
 	kind, body, err := typedBlock(f, "config")
 	if err != nil {
 		return err
 	}
+
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
 	methodSetters, check := d.methodConfig(m)
 	if methodSetters == nil {
 		return f.Errorf("auto-auth does not support the method %q: use kubernetes, approle, jwt, cert, ldap or userpass, or token_file for an existing token", kind)
 	}
+
 	err = d.Decode(body, settings.Setters{
 		"config":      d.Nested(methodSetters),
 		"mount_path":  settings.Text(&m.Mount),
@@ -133,6 +137,7 @@ func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
 	if err != nil {
 		return err
 	}
+
 	if m.MinWait > m.MaxWait {
 		return f.Errorf("min_backoff is longer than max_backoff")
 	}
@@ -148,19 +153,26 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 	case "kubernetes":
 		cfg := &JWT{File: CredentialFile{Path: serviceAccountTokenPath, Every: time.Minute}}
 		m.Way = cfg
-		return settings.Setters{"role": settings.Text(&cfg.Role), "token_path": settings.Text(&cfg.File.Path)}, requireFields("role", &cfg.Role)
+		return settings.Setters{
+			"role":       settings.Text(&cfg.Role),
+			"token_path": settings.Text(&cfg.File.Path),
+		}, requireFields("role", &cfg.Role)
+
 	case "jwt":
 		cfg := &JWT{File: CredentialFile{Remove: true}}
 		m.Way = cfg
 		setters = credentialFileSetters(&cfg.File, "path", "remove_jwt_after_reading", "remove_jwt_follows_symlinks", "jwt_read_period")
 		setters["role"] = settings.Text(&cfg.Role)
 		return setters, requireFields("role", &cfg.Role, "path", &cfg.File.Path)
+
 	case "ldap", "userpass":
 		cfg := &Password{File: CredentialFile{Remove: true}}
 		m.Way = cfg
-		setters = credentialFileSetters(&cfg.File, "password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
+		setters = credentialFileSetters(&cfg.File,
+			"password_file_path", "remove_password_after_reading", "remove_password_follows_symlinks", "password_read_period")
 		setters["username"] = settings.Text(&cfg.Username)
 		return setters, requireFields("username", &cfg.Username, "password_file_path", &cfg.File.Path)
+
 	case "approle":
 		cfg := &AppRole{SecretID: CredentialFile{Remove: true}}
 		m.Way = cfg
@@ -170,6 +182,7 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 			"remove_secret_id_file_after_reading": settings.Boolean(&cfg.SecretID.Remove),
 			"secret_id_response_wrapping_path":    settings.Text(&cfg.Wrapped),
 		}, requireFields("role_id_file_path", &cfg.RoleID)
+
 	case "cert":
 		cfg := &Cert{Every: time.Minute}
 		m.Way = cfg
@@ -182,6 +195,7 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 				}
 				return nil
 			}
+
 	case "token_file":
 		cfg := &TokenFile{}
 		m.Way = cfg
@@ -193,7 +207,10 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 // credentialFileSetters takes the names of the settings, because they differ between auth methods.
 func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
-		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
+		path:   settings.Text(&c.Path),
+		remove: settings.Boolean(&c.Remove),
+		links:  settings.Boolean(&c.FollowLinks),
+		period: positiveDuration(&c.Every),
 	}
 }
 
@@ -228,6 +245,7 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 	if kind != "file" {
 		return f.Errorf("unknown sink type %q: use \"file\"", kind)
 	}
+
 	s := Sink{File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
 	var dh, variable string
 	err = d.Decode(body, settings.Setters{
@@ -238,7 +256,10 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 		"aad":         settings.Text(&s.AAD),
 		"aad_env_var": settings.Text(&variable),
 		"config": d.Nested(settings.Setters{
-			"path": settings.Text(&s.Path), "mode": d.Mode(&s.File.Mode), "owner": settings.Parsed(&s.File.Owner, files.User), "group": settings.Parsed(&s.File.Group, files.Group),
+			"path":  settings.Text(&s.Path),
+			"mode":  d.Mode(&s.File.Mode),
+			"owner": settings.Parsed(&s.File.Owner, files.User),
+			"group": settings.Parsed(&s.File.Group, files.Group),
 		}),
 	})
 	s.File.NoAccess = s.File.Mode == 0
@@ -257,6 +278,7 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 	case s.AAD != "" && s.KeyFile == "":
 		return f.Errorf("aad applies only to encrypted tokens: add dh_type and dh_path")
 	}
+
 	a.Sinks = append(a.Sinks, s)
 	return nil
 }

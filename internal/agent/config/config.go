@@ -58,12 +58,17 @@ type Server struct {
 // Environment returns the variables that point the CLI at this server. They are passed to template commands.
 func (s Server) Environment() map[string]string {
 	env := map[string]string{
-		"VAULT_ADDR": s.Address, "VAULT_CACERT": s.CACert, "VAULT_CAPATH": s.CAPath, "VAULT_CLIENT_CERT": s.ClientCert,
-		"VAULT_CLIENT_KEY": s.ClientKey, "VAULT_TLS_SERVER_NAME": s.ServerName,
+		"VAULT_ADDR":            s.Address,
+		"VAULT_CACERT":          s.CACert,
+		"VAULT_CAPATH":          s.CAPath,
+		"VAULT_CLIENT_CERT":     s.ClientCert,
+		"VAULT_CLIENT_KEY":      s.ClientKey,
+		"VAULT_TLS_SERVER_NAME": s.ServerName,
 	}
 	if s.SkipVerify {
 		env["VAULT_SKIP_VERIFY"] = "true"
 	}
+
 	maps.DeleteFunc(env, func(_, value string) bool { return value == "" })
 	return env
 }
@@ -116,6 +121,7 @@ func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.rootSetters()) }); err != nil {
 		return nil, d.Warnings, err
 	}
+
 	err := errors.Join(d.applyEnvironment(), d.applyFlags(flags))
 	d.config.resolveNamespaces(os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != "")
 	if err == nil {
@@ -143,6 +149,7 @@ func Check(name string, text []byte) error {
 	if err == nil {
 		err = d.check()
 	}
+
 	for _, warning := range d.Warnings {
 		err = errors.Join(err, errors.New(warning))
 	}
@@ -151,11 +158,21 @@ func Check(name string, text []byte) error {
 
 func (d *decoder) applyEnvironment() error {
 	return d.override("environment", os.Getenv, map[string]string{
-		"VAULT_ADDR": "address", "VAULT_CACERT": "ca_cert", "VAULT_CAPATH": "ca_path", "VAULT_CLIENT_CERT": "client_cert",
-		"VAULT_CLIENT_KEY": "client_key", "VAULT_SKIP_VERIFY": "tls_skip_verify", "VAULT_TLS_SERVER_NAME": "tls_server_name",
-		"VAULT_NAMESPACE": "namespace", "VAULT_MAX_RETRIES": "num_retries", "VAULT_LOG_LEVEL": "log_level", "VAULT_LOG_FORMAT": "log_format",
-		"VAULT_AGENT_DISABLE_IDLE_CONNECTIONS": "disable_idle_connections", "VAULT_AGENT_DISABLE_KEEP_ALIVES": "disable_keep_alives",
-		"VAULT_PROXY_DISABLE_IDLE_CONNECTIONS": "disable_idle_connections", "VAULT_PROXY_DISABLE_KEEP_ALIVES": "disable_keep_alives",
+		"VAULT_ADDR":                           "address",
+		"VAULT_CACERT":                         "ca_cert",
+		"VAULT_CAPATH":                         "ca_path",
+		"VAULT_CLIENT_CERT":                    "client_cert",
+		"VAULT_CLIENT_KEY":                     "client_key",
+		"VAULT_SKIP_VERIFY":                    "tls_skip_verify",
+		"VAULT_TLS_SERVER_NAME":                "tls_server_name",
+		"VAULT_NAMESPACE":                      "namespace",
+		"VAULT_MAX_RETRIES":                    "num_retries",
+		"VAULT_LOG_LEVEL":                      "log_level",
+		"VAULT_LOG_FORMAT":                     "log_format",
+		"VAULT_AGENT_DISABLE_IDLE_CONNECTIONS": "disable_idle_connections",
+		"VAULT_AGENT_DISABLE_KEEP_ALIVES":      "disable_keep_alives",
+		"VAULT_PROXY_DISABLE_IDLE_CONNECTIONS": "disable_idle_connections",
+		"VAULT_PROXY_DISABLE_KEEP_ALIVES":      "disable_keep_alives",
 	})
 }
 
@@ -181,6 +198,7 @@ func (d *decoder) override(origin string, value func(string) string, names map[s
 	if d.config.Auth != nil {
 		setters["wrap_ttl"] = settings.Duration(&d.config.Auth.Method.WrapTTL)
 	}
+
 	var errs []error
 	for name, key := range names {
 		if text := value(name); text != "" {
@@ -233,6 +251,7 @@ func (d *decoder) check() error {
 	case c.Auth != nil && c.Auth.Method.WrapTTL > 0 && len(c.Files)+len(c.Env) > 0:
 		return errors.New("templates cannot use a wrapped token: move wrap_ttl from the method block to the sink block")
 	}
+
 	seen := map[string]bool{}
 	for _, t := range c.Files {
 		path := filepath.Clean(t.Destination)
@@ -241,5 +260,6 @@ func (d *decoder) check() error {
 		}
 		seen[path] = true
 	}
+
 	return c.checkListeners()
 }

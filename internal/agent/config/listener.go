@@ -40,6 +40,7 @@ func (d *decoder) decodeListener(f settings.Field) error {
 	if err != nil {
 		return err
 	}
+
 	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: socket.OwnerOnly()}
 	tlsDisabled, role := kind == "unix", "default"
 	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.EnableQuit)})
@@ -62,6 +63,7 @@ func (d *decoder) decodeListener(f settings.Field) error {
 		return err
 	}
 	l.OnlyMetrics = role == "metrics_only"
+
 	switch {
 	case kind != "tcp" && kind != "unix":
 		return f.Errorf("unknown listener type %q: use \"tcp\" or \"unix\"", kind)
@@ -87,11 +89,13 @@ func (d *decoder) decodeListener(f settings.Field) error {
 			return err
 		}
 	}
+
 	if kind == "tcp" {
 		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {
 			return f.Errorf("address: %w", err)
 		}
 	}
+
 	d.config.Listeners = append(d.config.Listeners, l)
 	return nil
 }
@@ -112,7 +116,8 @@ func (d *decoder) proxySetters() settings.Setters {
 			return strconv.FormatBool(on), nil
 		}),
 		"prepend_configured_namespace": settings.Boolean(&d.config.PrependNamespace),
-		"enforce_consistency":          consistent, "when_inconsistent": consistent,
+		"enforce_consistency":          consistent,
+		"when_inconsistent":            consistent,
 	}
 }
 
@@ -155,6 +160,7 @@ func (c *Config) checkListeners() error {
 	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
 		return errors.New("use_auto_auth_token needs an auto_auth block: without one, there is no token to add to requests")
 	}
+
 	_, server, _ := strings.Cut(c.Server.Address, "://")
 	for _, l := range c.Listeners {
 		host, port, _ := net.SplitHostPort(l.Address)

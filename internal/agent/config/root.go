@@ -29,6 +29,7 @@ func (d *decoder) rootSetters() settings.Setters {
 		"listener":        d.decodeListener,
 		"telemetry":       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/agent/v1/metrics")),
 	}
+
 	maps.Copy(setters, d.logSetters())
 	d.addConnectionSetters(setters)
 	return setters
@@ -115,6 +116,7 @@ func (d *decoder) decodeExec(f settings.Field) error {
 	if d.config.Exec != nil {
 		return f.Errorf("only one exec block is allowed: an agent runs one process")
 	}
+
 	e := &Exec{RestartSignal: "SIGTERM"}
 	restart := "always"
 	d.config.Exec = e
@@ -171,11 +173,13 @@ func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.B
 	if !ok {
 		return "", nil, f.Errorf("must be a block: %s { … }", f.Name)
 	}
+
 	if len(b.Fields) == 1 && !slices.Contains(keys, strings.ToLower(b.Fields[0].Name)) {
 		if inner, ok := b.Fields[0].Value.(*settings.Block); ok {
 			return strings.ToLower(b.Fields[0].Name), inner, nil
 		}
 	}
+
 	for i, key := range b.Fields {
 		if strings.EqualFold(key.Name, "type") {
 			kind, _ = key.Value.(string)
@@ -183,5 +187,6 @@ func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.B
 			return strings.ToLower(kind), rest, nil
 		}
 	}
+
 	return "", b, fmt.Errorf("%s: %s: type is missing", f.At, f.Name)
 }

@@ -29,6 +29,7 @@ type Template struct {
 
 func (d *decoder) decodeTemplate(f settings.Field) error {
 	t := Template{At: f.At, CommandTimeout: 30 * time.Second, File: files.Options{Owner: -1, Group: -1, CreateDirs: true}}
+
 	setters := d.sourceSetters(&t)
 	timeout := settings.Duration(&t.CommandTimeout)
 	setters["destination"] = settings.Text(&t.Destination)
@@ -41,12 +42,14 @@ func (d *decoder) decodeTemplate(f settings.Field) error {
 	setters["command"], setters["command_timeout"] = parseCommand(&t.Command), timeout
 	setters["exec"] = d.Nested(settings.Setters{"command": parseCommand(&t.Command), "timeout": timeout})
 	setters["wait"] = d.wait(&t)
+
 	if err := d.Nested(setters)(f); err != nil {
 		return err
 	}
 	if t.Destination == "" {
 		return f.Errorf("destination is missing: set it to the file to write")
 	}
+
 	d.config.Files = append(d.config.Files, t)
 	return t.check(f)
 }
@@ -57,6 +60,7 @@ func (d *decoder) envTemplate(f settings.Field) error {
 		if name == "" || strings.ContainsAny(name, "=\x00") {
 			return f.Errorf("%q is not a valid environment variable name", name)
 		}
+
 		d.config.Env = append(d.config.Env, t)
 		added := &d.config.Env[len(d.config.Env)-1]
 		if err := d.Decode(body, d.sourceSetters(added)); err != nil {
@@ -106,6 +110,7 @@ func (d *decoder) wait(t *Template) settings.Setter {
 				return err
 			}
 		}
+
 		if t.MaxWait == 0 {
 			t.MaxWait = 4 * t.MinWait
 		}

@@ -58,20 +58,28 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 	if o == nil {
 		o = &config.Persist{}
 	}
+
 	if previous != nil && previous.Persist == *o && previous.login == login {
 		previous.mu.Lock()
 		defer previous.mu.Unlock()
 		previous.inherited, previous.current, previous.opened = previous.records(), map[string]json.RawMessage{}, time.Now()
 		return previous, nil
 	}
+
 	f := &File{
-		Persist: *o, login: login, logger: logger, changed: make(chan struct{}, 1), opened: time.Now(),
-		inherited: map[string]json.RawMessage{}, current: map[string]json.RawMessage{},
+		Persist:   *o,
+		login:     login,
+		logger:    logger,
+		changed:   make(chan struct{}, 1),
+		opened:    time.Now(),
+		inherited: map[string]json.RawMessage{},
+		current:   map[string]json.RawMessage{},
 	}
 	if f.Path == "" {
 		f.memoryOnly = true
 		return f, nil
 	}
+
 	var err error
 	if f.secret, err = f.readSecret(); err != nil {
 		return nil, err
@@ -79,9 +87,11 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 	if err := os.MkdirAll(f.Path, 0o700); err != nil {
 		return nil, fmt.Errorf("cache: persist: path must be a directory that the agent can write to: %w", err)
 	}
+
 	err = f.restore()
 	if err != nil && f.ExitOnErr {
-		return nil, fmt.Errorf("cache: persist: cannot restore %s: %w; delete the file, or set exit_on_err = false to start without it", f.path(), err)
+		return nil, fmt.Errorf("cache: persist: cannot restore %s: %w; delete the file, or set exit_on_err = false to start without it",
+			f.path(), err)
 	}
 	if err != nil {
 		logger.Warn("cannot restore the persistent cache: starting without it", "path", f.path(), "error", err)
@@ -113,6 +123,7 @@ func (f *File) restore() error {
 	if err != nil {
 		return err
 	}
+
 	plaintext, err := open(sealed, f.secret)
 	if errors.Is(err, errWrongKey) {
 		f.logger.Warn("ignoring the persistent cache", "path", f.path(), "reason", err)
@@ -129,6 +140,7 @@ func (f *File) restore() error {
 		f.logger.Info("ignoring the persistent cache: the auth method or the server has changed", "path", f.path())
 		return nil
 	}
+
 	f.inherited = c.Records
 	if f.KeepAfterImport {
 		return nil
@@ -145,18 +157,26 @@ func (f *File) Put(name string, record any) {
 	if f == nil {
 		return
 	}
+
 	text, err := json.Marshal(record)
 	if err != nil {
 		f.logger.Error("failed to encode a cache record", "error", err)
 		return
 	}
-	f.update(func() { f.current[name] = text; delete(f.inherited, name) })
+
+	f.update(func() {
+		f.current[name] = text
+		delete(f.inherited, name)
+	})
 }
 
 // Delete removes a record.
 func (f *File) Delete(name string) {
 	if f != nil {
-		f.update(func() { delete(f.current, name); delete(f.inherited, name) })
+		f.update(func() {
+			delete(f.current, name)
+			delete(f.inherited, name)
+		})
 	}
 }
 
@@ -175,12 +195,14 @@ func (f *File) GetInherited(name string, into any) bool {
 	if f == nil {
 		return false
 	}
+
 	f.mu.Lock()
 	text := f.inherited[name]
 	f.mu.Unlock()
 	if text == nil {
 		return false
 	}
+
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber() // decode numbers as the client library does in responses
 	return decoder.Decode(into) == nil
@@ -191,6 +213,7 @@ func (f *File) InheritedNames(prefix string) (names []string) {
 	if f == nil {
 		return nil
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for name := range f.inherited {
@@ -219,6 +242,7 @@ func (f *File) Run(ctx context.Context) {
 				continue
 			}
 		}
+
 		start := time.Now()
 		f.Save()
 		delay = max(minSaveDelay, 20*time.Since(start)) // the longer a save takes, the longer we wait before the next one
@@ -231,7 +255,8 @@ func (f *File) Save() {
 		return
 	}
 	if err := f.save(); err != nil {
-		f.logger.Error("failed to write the persistent cache: after a restart, the agent will log in and read its secrets again", "path", f.path(), "error", err)
+		f.logger.Error("failed to write the persistent cache: after a restart, the agent will log in and read its secrets again",
+			"path", f.path(), "error", err)
 	}
 }
 
@@ -251,6 +276,7 @@ func (f *File) save() error {
 		return err
 	}
 	f.secret = secret
+
 	f.mu.Lock()
 	records := f.records()
 	f.mu.Unlock()
@@ -258,10 +284,12 @@ func (f *File) save() error {
 	if err != nil {
 		return err
 	}
+
 	sealed, err := seal(plaintext, secret)
 	if err != nil {
 		return err
 	}
+
 	_, err = files.Replace(f.path(), sealed, files.Options{Mode: 0o600, Owner: -1, Group: -1})
 	return err
 }

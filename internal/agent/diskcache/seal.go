@@ -31,6 +31,7 @@ func deriveKey(secret, salt []byte) (aead cipher.AEAD, fingerprint []byte, err e
 		return nil, nil, err
 	}
 	defer clear(key[:keySize])
+
 	block, err := aes.NewCipher(key[:keySize])
 	if err != nil {
 		return nil, nil, err
@@ -46,6 +47,7 @@ func seal(plaintext, secret []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sealed := append(append([]byte(header), salt...), fingerprint...)
 	return aead.Seal(sealed, make([]byte, aead.NonceSize()), plaintext, sealed), nil // the key is used only once, so a zero nonce is safe
 }

@@ -54,6 +54,7 @@ func lookupID(name string, lookup func() (string, error)) (int, error) {
 	if n, err := strconv.ParseUint(name, 10, 31); err == nil {
 		return int(n), nil
 	}
+
 	text, err := lookup()
 	if err != nil {
 		return -1, fmt.Errorf("unknown user or group %q: %w", name, err)
@@ -86,6 +87,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 		if group < 0 {
 			group = gid
 		}
+
 		old, err := os.ReadFile(path)
 		if err == nil && subtle.ConstantTimeCompare(old, content) == 1 && info.Mode().Perm() == mode && owner == uid && group == gid {
 			return false, nil
@@ -96,11 +98,13 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	if keepMode && !exists {
 		mode = 0o644
 	}
+
 	if o.CreateDirs {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return false, err
 		}
 	}
+
 	err = atomicfile.WriteFunc(path, mode, func(f *os.File) error {
 		if err := writeContent(f, content, owner, group); err != nil || !exists || !o.Backup {
 			return err
@@ -135,6 +139,7 @@ func Writable(path string) error {
 	if err := atomicfile.CheckRegular(path); err != nil {
 		return err
 	}
+
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: check that its directory exists and is writable: %w", path, err)

@@ -36,12 +36,15 @@ func (l *Schedule) Update(seconds int, renewable bool) {
 		l.expiresAt, l.due, l.renewable = time.Now(), time.Now(), false
 		return
 	}
+
 	capped := l.granted > 0 && granted < l.granted-time.Second
 	l.granted, l.renewable = granted, renewable && !capped
+
 	fraction := l.threshold
 	if l.renewable {
 		fraction = 2.0 / 3
 	}
+
 	now := time.Now()
 	l.expiresAt, l.due = time.Time{}, time.Time{}
 	if granted > 0 {

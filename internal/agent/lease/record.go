@@ -39,6 +39,7 @@ func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 		}
 		return expiredIfDenied(err)
 	}
+
 	token, err := client.Auth().Token().LookupSelfWithContext(ctx)
 	if err != nil {
 		return expiredIfDenied(err)
@@ -46,12 +47,14 @@ func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	if token == nil {
 		return ErrEmpty
 	}
+
 	if s.Auth == nil {
 		if s.LeaseDuration -= int(time.Since(l.At).Seconds()); s.LeaseDuration <= 0 {
 			return ErrExpired
 		}
 		return nil
 	}
+
 	ttl, _ := token.Data["ttl"].(json.Number)
 	seconds, err := ttl.Int64()
 	if err != nil {
