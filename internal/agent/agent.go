@@ -52,13 +52,15 @@ func (e exitError) Error() string { return fmt.Sprintf("the process exited with 
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
-	if a.diskCache, err = diskcache.Open(c.Persist, c.LoginFingerprint(), previous.diskCache, logger.Named("cache")); err != nil {
+	a.diskCache, err = diskcache.Open(c.Persist, c.LoginFingerprint(), previous.diskCache, logger.Named("cache"))
+	if err != nil {
 		return nil, err
 	}
 
 	host := apiproxy.Host{Name: name, Quit: func() { a.fail(nil) }, Metrics: a.metrics, DiskCache: a.diskCache}
 	if c.Auth != nil {
-		if a.session, err = session.New(c, previous.session, host.Metrics, name, logger.Named("auth")); err != nil {
+		a.session, err = session.New(c, previous.session, host.Metrics, name, logger.Named("auth"))
+		if err != nil {
 			return nil, err
 		}
 
@@ -87,7 +89,8 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 
 func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hclog.Logger) (err error) {
 	c := a.config
-	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
+	a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail)
+	if err != nil {
 		return err
 	}
 
@@ -97,14 +100,20 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	}
 
 	if c.Exec != nil {
-		if a.process, err = newSupervisor(c, a.logger.Named("exec")); err != nil {
+		a.process, err = newSupervisor(c, a.logger.Named("exec"))
+		if err != nil {
 			return err
 		}
 	}
-	if a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set); err == nil && previous.renderer != nil {
+
+	a.renderer, err = render.NewRenderer(c, a.store, logger, a.process.set)
+	if err != nil {
+		return err
+	}
+	if previous.renderer != nil {
 		a.renderer.Inherit(previous.renderer)
 	}
-	return err
+	return nil
 }
 
 // fail stops the agent. The first error wins, and nil means a clean exit.
@@ -144,10 +153,10 @@ func (a *Agent) run(ctx context.Context) error {
 		a.running.Go(func() { a.proxy.Run(workCtx) })
 	}
 
-	var rendered, renderer sync.WaitGroup
+	var firstRender, rendererRunning sync.WaitGroup
 	if a.renderer != nil {
-		rendered.Add(1)
-		renderer.Go(func() { a.renderer.Run(renderCtx, rendered.Done) })
+		firstRender.Add(1)
+		rendererRunning.Go(func() { a.renderer.Run(renderCtx, firstRender.Done) })
 	}
 	if a.renderer != nil && !a.config.ExitAfterAuth {
 		a.running.Go(func() { a.store.WatchEvents(workCtx) })
@@ -161,7 +170,7 @@ func (a *Agent) run(ctx context.Context) error {
 		complete = make(chan struct{})
 		go func() { // this goroutine exits once the files are written, or when the process exits
 			<-a.session.SinksWritten()
-			rendered.Wait()
+			firstRender.Wait()
 			close(complete)
 		}()
 	}
@@ -175,7 +184,7 @@ func (a *Agent) run(ctx context.Context) error {
 	}
 
 	stopRendering()
-	renderer.Wait()
+	rendererRunning.Wait()
 	stop()
 	a.running.Wait()
 	return err
@@ -185,7 +194,11 @@ func (a *Agent) run(ctx context.Context) error {
 // because the secrets that the agent wrote to files stay in use. It also revokes nothing if revoke_on_exit is false, or if the next
 // agent will resume the leases from the disk cache.
 func (a *Agent) revokeLeases() {
-	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
+	if a.session == nil {
+		return
+	}
+	stillNeeded := a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent()
+	if stillNeeded {
 		return
 	}
 
@@ -206,7 +219,8 @@ func writePID(path string) (remove func(), err error) {
 		return func() {}, nil
 	}
 
-	if _, err := files.Replace(path, []byte(strconv.Itoa(os.Getpid())+"\n"), files.Options{Mode: 0o644, Owner: -1, Group: -1}); err != nil {
+	content := []byte(strconv.Itoa(os.Getpid()) + "\n")
+	if _, err := files.Replace(path, content, files.Options{Mode: 0o644, Owner: -1, Group: -1}); err != nil {
 		return nil, fmt.Errorf("pid_file: %w", err)
 	}
 	return func() { _ = os.Remove(path) }, nil

@@ -29,8 +29,12 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 
 	onlyIfTrue := func(name, usage string, apply func() error) {
 		flags.BoolFunc(name, usage, func(s string) error {
-			if on, err := strconv.ParseBool(s); err != nil || !on {
+			on, err := strconv.ParseBool(s)
+			if err != nil {
 				return err
+			}
+			if !on {
+				return nil
 			}
 			return apply()
 		})
@@ -53,7 +57,8 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 
 	for _, name := range []string{"output-curl-string", "output-policy"} {
 		onlyIfTrue(name, "not supported: this flag applies to a single request, but this command sends many", func() error {
-			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use the flag with a command such as vault read")
+			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: " +
+				"use the flag with a command such as vault read")
 		})
 	}
 }

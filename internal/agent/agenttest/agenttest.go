@@ -88,8 +88,11 @@ func Faults() []Fault {
 		logins    = 65 // maximum logins within Duration, given that the Kubernetes operator may replace an expired token every ten seconds
 		retries   = 90 // maximum attempts within Duration, given that a client's backoff may stop growing at ten seconds
 	)
-	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
-	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)
+
+	denied := fixed(403, `{"errors":["permission denied","invalid token"]}`)
+	broken := fixed(500, `{"errors":["internal error"]}`)
+	empty := fixed(204, "")
+	malformed := fixed(200, `{"data":`)
 	certificate := func(name string, r Response, limit int) Fault {
 		return Fault{Name: "certificate " + name, Secret: r, Write: true, Certificate: true, MaxSecrets: limit}
 	}
@@ -148,16 +151,24 @@ func (s *Server) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	respond, healthy, count := s.Secret, Lease(24*3600, true), &s.secrets
+	var respond Response
+	healthy := Lease(24*3600, true)
+	count := new(int) // for requests that Counts does not report
 	switch path := r.URL.Path; {
 	case strings.HasSuffix(path, "/login"):
-		respond, healthy, count = s.Login, token(24*3600, true), &s.logins
+		respond = s.Login
+		healthy = token(24*3600, true)
+		count = &s.logins
 	case strings.HasSuffix(path, "/seal-status"):
-		respond, healthy, count = nil, fixed(200, `{"initialized":true}`), new(int)
+		healthy = fixed(200, `{"initialized":true}`)
 	case strings.Contains(path, "/renew"), strings.HasSuffix(path, "/lookup-self"):
-		respond, count = s.Renew, &s.renewals
+		respond = s.Renew
+		count = &s.renewals
 	case strings.HasPrefix(path, "/v1/sys/"), strings.HasPrefix(path, "/v1/auth/"):
-		respond, healthy, count = nil, fixed(404, `{"errors":[]}`), new(int)
+		healthy = fixed(404, `{"errors":[]}`)
+	default:
+		respond = s.Secret
+		count = &s.secrets
 	}
 	if respond == nil {
 		respond = healthy

@@ -139,7 +139,7 @@ func (s *Server) Run(ctx context.Context) {
 			<-ctx.Done()
 			shutdownCtx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 			defer cancel()
-			if server.Shutdown(shutdownCtx) != nil {
+			if err := server.Shutdown(shutdownCtx); err != nil {
 				_ = server.Close()
 			}
 		})
@@ -187,7 +187,10 @@ func (s *Server) handler(l config.Listener) http.Handler {
 // forward sends a request to the server. Depending on use_auto_auth_token, it first sets the auto-auth token on the request.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	hasToken := r.Header.Get("X-Vault-Token") != "" || strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if s.Login != nil && (s.config.UseAutoAuthToken == config.ForcedToken || s.config.UseAutoAuthToken == config.FallbackToken && !hasToken) {
+	forced := s.config.UseAutoAuthToken == config.ForcedToken
+	needsFallback := s.config.UseAutoAuthToken == config.FallbackToken && !hasToken
+	useAgentToken := forced || needsFallback
+	if s.Login != nil && useAgentToken {
 		token := s.awaitToken(r.Context())
 		if token == "" {
 			writeError(w, http.StatusServiceUnavailable, "the "+s.Name+" has not logged in yet: see its log for the cause")
@@ -224,6 +227,8 @@ func (s *Server) checkToken(r *http.Response) {
 	if r.StatusCode != http.StatusForbidden || token == "" {
 		return
 	}
+
+	// Peek at the body, so that the client still gets all of it.
 	body := bufio.NewReader(r.Body)
 	r.Body = struct {
 		io.Reader
@@ -275,11 +280,12 @@ func (s *Server) handleProxyError(w http.ResponseWriter, r *http.Request, err er
 
 // handleMetrics serves metrics in the same formats as the server's sys/metrics.
 func (s *Server) handleMetrics(w http.ResponseWriter, r *http.Request) {
-	contentType, write := "application/json", s.Metrics.JSON
+	contentType, encode := "application/json", s.Metrics.JSON
 	if metrics.Format(r.FormValue("format"), r.Header) == "prometheus" {
-		contentType, write = "text/plain; version=0.0.4; charset=utf-8", s.Metrics.Prometheus
+		contentType, encode = "text/plain; version=0.0.4; charset=utf-8", s.Metrics.Prometheus
 	}
-	body, err := write()
+
+	body, err := encode()
 	if err != nil {
 		writeError(w, http.StatusInternalServerError, err.Error())
 		return

@@ -97,7 +97,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.forwardRenewal(w, r)
 		return
 	}
-	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) || r.ContentLength < 0 || r.ContentLength > maxBodySize || !slices.Contains([]string{"GET", "POST", "PUT"}, r.Method) {
+	if !isCacheable(r) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
@@ -120,8 +120,10 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
 	c.next.ServeHTTP(recorded, r)
+
 	// Evict a lease even if its revocation failed: the server may still revoke it at any time.
-	if recorded.status < 300 || recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/") {
+	mayRevokeLater := recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/")
+	if recorded.status < 300 || mayRevokeLater {
 		c.evictRevoked(r, body)
 	}
 
@@ -132,6 +134,17 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		e.key = key
 		c.add(e)
 	}
+}
+
+// isCacheable reports whether the response to r may be stored in the cache or served from it.
+func isCacheable(r *http.Request) bool {
+	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) {
+		return false
+	}
+	if r.ContentLength < 0 || r.ContentLength > maxBodySize {
+		return false
+	}
+	return slices.Contains([]string{"GET", "POST", "PUT"}, r.Method)
 }
 
 // renewalPath matches the renewals of tokens and leases, in any namespace. Their responses look like a new token or lease, but
@@ -149,7 +162,9 @@ func (c *cache) forwardRenewal(w http.ResponseWriter, r *http.Request) {
 	}
 
 	e := c.find(func(e *entry) bool {
-		return e.leaseID != "" && e.leaseID == secret.LeaseID || secret.Auth != nil && e.accessor != "" && e.accessor == secret.Auth.Accessor
+		sameLease := e.leaseID != "" && e.leaseID == secret.LeaseID
+		sameToken := secret.Auth != nil && e.accessor != "" && e.accessor == secret.Auth.Accessor
+		return sameLease || sameToken
 	})
 	if e == nil {
 		return
@@ -213,7 +228,10 @@ func (r *recorder) WriteHeader(status int) {
 }
 
 func (r *recorder) Write(part []byte) (int, error) {
-	if r.tooLarge = r.tooLarge || r.body.Len()+len(part) > maxBodySize; !r.tooLarge {
+	if r.body.Len()+len(part) > maxBodySize {
+		r.tooLarge = true
+	}
+	if !r.tooLarge {
 		r.body.Write(part)
 	}
 	return r.ResponseWriter.Write(part)
@@ -227,7 +245,14 @@ func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 // cache would not notice when that token expires.
 func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
-	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
+	if err != nil || secret == nil {
+		return nil
+	}
+	if secret.WrapInfo != nil {
+		return nil
+	}
+	hasToken := secret.Auth != nil && secret.Auth.ClientToken != ""
+	if secret.LeaseID == "" && !hasToken {
 		return nil
 	}
 
@@ -240,7 +265,7 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 		Body:      bytes.Clone(recorded.body.Bytes()),
 		At:        time.Now(),
 	}, secret)
-	if e.Token != "" && e.Token != c.agentToken() && c.find(func(other *entry) bool { return other.issuedToken == e.Token }) == nil {
+	if e.Token != "" && !c.managesToken(e.Token) {
 		e.cancel()
 		return nil
 	}
@@ -249,11 +274,16 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	return e
 }
 
+// managesToken reports whether token is the auto-auth token or comes from a cached response.
+func (c *cache) managesToken(token string) bool {
+	return token == c.agentToken() || c.find(func(e *entry) bool { return e.issuedToken == token }) != nil
+}
+
 // newEntry returns a cache entry for a response and its parsed body. It does not set the entry's key. The
 // returned context is canceled when the entry is dropped.
-func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
+func newEntry(response cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel, renewals: make(chan *api.Secret, 1)}
+	e := &entry{cachedResponse: response, leaseID: secret.LeaseID, cancel: cancel, renewals: make(chan *api.Secret, 1)}
 	if secret.Auth != nil {
 		e.issuedToken, e.accessor = secret.Auth.ClientToken, secret.Auth.Accessor
 	}
@@ -285,10 +315,13 @@ func (c *cache) evictIfInvalid(ctx context.Context, token string) {
 	if e == nil {
 		return
 	}
+
 	client, err := remote.CloneWith(c.client, e.Namespace, token)
-	if err == nil {
-		_, err = client.Auth().Token().LookupSelfWithContext(ctx)
+	if err != nil {
+		return
 	}
+
+	_, err = client.Auth().Token().LookupSelfWithContext(ctx)
 	if remote.IsInvalidToken(err) {
 		c.clear(clearRequest{Type: "token", Value: token})
 	}
@@ -343,8 +376,13 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 
 	seconds, renewable := lifetime(secret)
 	client, err := remote.CloneWith(c.client, e.Namespace, e.owningToken())
+	if err != nil {
+		c.evict(e, err)
+		return
+	}
+
 	schedule := lease.New(seconds, renewable, 0.9)
-	for err == nil {
+	for {
 		due, renewable := schedule.Next()
 		select {
 		case <-due:
@@ -359,7 +397,8 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 		}
 
 		if !renewable || schedule.Expired() {
-			break
+			c.evict(e, nil)
+			return
 		}
 
 		var renewed *api.Secret
@@ -368,18 +407,23 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 		} else {
 			renewed, err = client.Sys().RenewWithContext(ctx, e.leaseID, 0)
 		}
-		switch {
-		case err == nil && renewed == nil:
-			schedule.ScheduleRetry()
-		case err == nil:
-			schedule.Update(lifetime(renewed))
-		case !remote.IsRejected(err):
-			err = nil
-			schedule.ScheduleRetry()
+		if remote.IsRejected(err) {
+			c.evict(e, err)
+			return
 		}
-	}
+		if err != nil || renewed == nil {
+			schedule.ScheduleRetry()
+			continue
+		}
 
-	c.logger.Debug("evicting a cached response", "path", e.Path, "error", err)
+		schedule.Update(lifetime(renewed))
+	}
+}
+
+// evict drops e, unless a newer response has replaced it. cause may be nil.
+func (c *cache) evict(e *entry, cause error) {
+	c.logger.Debug("evicting a cached response", "path", e.Path, "error", cause)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[e.key] == e {
@@ -417,7 +461,8 @@ func (w clearRequest) matches(e *entry) bool {
 	case "all":
 		return true
 	case "request_path":
-		return strings.HasPrefix(e.Path, strings.TrimPrefix(strings.TrimPrefix(w.Value, "/"), "v1/")) && e.Namespace == strings.Trim(w.Namespace, "/")
+		prefix := strings.TrimPrefix(strings.TrimPrefix(w.Value, "/"), "v1/")
+		return strings.HasPrefix(e.Path, prefix) && e.Namespace == strings.Trim(w.Namespace, "/")
 	case "lease":
 		return e.leaseID != "" && strings.HasPrefix(e.leaseID, w.Value)
 	case "token":

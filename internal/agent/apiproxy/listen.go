@@ -56,7 +56,8 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("listener: tls_client_ca_file: %w", err)
 		}
-		if c.ClientCAs, err = usertext.CertPool(string(text), usertext.Clients); err != nil {
+		c.ClientCAs, err = usertext.CertPool(string(text), usertext.Clients)
+		if err != nil {
 			return nil, fmt.Errorf("listener: tls_client_ca_file: %s: %w", l.ClientCAFile, err)
 		}
 	}

@@ -34,7 +34,8 @@ func (e *entry) owningToken() string {
 // attachDiskCache marks the responses from before the restart as being restored, so that lookup waits for them. It must be called before
 // the first request.
 func (c *cache) attachDiskCache(file *diskcache.File) {
-	c.diskCache, c.restoring = file, map[string]chan struct{}{}
+	c.diskCache = file
+	c.restoring = map[string]chan struct{}{}
 	for _, name := range file.InheritedNames(recordPrefix) {
 		if key, err := hex.DecodeString(strings.TrimPrefix(name, recordPrefix)); err == nil {
 			c.restoring[string(key)] = make(chan struct{})
@@ -60,25 +61,30 @@ func (c *cache) lookup(ctx context.Context, key string) *entry {
 
 func (c *cache) restore() {
 	for key, checked := range c.restoring {
-		var a cachedResponse
-		if !c.diskCache.GetInherited(recordName(key), &a) || renewalPath.MatchString(a.Path) { // earlier releases cached renewals
+		var response cachedResponse
+		found := c.diskCache.GetInherited(recordName(key), &response)
+		if !found || renewalPath.MatchString(response.Path) { // earlier releases cached renewals
 			c.diskCache.Delete(recordName(key))
 			close(checked)
 			continue
 		}
-		go c.restoreEntry(key, a, sync.OnceFunc(func() { close(checked) })) // exits when the entry is dropped or the proxy stops
+
+		markChecked := sync.OnceFunc(func() { close(checked) })
+		go c.restoreEntry(key, response, markChecked) // exits when the entry is dropped or the proxy stops
 	}
 }
 
 // restoreEntry puts a response back in the cache once the server confirms that the response's token or lease is valid. It calls
 // markChecked after its first attempt to ask the server, even if that attempt fails.
-func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
+func (c *cache) restoreEntry(key string, response cachedResponse, markChecked func()) {
 	defer markChecked()
-	secret, err := api.ParseSecret(bytes.NewReader(a.Body))
+
+	secret, err := api.ParseSecret(bytes.NewReader(response.Body))
 	if err != nil {
 		return
 	}
-	ctx, e := newEntry(a, secret)
+
+	ctx, e := newEntry(response, secret)
 	defer e.cancel()
 	e.key = key
 
@@ -89,7 +95,11 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 
 	record := lease.Record{Secret: secret, At: e.At}
 	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
-	for err = record.Resume(c.ctx, client); err != nil; err = record.Resume(c.ctx, client) {
+	for {
+		err := record.Resume(c.ctx, client)
+		if err == nil {
+			break
+		}
 		if errors.Is(err, lease.ErrExpired) {
 			c.logger.Debug("evicting a response that was cached before the restart", "path", e.Path, "error", err)
 			c.diskCache.Delete(e.recordName())
@@ -101,9 +111,12 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 			return
 		}
 	}
-	if c.find(func(other *entry) bool { return other.key == key }) == nil { // no request has cached a newer response in the meantime
-		c.add(e)
-		markChecked()
-		c.renew(ctx, e, secret)
+
+	if c.find(func(other *entry) bool { return other.key == key }) != nil {
+		return // a request has cached a newer response in the meantime
 	}
+
+	c.add(e)
+	markChecked()
+	c.renew(ctx, e, secret)
 }

@@ -25,15 +25,20 @@ type retryTransport struct {
 // RoundTrip implements http.RoundTripper.
 func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	retryable := p.retries > 0 && r.Header.Get("Upgrade") == "" && r.URL.Path != "/v1/sys/health"
+	hasBody := r.Body != nil && r.Body != http.NoBody
+	fitsBuffer := r.ContentLength >= 0 && r.ContentLength <= maxRetryBodySize
+	if hasBody && !fitsBuffer {
+		retryable = false
+	}
+
 	var body []byte
-	if retryable && r.Body != nil && r.Body != http.NoBody {
-		if retryable = r.ContentLength >= 0 && r.ContentLength <= maxRetryBodySize; retryable {
-			var err error
-			if body, err = io.ReadAll(r.Body); err != nil {
-				return nil, err
-			}
-			_ = r.Body.Close()
+	if retryable && hasBody {
+		var err error
+		body, err = io.ReadAll(r.Body)
+		if err != nil {
+			return nil, err
 		}
+		_ = r.Body.Close()
 	}
 
 	backoff := remote.Backoff{Min: 250 * time.Millisecond, Max: time.Second}

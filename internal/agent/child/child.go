@@ -50,7 +50,9 @@ func Start(command []string, variables map[string]string) (*Process, error) {
 func StartWith(command []string, variables map[string]string, o Options) (*Process, error) {
 	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // the user chooses the command
 	cmd.Env = Environment(variables)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Stderr, os.Stderr)
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = cmp.Or(o.Stdout, os.Stdout)
+	cmd.Stderr = cmp.Or(o.Stderr, os.Stderr)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: o.Tree && !inForeground() && !stdinIsTerminal()}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("cannot start the command: %w", err)
@@ -59,7 +61,8 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	p := &Process{cmd: cmd, grouped: cmd.SysProcAttr.Setpgid, shell: o.Shell, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
-		p.code = exitCode(cmd.Wait(), cmd.ProcessState)
+		err := cmd.Wait()
+		p.code = exitCode(err, cmd.ProcessState)
 	}()
 	return p, nil
 }
@@ -100,7 +103,9 @@ func (p *Process) Code() int { return p.code }
 func (p *Process) Signal(s os.Signal) {
 	if number, ok := s.(syscall.Signal); ok && p.isShell() {
 		newTree(p.cmd.Process.Pid, p.grouped).signal(number)
-		p.treeSignalled = p.treeSignalled || number == syscall.SIGTERM || number == syscall.SIGINT
+		if number == syscall.SIGTERM || number == syscall.SIGINT {
+			p.treeSignalled = true
+		}
 		return
 	}
 	_ = p.cmd.Process.Signal(s)
@@ -109,15 +114,21 @@ func (p *Process) Signal(s os.Signal) {
 // Forward passes a signal from this process on to the child. It sends nothing if the child already got the signal from the terminal.
 func (p *Process) Forward(s os.Signal) {
 	if !p.exited() {
-		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
+		p.signalled = newTree(p.cmd.Process.Pid, p.grouped)
+		p.signalledAt = time.Now()
 	}
+
+	isReload := s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2
 	switch {
 	case !p.grouped && SentByTerminal(s):
-		p.treeSignalled = p.treeSignalled || p.shell && s == syscall.SIGINT
-	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
+		if p.shell && s == syscall.SIGINT {
+			p.treeSignalled = true
+		}
+	case isReload && p.isShell():
 		// These signals ask an application to reload. Sending them to the whole process tree would kill the shell and the application's
 		// workers.
-		recipients(p.cmd.Process.Pid, s.(syscall.Signal)).signal(s.(syscall.Signal))
+		number := s.(syscall.Signal)
+		recipients(p.cmd.Process.Pid, number).signal(number)
 	default:
 		p.Signal(s)
 	}
@@ -190,7 +201,8 @@ func Signals() (signals <-chan os.Signal, release func()) {
 
 // SentByTerminal reports whether the child has already received s from the terminal, which signals all its foreground processes.
 func SentByTerminal(s os.Signal) bool {
-	return (s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGWINCH) && inForeground()
+	isTerminalSignal := s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGWINCH
+	return isTerminalSignal && inForeground()
 }
 
 // inForeground reports whether this process is in the foreground of a terminal.

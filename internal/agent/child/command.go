@@ -31,7 +31,8 @@ func Run(args []string, variables map[string]string, timeout time.Duration) erro
 	defer cancel()
 
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the command comes from the configuration
-	cmd.Env, cmd.Stdout, cmd.Stderr = Environment(variables), os.Stdout, os.Stderr
+	cmd.Env = Environment(variables)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: !inForeground()}
 	cmd.Cancel = func() error {
 		newTree(cmd.Process.Pid, cmd.SysProcAttr.Setpgid).signal(syscall.SIGKILL)

@@ -41,16 +41,20 @@ func recipients(shell int, s syscall.Signal) tree {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))
 	_, mask, _ := strings.Cut(string(status), "\nSigCgt:")
 	var caught uint64
-	if _, err := fmt.Sscanf(mask, "%x", &caught); err != nil || caught&(1<<(s-1)) != 0 {
+	if _, err := fmt.Sscanf(mask, "%x", &caught); err != nil {
 		return tree{pids: []int{shell}}
 	}
-	var programs tree
+	if trapped := caught&(1<<(s-1)) != 0; trapped {
+		return tree{pids: []int{shell}}
+	}
+
+	var children tree
 	for _, p := range processes() {
 		if p.parent == shell {
-			programs.pids = append(programs.pids, p.pid)
+			children.pids = append(children.pids, p.pid)
 		}
 	}
-	return programs
+	return children
 }
 
 // signal sends s and ignores errors: a process may have exited.
@@ -66,7 +70,7 @@ func (t tree) signal(s syscall.Signal) {
 // running reports whether any process of the tree is still running. It ignores zombies, because a container may have no process
 // that reaps them.
 func (t tree) running() bool {
-	if t.group != 0 && syscall.Kill(-t.group, 0) != nil {
+	if t.group != 0 && syscall.Kill(-t.group, 0) != nil { // signal 0 only checks that the group exists
 		return false
 	}
 
@@ -76,7 +80,8 @@ func (t tree) running() bool {
 	}
 
 	return slices.ContainsFunc(all, func(p procStat) bool {
-		return t.group != 0 && p.group == t.group || slices.Contains(t.pids, p.pid)
+		inGroup := t.group != 0 && p.group == t.group
+		return inGroup || slices.Contains(t.pids, p.pid)
 	})
 }
 
@@ -93,9 +98,14 @@ func processes() []procStat {
 		}
 
 		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat")
-		p, state := procStat{pid: pid}, ""
-		afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
-		if _, err := fmt.Sscan(string(afterName), &state, &p.parent, &p.group); err == nil && state != "Z" {
+		afterName := stat[bytes.LastIndexByte(stat, ')')+1:] // the format is "PID (NAME) STATE PARENT GROUP …"
+
+		p := procStat{pid: pid}
+		var state string
+		if _, err := fmt.Sscan(string(afterName), &state, &p.parent, &p.group); err != nil {
+			continue
+		}
+		if state != "Z" {
 			all = append(all, p)
 		}
 	}

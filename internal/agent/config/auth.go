@@ -101,11 +101,14 @@ func (d *decoder) autoAuth(f settings.Field) error {
 		"enable_reauth_on_new_credentials": settings.Boolean(&a.ReauthOnChange),
 	}
 	setters["sinks"] = d.Nested(settings.Setters{"sink": setters["sink"]})
-	err := d.Nested(setters)(f)
-	if err == nil && a.Method.Type == "" {
+	if err := d.Nested(setters)(f); err != nil {
+		return err
+	}
+
+	if a.Method.Type == "" {
 		return f.Errorf("the method block is missing: add one to specify the auth method")
 	}
-	return err
+	return nil
 }
 
 func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
@@ -121,7 +124,8 @@ func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
 	*m = Method{Type: kind, Mount: "auth/" + kind, MinWait: time.Second, MaxWait: 5 * time.Minute}
 	methodSetters, check := d.methodConfig(m)
 	if methodSetters == nil {
-		return f.Errorf("auto-auth does not support the method %q: use kubernetes, approle, jwt, cert, ldap or userpass, or token_file for an existing token", kind)
+		return f.Errorf("auto-auth does not support the method %q: "+
+			"use kubernetes, approle, jwt, cert, ldap or userpass, or token_file for an existing token", kind)
 	}
 
 	err = d.Decode(body, settings.Setters{
@@ -186,15 +190,20 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 	case "cert":
 		cfg := &Cert{Every: time.Minute}
 		m.Way = cfg
-		return settings.Setters{
-				"name": settings.Text(&cfg.Role), "ca_cert": settings.Text(&cfg.CACert), "client_cert": settings.Text(&cfg.ClientCert),
-				"client_key": settings.Text(&cfg.ClientKey), "reload": settings.Boolean(&cfg.Reload), "reload_period": positiveDuration(&cfg.Every),
-			}, func() error {
-				if (cfg.ClientCert == "") != (cfg.ClientKey == "") {
-					return errors.New("client_cert and client_key must be set together")
-				}
-				return nil
+		setters = settings.Setters{
+			"name":          settings.Text(&cfg.Role),
+			"ca_cert":       settings.Text(&cfg.CACert),
+			"client_cert":   settings.Text(&cfg.ClientCert),
+			"client_key":    settings.Text(&cfg.ClientKey),
+			"reload":        settings.Boolean(&cfg.Reload),
+			"reload_period": positiveDuration(&cfg.Every),
+		}
+		return setters, func() error {
+			if (cfg.ClientCert == "") != (cfg.ClientKey == "") {
+				return errors.New("client_cert and client_key must be set together")
 			}
+			return nil
+		}
 
 	case "token_file":
 		cfg := &TokenFile{}
@@ -229,8 +238,9 @@ func (c CredentialFile) Period() time.Duration {
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {
-			if *pair[1].(*string) == "" {
-				return errors.New(pair[0].(string) + " is missing from the config block")
+			name, value := pair[0].(string), pair[1].(*string)
+			if *value == "" {
+				return errors.New(name + " is missing from the config block")
 			}
 		}
 		return nil
@@ -262,13 +272,16 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 			"group": settings.Parsed(&s.File.Group, files.Group),
 		}),
 	})
+	if err != nil {
+		return err
+	}
+
 	s.File.NoAccess = s.File.Mode == 0
 	if variable != "" {
 		s.AAD = os.Getenv(variable)
 	}
+
 	switch {
-	case err != nil:
-		return err
 	case s.Path == "":
 		return f.Errorf("path is missing from the config block")
 	case (dh == "") != (s.KeyFile == ""):

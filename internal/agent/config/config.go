@@ -124,9 +124,11 @@ func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 
 	err := errors.Join(d.applyEnvironment(), d.applyFlags(flags))
 	d.config.resolveNamespaces(os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != "")
-	if err == nil {
-		err = d.check()
+	if err != nil {
+		return d.config, d.Warnings, err
 	}
+
+	err = d.check()
 	return d.config, d.Warnings, err
 }
 
@@ -143,9 +145,11 @@ func newDecoder() *decoder {
 func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
-	if err == nil {
-		err = d.Decode(tree, d.rootSetters())
+	if err != nil {
+		return err
 	}
+
+	err = d.Decode(tree, d.rootSetters())
 	if err == nil {
 		err = d.check()
 	}
@@ -228,27 +232,36 @@ func (c *Config) LoginFingerprint() string {
 	if c.Auth == nil {
 		return ""
 	}
-	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method}) // cannot fail: all of these values can be encoded as JSON
+
+	// This cannot fail: all of these values can be encoded as JSON.
+	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method})
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
 // check rejects a configuration that is contradictory or does nothing.
 func (d *decoder) check() error {
 	c := d.config
+	hasTemplates := len(c.Files)+len(c.Env) > 0
+	needsAuth := hasTemplates || len(c.Listeners) == 0
+	wrapsToken := c.Auth != nil && c.Auth.Method.WrapTTL > 0
+	hasUnwrappedToken := c.Auth != nil && !wrapsToken
+
 	switch {
 	case len(c.Env) > 0 && c.Exec == nil:
 		return errors.New("env_template needs an exec block, which names the process that gets the variables")
 	case c.Exec != nil && len(c.Env) == 0:
-		return errors.New("exec needs at least one env_template block; to run a command when a file changes, move exec into that file's template block")
+		return errors.New("exec needs at least one env_template block; " +
+			"to run a command when a file changes, move exec into that file's template block")
 	case len(c.Env) > 0 && len(c.Files) > 0:
 		return errors.New("env_template and template cannot be used in the same configuration: run a second agent for the files")
-	case c.Auth == nil && (len(c.Listeners) == 0 || len(c.Files)+len(c.Env) > 0):
+	case c.Auth == nil && needsAuth:
 		return errors.New("the auto_auth block is missing: add one to specify how to log in")
 	case c.Auth != nil && len(c.Auth.Sinks)+len(c.Files)+len(c.Env)+len(c.Listeners) == 0:
 		return errors.New("nothing to do: add a sink to auto_auth, or add a template or listener block")
-	case c.Persist != nil && (c.Auth == nil || c.Auth.Method.WrapTTL > 0):
-		return errors.New("cache: persist needs an auto_auth block, and the method must not set wrap_ttl: the cache stores the unwrapped auto-auth token and its leases")
-	case c.Auth != nil && c.Auth.Method.WrapTTL > 0 && len(c.Files)+len(c.Env) > 0:
+	case c.Persist != nil && !hasUnwrappedToken:
+		return errors.New("cache: persist needs an auto_auth block, and the method must not set wrap_ttl: " +
+			"the cache stores the unwrapped auto-auth token and its leases")
+	case wrapsToken && hasTemplates:
 		return errors.New("templates cannot use a wrapped token: move wrap_ttl from the method block to the sink block")
 	}
 

@@ -42,15 +42,25 @@ func (d *decoder) decodeListener(f settings.Field) error {
 	}
 
 	l := Listener{Network: kind, MinVersion: tls.VersionTLS12, Socket: socket.OwnerOnly()}
-	tlsDisabled, role := kind == "unix", "default"
+	tlsDisabled := kind == "unix"
+	role := "default"
 	api := d.Nested(settings.Setters{"enable_quit": settings.Boolean(&l.EnableQuit)})
 	setters := settings.Setters{
-		"address": settings.Text(&l.Address), "tls_disable": settings.Boolean(&tlsDisabled), "tls_cert_file": settings.Text(&l.CertFile),
-		"tls_key_file": settings.Text(&l.KeyFile), "tls_min_version": d.TLSVersion(&l.MinVersion), "require_request_header": settings.Boolean(&l.RequireHeader),
-		"role": settings.OneOf(&role, "default", "metrics_only"), "agent_api": api, "proxy_api": api,
+		"address":                settings.Text(&l.Address),
+		"require_request_header": settings.Boolean(&l.RequireHeader),
+		"role":                   settings.OneOf(&role, "default", "metrics_only"),
+		"agent_api":              api,
+		"proxy_api":              api,
+
+		"tls_disable":                        settings.Boolean(&tlsDisabled),
+		"tls_cert_file":                      settings.Text(&l.CertFile),
+		"tls_key_file":                       settings.Text(&l.KeyFile),
+		"tls_min_version":                    d.TLSVersion(&l.MinVersion),
+		"tls_max_version":                    d.TLSVersion(&l.MaxVersion),
+		"tls_cipher_suites":                  d.CipherSuites(&l.CipherSuites),
+		"tls_client_ca_file":                 settings.Text(&l.ClientCAFile),
+		"tls_require_and_verify_client_cert": settings.Boolean(&l.RequireClientCert),
 	}
-	setters["tls_max_version"], setters["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
-	setters["tls_client_ca_file"], setters["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
 
 	var keyExchanges settings.Field // decoded last, because it depends on the other TLS settings
 	setters["tls_key_exchange_preferences"] = func(f settings.Field) error {
@@ -72,18 +82,19 @@ func (d *decoder) decodeListener(f settings.Field) error {
 	case l.RequireClientCert && tlsDisabled:
 		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_cert_file and tls_key_file, and set tls_disable = false")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
-		return f.Errorf("tls_client_ca_file alone does not make client certificates mandatory: add tls_require_and_verify_client_cert = true, or remove tls_client_ca_file")
+		return f.Errorf("tls_client_ca_file alone does not make client certificates mandatory: " +
+			"add tls_require_and_verify_client_cert = true, or remove tls_client_ca_file")
 	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
 		return f.Errorf("tls_max_version is below tls_min_version")
-	case kind == "tcp" && l.Address == "":
-		l.Address = "127.0.0.1:8200"
 	}
+
 	if tlsDisabled {
 		l.CertFile, l.KeyFile = "", ""
-	} else if l.CertFile == "" || l.KeyFile == "" {
-		return f.Errorf("tls_cert_file and tls_key_file are required; for plain HTTP, which is safe only on localhost, set tls_disable = true")
-	}
-	if !tlsDisabled {
+	} else {
+		if l.CertFile == "" || l.KeyFile == "" {
+			return f.Errorf("tls_cert_file and tls_key_file are required; " +
+				"for plain HTTP, which is safe only on localhost, set tls_disable = true")
+		}
 		l.KeyExchanges, err = d.KeyExchanges(keyExchanges, l.MaxVersion)
 		if err != nil {
 			return err
@@ -91,7 +102,11 @@ func (d *decoder) decodeListener(f settings.Field) error {
 	}
 
 	if kind == "tcp" {
-		if l.Address, err = settings.ParseHostPort(l.Address); err != nil {
+		if l.Address == "" {
+			l.Address = "127.0.0.1:8200"
+		}
+		l.Address, err = settings.ParseHostPort(l.Address)
+		if err != nil {
 			return f.Errorf("address: %w", err)
 		}
 	}
@@ -135,17 +150,24 @@ func (d *decoder) decodePersist(f settings.Field) error {
 	if err := rejectDuplicate(f, d.config.Persist != nil); err != nil {
 		return err
 	}
-	p := &Persist{ExitOnErr: true, TokenFile: serviceAccountTokenPath}
+
 	kind, body, err := typedBlock(f)
-	if err == nil {
-		err = d.Decode(body, settings.Setters{
-			"path": settings.Text(&p.Path), "keep_after_import": settings.Boolean(&p.KeepAfterImport), "exit_on_err": settings.Boolean(&p.ExitOnErr),
-			"service_account_token_file": settings.Text(&p.TokenFile),
-		})
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	p := &Persist{ExitOnErr: true, TokenFile: serviceAccountTokenPath}
+	err = d.Decode(body, settings.Setters{
+		"path":                       settings.Text(&p.Path),
+		"keep_after_import":          settings.Boolean(&p.KeepAfterImport),
+		"exit_on_err":                settings.Boolean(&p.ExitOnErr),
+		"service_account_token_file": settings.Text(&p.TokenFile),
+	})
+	if err != nil {
+		return err
+	}
+
+	switch {
 	case kind != "kubernetes":
 		return f.Errorf("unknown persistent cache type %q: use \"kubernetes\"", kind)
 	case p.Path == "":
@@ -163,8 +185,14 @@ func (c *Config) checkListeners() error {
 
 	_, server, _ := strings.Cut(c.Server.Address, "://")
 	for _, l := range c.Listeners {
+		if l.Network != "tcp" {
+			continue
+		}
+
 		host, port, _ := net.SplitHostPort(l.Address)
-		if l.Network == "tcp" && (l.Address == server || (host == "" || host == "0.0.0.0") && server == "127.0.0.1:"+port) {
+		onAllInterfaces := host == "" || host == "0.0.0.0"
+		coversServer := onAllInterfaces && server == "127.0.0.1:"+port
+		if l.Address == server || coversServer {
 			if os.Getenv("VAULT_ADDR") != "" {
 				return errors.New("the listener would forward requests to itself, because VAULT_ADDR points to it: unset VAULT_ADDR")
 			}

@@ -92,7 +92,9 @@ func (d *decoder) addConnectionSetters(setters settings.Setters) {
 		}
 		return err
 	}
-	setters["disable_idle_connections"], setters["disable_keep_alives"] = set, set
+
+	setters["disable_idle_connections"] = set
+	setters["disable_keep_alives"] = set
 }
 
 func (d *decoder) renderSetters() settings.Setters {
@@ -104,7 +106,8 @@ func (d *decoder) renderSetters() settings.Setters {
 		"revoke_on_exit":                settings.Not(&r.KeepLeases),
 		"lease_renewal_threshold": settings.Parsed(&r.Threshold, func(text string) (float64, error) {
 			n, err := strconv.ParseFloat(text, 64)
-			if err != nil || !(n > 0 && n < 1) {
+			inRange := n > 0 && n < 1
+			if err != nil || !inRange {
 				return 0, errors.New("must be a number between 0 and 1, such as 0.9")
 			}
 			return n, nil
@@ -131,10 +134,14 @@ func (d *decoder) decodeExec(f settings.Field) error {
 		"restart_stop_signal":       settings.Text(&e.RestartSignal),
 	})(f)
 	e.KeepRunning = restart == "never"
-	if err == nil && len(e.Command) == 0 {
+	if err != nil {
+		return err
+	}
+
+	if len(e.Command) == 0 {
 		return f.Errorf("command is missing: set it to a list of the binary and its arguments")
 	}
-	return err
+	return nil
 }
 
 // parseCommand parses a command setting: either a shell command line, or a list of a binary and its arguments. For a list with one
@@ -167,14 +174,14 @@ func rejectDuplicate(f settings.Field, set bool) error {
 }
 
 // typedBlock returns the type of a block in lower case, and its body. The type can be a label, as in `method "approle" { … }`.
-// It can also be an attribute, as in `method { type = "approle" }`.
-func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
+// It can also be an attribute, as in `method { type = "approle" }`. The names in nestedBlocks are never taken for a label.
+func typedBlock(f settings.Field, nestedBlocks ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {
 		return "", nil, f.Errorf("must be a block: %s { … }", f.Name)
 	}
 
-	if len(b.Fields) == 1 && !slices.Contains(keys, strings.ToLower(b.Fields[0].Name)) {
+	if len(b.Fields) == 1 && !slices.Contains(nestedBlocks, strings.ToLower(b.Fields[0].Name)) {
 		if inner, ok := b.Fields[0].Value.(*settings.Block); ok {
 			return strings.ToLower(b.Fields[0].Name), inner, nil
 		}

@@ -34,12 +34,15 @@ func (d *decoder) decodeTemplate(f settings.Field) error {
 	timeout := settings.Duration(&t.CommandTimeout)
 	setters["destination"] = settings.Text(&t.Destination)
 	setters["perms"] = d.Mode(&t.File.Mode)
-	owner, group := settings.Parsed(&t.File.Owner, files.User), settings.Parsed(&t.File.Group, files.Group)
-	setters["user"], setters["uid"], setters["group"], setters["gid"] = owner, owner, group, group
+	setters["user"] = settings.Parsed(&t.File.Owner, files.User)
+	setters["uid"] = setters["user"]
+	setters["group"] = settings.Parsed(&t.File.Group, files.Group)
+	setters["gid"] = setters["group"]
 	setters["create_dest_dirs"] = settings.Boolean(&t.File.CreateDirs)
 	setters["backup"] = settings.Boolean(&t.File.Backup)
 	setters["sandbox_path"] = settings.Text(&t.Sandbox)
-	setters["command"], setters["command_timeout"] = parseCommand(&t.Command), timeout
+	setters["command"] = parseCommand(&t.Command)
+	setters["command_timeout"] = timeout
 	setters["exec"] = d.Nested(settings.Setters{"command": parseCommand(&t.Command), "timeout": timeout})
 	setters["wait"] = d.wait(&t)
 
@@ -95,9 +98,10 @@ func (t *Template) check(f settings.Field) error {
 // wait parses "MIN", "MIN:MAX" or { min = …, max = … }.
 func (d *decoder) wait(t *Template) settings.Setter {
 	return func(f settings.Field) error {
-		if _, ok := f.Value.(*settings.Block); ok {
-			f.Value.(*settings.Block).At = f.At
-			if err := d.Nested(settings.Setters{"min": settings.Duration(&t.MinWait), "max": settings.Duration(&t.MaxWait)})(f); err != nil {
+		if block, ok := f.Value.(*settings.Block); ok {
+			block.At = f.At
+			setters := settings.Setters{"min": settings.Duration(&t.MinWait), "max": settings.Duration(&t.MaxWait)}
+			if err := d.Nested(setters)(f); err != nil {
 				return err
 			}
 		} else {
@@ -123,10 +127,12 @@ func (d *decoder) wait(t *Template) settings.Setter {
 
 func positiveDuration(to *time.Duration) settings.Setter {
 	return func(f settings.Field) error {
-		err := settings.Duration(to)(f)
-		if err == nil && *to <= 0 {
+		if err := settings.Duration(to)(f); err != nil {
+			return err
+		}
+		if *to <= 0 {
 			return f.Errorf("must be a duration greater than 0")
 		}
-		return err
+		return nil
 	}
 }

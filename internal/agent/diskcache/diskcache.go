@@ -62,7 +62,9 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 	if previous != nil && previous.Persist == *o && previous.login == login {
 		previous.mu.Lock()
 		defer previous.mu.Unlock()
-		previous.inherited, previous.current, previous.opened = previous.records(), map[string]json.RawMessage{}, time.Now()
+		previous.inherited = previous.records()
+		previous.current = map[string]json.RawMessage{}
+		previous.opened = time.Now()
 		return previous, nil
 	}
 
@@ -81,7 +83,8 @@ func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) 
 	}
 
 	var err error
-	if f.secret, err = f.readSecret(); err != nil {
+	f.secret, err = f.readSecret()
+	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(f.Path, 0o700); err != nil {
@@ -108,7 +111,9 @@ func (f *File) readSecret() ([]byte, error) {
 		err = errors.New("the file is empty")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w. The cache's encryption key is derived from this file. Outside Kubernetes, specify a file that contains a long random secret",
+		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w. "+
+			"The cache's encryption key is derived from this file. "+
+			"Outside Kubernetes, specify a file that contains a long random secret",
 			f.TokenFile, err)
 	}
 	return bytes.TrimSpace(secret), nil
@@ -129,11 +134,12 @@ func (f *File) restore() error {
 		f.logger.Warn("ignoring the persistent cache", "path", f.path(), "reason", err)
 		return nil
 	}
-	var c content
-	if err == nil {
-		err = json.Unmarshal(plaintext, &c)
-	}
 	if err != nil {
+		return err
+	}
+
+	var c content
+	if err := json.Unmarshal(plaintext, &c); err != nil {
 		return err
 	}
 	if c.Login != f.login {
@@ -229,7 +235,9 @@ func (f *File) InheritedNames(prefix string) (names []string) {
 func (f *File) Run(ctx context.Context) {
 	ticker := time.NewTicker(tokenPollInterval)
 	defer ticker.Stop()
-	for delay := minSaveDelay; ; {
+
+	delay := minSaveDelay
+	for {
 		select {
 		case <-ctx.Done():
 			return
@@ -238,7 +246,9 @@ func (f *File) Run(ctx context.Context) {
 				return
 			}
 		case <-ticker.C:
-			if secret, err := f.readSecret(); err != nil || subtle.ConstantTimeCompare(secret, f.secret) == 1 {
+			secret, err := f.readSecret()
+			rotated := err == nil && subtle.ConstantTimeCompare(secret, f.secret) != 1
+			if !rotated {
 				continue
 			}
 		}

@@ -56,14 +56,18 @@ func open(sealed, secret []byte) ([]byte, error) {
 	if len(sealed) < preambleSize || !bytes.HasPrefix(sealed, []byte(header)) {
 		return nil, errDamaged
 	}
-	aead, fingerprint, err := deriveKey(secret, sealed[len(header):len(header)+saltSize])
+	preamble, ciphertext := sealed[:preambleSize], sealed[preambleSize:]
+
+	salt := preamble[len(header) : len(header)+saltSize]
+	aead, fingerprint, err := deriveKey(secret, salt)
 	if err != nil {
 		return nil, err
 	}
-	if subtle.ConstantTimeCompare(fingerprint, sealed[preambleSize-fingerprintSize:preambleSize]) != 1 {
+	if subtle.ConstantTimeCompare(fingerprint, preamble[preambleSize-fingerprintSize:]) != 1 {
 		return nil, errWrongKey
 	}
-	plaintext, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[preambleSize:], sealed[:preambleSize])
+
+	plaintext, err := aead.Open(nil, make([]byte, aead.NonceSize()), ciphertext, preamble)
 	if err != nil {
 		return nil, errDamaged
 	}

@@ -72,10 +72,16 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	if err := atomicfile.CheckRegular(path); err != nil {
 		return false, err
 	}
-	mode, owner, group := o.Mode, o.Owner, o.Group
-	keepMode := mode == 0 && !o.NoAccess
+
 	info, err := os.Stat(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
 	exists := err == nil
+
+	mode := o.Mode
+	owner, group := o.Owner, o.Group
+	keepMode := mode == 0 && !o.NoAccess
 	if exists {
 		if keepMode {
 			mode = info.Mode().Perm()
@@ -89,13 +95,12 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 		}
 
 		old, err := os.ReadFile(path)
-		if err == nil && subtle.ConstantTimeCompare(old, content) == 1 && info.Mode().Perm() == mode && owner == uid && group == gid {
+		sameContent := err == nil && subtle.ConstantTimeCompare(old, content) == 1
+		sameAccess := info.Mode().Perm() == mode && owner == uid && group == gid
+		if sameContent && sameAccess {
 			return false, nil
 		}
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return false, err
-	}
-	if keepMode && !exists {
+	} else if keepMode {
 		mode = 0o644
 	}
 
@@ -106,10 +111,13 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	}
 
 	err = atomicfile.WriteFunc(path, mode, func(f *os.File) error {
-		if err := writeContent(f, content, owner, group); err != nil || !exists || !o.Backup {
+		if err := writeContent(f, content, owner, group); err != nil {
 			return err
 		}
-		return backup(path)
+		if exists && o.Backup {
+			return backup(path)
+		}
+		return nil
 	})
 	if errors.Is(err, syscall.EBUSY) {
 		return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its parent directory instead", path)
@@ -151,7 +159,10 @@ func writeContent(f *os.File, content []byte, owner, group int) error {
 	if _, err := f.Write(content); err != nil {
 		return err
 	}
-	if owner >= 0 && owner != os.Geteuid() || group >= 0 && group != os.Getegid() {
+
+	otherOwner := owner >= 0 && owner != os.Geteuid()
+	otherGroup := group >= 0 && group != os.Getegid()
+	if otherOwner || otherGroup {
 		return f.Chown(owner, group)
 	}
 	return nil

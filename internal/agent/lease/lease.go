@@ -33,12 +33,14 @@ func New(seconds int, renewable bool, threshold float64) *Schedule {
 func (l *Schedule) Update(seconds int, renewable bool) {
 	granted := throttle.Seconds(seconds)
 	if granted == 0 && l.granted > 0 { // in a renewal response, a TTL of 0 means that no time is left
-		l.expiresAt, l.due, l.renewable = time.Now(), time.Now(), false
+		l.expiresAt, l.due = time.Now(), time.Now()
+		l.renewable = false
 		return
 	}
 
 	capped := l.granted > 0 && granted < l.granted-time.Second
-	l.granted, l.renewable = granted, renewable && !capped
+	l.granted = granted
+	l.renewable = renewable && !capped
 
 	fraction := l.threshold
 	if l.renewable {
@@ -48,7 +50,8 @@ func (l *Schedule) Update(seconds int, renewable bool) {
 	now := time.Now()
 	l.expiresAt, l.due = time.Time{}, time.Time{}
 	if granted > 0 {
-		l.expiresAt, l.due = now.Add(granted), now.Add(remote.Jitter(time.Duration(fraction*float64(granted))))
+		l.expiresAt = now.Add(granted)
+		l.due = now.Add(remote.Jitter(time.Duration(fraction * float64(granted))))
 	}
 }
 

@@ -31,13 +31,14 @@ func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
 	if s.Auth == nil && s.Renewable {
 		renewed, err := client.Sys().RenewWithContext(ctx, s.LeaseID, 0)
-		if err == nil && (renewed == nil || renewed.LeaseDuration <= 0) {
+		if err != nil {
+			return expiredIfDenied(err)
+		}
+		if renewed == nil || renewed.LeaseDuration <= 0 {
 			return ErrExpired
 		}
-		if err == nil {
-			s.LeaseDuration, s.Renewable = renewed.LeaseDuration, renewed.Renewable
-		}
-		return expiredIfDenied(err)
+		s.LeaseDuration, s.Renewable = renewed.LeaseDuration, renewed.Renewable
+		return nil
 	}
 
 	token, err := client.Auth().Token().LookupSelfWithContext(ctx)
@@ -49,7 +50,8 @@ func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	}
 
 	if s.Auth == nil {
-		if s.LeaseDuration -= int(time.Since(l.At).Seconds()); s.LeaseDuration <= 0 {
+		s.LeaseDuration -= int(time.Since(l.At).Seconds())
+		if s.LeaseDuration <= 0 {
 			return ErrExpired
 		}
 		return nil
