@@ -69,8 +69,12 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		o.paths = append(o.paths, s)
 		return nil
 	})
+
 	stringFlag := func(name, key, usage string) {
-		flags.Func(name, usage, func(s string) error { o.flags[key] = s; return nil })
+		flags.Func(name, usage, func(s string) error {
+			o.flags[key] = s
+			return nil
+		})
 	}
 	stringFlag("address", "address", "`URL` of the server (VAULT_ADDR)")
 	stringFlag("namespace", "namespace", "`namespace` to use (VAULT_NAMESPACE)")
@@ -80,15 +84,21 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	stringFlag("client-cert", "client_cert", "PEM `file` with the client certificate for TLS (VAULT_CLIENT_CERT)")
 	stringFlag("client-key", "client_key", "PEM `file` with the private key of the client certificate (VAULT_CLIENT_KEY)")
 	stringFlag("tls-server-name", "tls_server_name", "host `name` to expect in the server's certificate (VAULT_TLS_SERVER_NAME)")
+
 	boolFlag := func(name, key, usage string) {
-		flags.BoolFunc(name, usage, func(s string) error { o.flags[key] = s; return nil })
+		flags.BoolFunc(name, usage, func(s string) error {
+			o.flags[key] = s
+			return nil
+		})
 	}
 	boolFlag("tls-skip-verify", "tls_skip_verify", "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
 	boolFlag("disable-redirects", "disable_redirects", "do not follow redirects (VAULT_DISABLE_REDIRECTS)")
 	stringFlag("wrap-ttl", "wrap_ttl", "wrap the auto-auth token for this `duration`, like wrap_ttl in the method block")
 	boolFlag("exit-after-auth", "exit_after_auth", "exit when every sink has a token and every template is rendered")
+
 	o.requestFlags(flags)
 	o.log.Flags(flags)
+
 	err := spelling.ParseFlags(flags, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintf(out, help, p.name, p.description)
@@ -123,10 +133,12 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP) // do this first: until this call, SIGHUP kills the process
 	defer signal.Stop(hangup)
+
 	// A closed log pipe must not kill the agent. Use signal.Notify, because child processes would inherit the effect of signal.Ignore.
 	brokenPipe := make(chan os.Signal, 1)
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)
+
 	o, err := parse(p, args, stdout)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
@@ -172,6 +184,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 	stopping := sync.OnceFunc(func() { systemd.Stopping(logger) })
 	defer stopping()
 	defer context.AfterFunc(ctx, stopping)() // a supervised process can take long to exit
+
 	a := &Agent{}
 	for {
 		agentCtx, cancel := context.WithCancel(ctx)
@@ -182,14 +195,17 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 				a.revokeLeases()
 				return err
 			}
+
 			// Some configuration errors, such as a port that is in use, appear only when the new agent is created.
 			c = a.config
 			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
 			logger.Error("failed to apply the new configuration: keeping the previous one", "error", err)
 			continue
 		}
+
 		a = next
 		systemd.Ready(logger) // before awaitReload can report the next reload
+
 		runCtx, stop := context.WithCancel(agentCtx)
 		changed := make(chan *config.Config, 1)
 		go func() {
@@ -198,6 +214,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 				stop()
 			}
 		}()
+
 		err = a.run(runCtx)
 		cancel()
 		if a.store != nil {
@@ -220,6 +237,7 @@ func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logg
 		case <-ctx.Done():
 			return nil
 		}
+
 		systemd.Reloading(logger)
 		c, warnings, err := o.load()
 		if err == nil {
@@ -230,6 +248,7 @@ func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logg
 			systemd.Ready(logger)
 			continue
 		}
+
 		for _, warning := range warnings {
 			logger.Warn(warning)
 		}

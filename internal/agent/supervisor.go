@@ -38,19 +38,27 @@ func newSupervisor(c *config.Config, logger hclog.Logger) (*supervisor, error) {
 	for _, t := range c.Env {
 		names[t.Variable] = true
 	}
+
 	return &supervisor{
-		Exec: *c.Exec, restartSignal: restartSignal, variableCount: len(names), logger: logger, values: map[string]string{}, changed: make(chan struct{}, 1),
+		Exec:          *c.Exec,
+		restartSignal: restartSignal,
+		variableCount: len(names),
+		logger:        logger,
+		values:        map[string]string{},
+		changed:       make(chan struct{}, 1),
 	}, err
 }
 
 func (s *supervisor) set(name, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if old, ok := s.values[name]; ok && old == value {
 		return
 	}
 	s.values[name] = value
 	s.version++
+
 	select {
 	case s.changed <- struct{}{}:
 	default:
@@ -72,12 +80,14 @@ func (s *supervisor) snapshot() (map[string]string, int) {
 func (s *supervisor) run(ctx context.Context) error {
 	signals, release := child.Signals()
 	defer release()
+
 	var process *child.Process
 	var done <-chan struct{}
 	var due <-chan time.Time // fires when changes should be applied; nil if none are pending
 	starts := throttle.Limiter{Policy: throttle.Restarts()}
 	var interrupted time.Time // when the process was last told to exit
 	runningVersion := 0       // the version of the variables that the process was started with
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -86,12 +96,14 @@ func (s *supervisor) run(ctx context.Context) error {
 				return exitError(process.Code())
 			}
 			return ctx.Err()
+
 		case <-done:
 			s.logger.Info("the process exited", "code", process.Code())
 			if !interrupted.IsZero() || process.Code() > 128 { // if a signal stopped the process, its descendants must exit too
 				process.Stop(syscall.SIGTERM)
 			}
 			return exitError(process.Code())
+
 		case sig := <-signals:
 			if sig == os.Interrupt || sig == syscall.SIGTERM {
 				if interrupted = time.Now(); process == nil {
@@ -101,10 +113,12 @@ func (s *supervisor) run(ctx context.Context) error {
 			if process != nil {
 				process.Forward(sig)
 			}
+
 		case <-s.changed:
 			if due == nil {
 				due = time.After(debounceDelay)
 			}
+
 		case <-due:
 			due = nil
 			values, version := s.snapshot()
@@ -120,11 +134,13 @@ func (s *supervisor) run(ctx context.Context) error {
 				due = time.After(delay)
 				continue
 			}
+
 			if process != nil {
 				s.logger.Info("a secret changed: restarting the process")
 				process.Stop(s.restartSignal)
 				values, version = s.snapshot() // the values may have changed while the process was stopping
 			}
+
 			next, err := s.start(values)
 			if err != nil {
 				return err
@@ -139,6 +155,7 @@ func (s *supervisor) run(ctx context.Context) error {
 func (s *supervisor) start(values map[string]string) (*child.Process, error) {
 	args, shell := child.Args(s.Command)
 	o := child.Options{Tree: true, Shell: shell || s.Shell}
+
 	for stream, path := range map[**os.File]string{&o.Stdout: s.Stdout, &o.Stderr: s.Stderr} {
 		if path == "" {
 			continue
@@ -150,5 +167,6 @@ func (s *supervisor) start(values map[string]string) (*child.Process, error) {
 		defer f.Close()
 		*stream = f
 	}
+
 	return child.StartWith(args, values, o)
 }

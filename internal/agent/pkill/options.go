@@ -38,6 +38,7 @@ func parse(kill bool, args []string) (*options, error) {
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
+
 		option, isOption := strings.CutPrefix(arg, "-")
 		var err error
 		if signal, ok := parseSignal(option); kill && isOption && ok {
@@ -50,6 +51,7 @@ func parse(kill bool, args []string) (*options, error) {
 			return nil, fmt.Errorf("%s: %w", arg, err)
 		}
 	}
+
 	return o, o.compile(patterns)
 }
 
@@ -67,15 +69,18 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 	if kill {
 		known = "efnovx"
 	}
+
 	withValue := strings.TrimLeft(letters, known)
 	o.switches += strings.TrimSuffix(letters, withValue)
 	if withValue == "" {
 		return args, nil
 	}
+
 	value := withValue[1:]
 	if value == "" && len(args) > 0 {
 		value, args = args[0], args[1:]
 	}
+
 	switch withValue[0] {
 	case 'P':
 		if o.parent, err = strconv.Atoi(value); err != nil || o.parent < 0 {

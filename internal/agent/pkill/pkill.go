@@ -39,11 +39,13 @@ func (c command) run(args []string) int {
 		fmt.Fprint(c.stdout, usage)
 		return 0
 	}
+
 	o, err := parse(c.name == "pkill", args)
 	if err != nil {
 		fmt.Fprintf(c.stderr, "%s: %v\n%s", c.name, err, usage)
 		return exitUsage
 	}
+
 	code := exitNoMatch
 	for _, p := range o.selectProcesses(readProcesses(c.proc, c.self)) {
 		if c.name == "pgrep" {

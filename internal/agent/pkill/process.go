@@ -27,6 +27,7 @@ func readProcesses(proc fs.FS, self int) (all []process) {
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b process) int { return cmp.Compare(a.pid, b.pid) })
 	return all
 }
@@ -37,6 +38,7 @@ func readProcess(proc fs.FS, pid int) (p process, ok bool) {
 		content, _ := fs.ReadFile(proc, fmt.Sprintf("%d/%s", pid, file))
 		return string(content)
 	}
+
 	// The name is in parentheses, and may itself contain parentheses.
 	stat := read("stat")
 	start, end := strings.IndexByte(stat, '('), strings.LastIndexByte(stat, ')')

@@ -32,6 +32,7 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	if c.Error != nil {
 		return nil, c.Error
 	}
+
 	c.Address, c.AgentAddress = s.Address, ""
 	c.MaxRetries, c.CloneHeaders = 0, true
 	c.DisableRedirects = c.DisableRedirects || s.NoRedirects
@@ -54,10 +55,12 @@ func New(s config.Server, feature string) (*api.Client, error) {
 		}
 	}
 	trust.Reconnect(c)
+
 	client, err := api.NewClient(c)
 	if err != nil {
 		return nil, err
 	}
+
 	for name, values := range s.Headers {
 		for _, value := range values {
 			client.AddHeader(name, value)
@@ -68,7 +71,12 @@ func New(s config.Server, feature string) (*api.Client, error) {
 
 func configureTLS(c *api.Config, s config.Server) error {
 	return trust.ConfigureTLS(c, api.TLSConfig{
-		CACert: s.CACert, CAPath: s.CAPath, ClientCert: s.ClientCert, ClientKey: s.ClientKey, TLSServerName: s.ServerName, Insecure: s.SkipVerify,
+		CACert:        s.CACert,
+		CAPath:        s.CAPath,
+		ClientCert:    s.ClientCert,
+		ClientKey:     s.ClientKey,
+		TLSServerName: s.ServerName,
+		Insecure:      s.SkipVerify,
 	})
 }
 
@@ -78,12 +86,14 @@ func NewSharedTransport(s config.Server) (http.RoundTripper, error) {
 	if c.Error != nil {
 		return nil, c.Error
 	}
+
 	if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.MaxConnsPerHost, transport.MaxIdleConnsPerHost = sharedConnections, sharedConnections
 	}
 	if err := configureTLS(c, s); err != nil {
 		return nil, err
 	}
+
 	c.Address, c.AgentAddress = s.Address, ""
 	trust.Reconnect(c)
 	return c.HttpClient.Transport, nil
@@ -95,6 +105,7 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	if err != nil {
 		return nil, err
 	}
+
 	client.ClearToken() // discard any token that the new client read from VAULT_TOKEN
 	client.ClearNamespace()
 	if token != "" {

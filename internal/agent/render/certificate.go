@@ -33,6 +33,7 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	} else if reused && (isFromOtherMount(src.ctx, client, src.path, pems) || isRevoked(src.ctx, client, src.path, pems)) {
 		due, reused = time.Time{}, false
 	}
+
 	if time.Until(due) <= 0 {
 		secret, err := client.Logical().WriteWithContext(src.ctx, src.path, src.requestBody(false))
 		if err != nil {
@@ -42,14 +43,17 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		if secret == nil {
 			return notFoundError{src.path}
 		}
+
 		var leaf *x509.Certificate
 		if pems, leaf, err = parsePEM(pemBundle(secret)); err != nil {
 			return fmt.Errorf("%w: %w", errUnusable, err)
 		}
+
 		// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(src, issuedValue{value: pems, due: due})
+
 	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
 	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
@@ -77,11 +81,13 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 	if client, err = remote.CloneWith(client, client.Namespace(), ""); err != nil { // reading a certificate needs no token
 		return false
 	}
+
 	serial := strings.ReplaceAll(fmt.Sprintf("% x", leaf.SerialNumber.Bytes()), " ", "-")
 	secret, err := client.Logical().ReadWithContext(ctx, issuePath.ReplaceAllString(path, "")+"/cert/"+serial)
 	if err != nil || secret == nil {
 		return false
 	}
+
 	at, _ := secret.Data["revocation_time"].(json.Number)
 	return at != "" && at != "0"
 }
@@ -96,6 +102,7 @@ func pemBundle(secret *api.Secret) []byte {
 			text = append(append(text, part...), '\n')
 		}
 	}
+
 	for _, name := range []string{"certificate", "private_key", "issuing_ca"} {
 		add(secret.Data[name])
 	}
@@ -113,11 +120,13 @@ func parsePEM(text []byte) (pems dependency.PemEncoded, leaf *x509.Certificate, 
 		if block, text = pem.Decode(text); block == nil {
 			break
 		}
+
 		part := string(pem.EncodeToMemory(block))
 		if block.Type != "CERTIFICATE" {
 			pems.Key = part
 			continue
 		}
+
 		parsed, err := x509.ParseCertificate(block.Bytes)
 		switch {
 		case err != nil:
@@ -128,6 +137,7 @@ func parsePEM(text []byte) (pems dependency.PemEncoded, leaf *x509.Certificate, 
 			pems.CAChain = append(pems.CAChain, part)
 		}
 	}
+
 	if len(pems.CAChain) > 0 {
 		pems.CA = pems.CAChain[0]
 	}

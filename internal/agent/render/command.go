@@ -30,12 +30,18 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	if len(p.Command) == 0 {
 		return
 	}
+
 	args, _ := child.Args(p.Command)
 	i := slices.IndexFunc(r.commands, func(c *command) bool { return slices.Equal(c.args, args) })
 	if i < 0 {
 		i = len(r.commands)
-		r.commands = append(r.commands, &command{args: args, env: server.Environment(), limiter: throttle.Limiter{Policy: throttle.Restarts()}})
+		r.commands = append(r.commands, &command{
+			args:    args,
+			env:     server.Environment(),
+			limiter: throttle.Limiter{Policy: throttle.Restarts()},
+		})
 	}
+
 	p.command = r.commands[i]
 	p.command.templates = append(p.command.templates, p)
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
@@ -55,6 +61,7 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	if !slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
 		return
 	}
+
 	if r.heldSince.IsZero() {
 		r.heldSince = time.Now()
 	}
@@ -62,18 +69,22 @@ func (r *Renderer) runCommands(ctx context.Context) {
 		return
 	}
 	r.heldSince = time.Time{}
+
 	for _, c := range r.commands {
 		if !c.due || ctx.Err() != nil || r.awaitedBy(c) != nil {
 			continue
 		}
+
 		if delay := c.limiter.Delay(); delay > 0 {
 			r.dueOrSchedule(time.Now().Add(delay))
 			if !c.postponed {
-				r.logger.Warn("a rendered file changes too often: postponing its template's command", "destination", c.templates[0].Destination, "next run in", delay.Round(time.Millisecond))
+				r.logger.Warn("a rendered file changes too often: postponing its template's command",
+					"destination", c.templates[0].Destination, "next run in", delay.Round(time.Millisecond))
 			}
 			c.postponed = true
 			continue
 		}
+
 		r.run(c)
 	}
 }
@@ -100,12 +111,14 @@ func (r *Renderer) flushCommands() {
 			}
 		}
 	}
+
 	for _, c := range r.commands {
 		if !c.due {
 			continue
 		}
 		if p := r.awaitedBy(c); p != nil {
-			r.logger.Error("a command was not run, because a file that it depends on could not be written", "destination", c.templates[0].Destination, "missing", p.name())
+			r.logger.Error("a command was not run, because a file that it depends on could not be written",
+				"destination", c.templates[0].Destination, "missing", p.name())
 			continue
 		}
 		r.run(c)

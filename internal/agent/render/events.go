@@ -29,6 +29,7 @@ func (s *Store) WatchEvents(ctx context.Context) {
 		}
 		unreachable, rechecked = false, false
 	}
+
 	for ctx.Err() == nil {
 		token, tokenChanged := s.login.Token()
 		if token == "" {
@@ -38,11 +39,13 @@ func (s *Store) WatchEvents(ctx context.Context) {
 			}
 			continue
 		}
+
 		start := time.Now()
 		err := s.receiveEvents(ctx, token, tokenChanged, onConnect)
 		if ctx.Err() != nil {
 			return
 		}
+
 		wait := time.After(backoff.Next())
 		if time.Since(start) > time.Minute {
 			backoff.Reset()
@@ -52,16 +55,19 @@ func (s *Store) WatchEvents(ctx context.Context) {
 			rechecked, wait = true, time.After(eventsRetryInterval)
 		} else if errors.Is(err, eventstream.ErrNone) {
 			if !loggedUnsupported {
-				s.logger.Info("events are not available from the server: polling secrets instead", "interval", s.config.Interval, "reason", err)
+				s.logger.Info("events are not available from the server: polling secrets instead",
+					"interval", s.config.Interval, "reason", err)
 			}
 			loggedUnsupported = true
 			wait = time.After(eventsRetryInterval)
 		}
+
 		if errors.As(err, new(*eventstream.Away)) && !unreachable {
 			unreachable = true
 			s.logger.Warn("the server is unreachable: keeping the rendered output", "error", err)
 		}
 		s.logger.Debug("not subscribed to events", "error", err)
+
 		select {
 		case <-wait:
 		case <-tokenChanged:
@@ -74,10 +80,12 @@ func (s *Store) WatchEvents(ctx context.Context) {
 func (s *Store) receiveEvents(ctx context.Context, token string, tokenChanged <-chan struct{}, onConnect func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	client, err := webSocketClient(s.client)
 	if err != nil {
 		return err
 	}
+
 	header := s.client.Headers() // a copy that includes the namespace header
 	header.Set("X-Vault-Token", token)
 	openCtx, cancelOpen := context.WithTimeout(ctx, maxRetryDelay)
@@ -87,6 +95,7 @@ func (s *Store) receiveEvents(ctx context.Context, token string, tokenChanged <-
 		return err
 	}
 	defer stream.Close()
+
 	go func() {
 		select {
 		case <-tokenChanged:
@@ -94,9 +103,11 @@ func (s *Store) receiveEvents(ctx context.Context, token string, tokenChanged <-
 		case <-ctx.Done():
 		}
 	}()
+
 	onConnect()
 	s.logger.Debug("subscribed to events")
 	s.Wake("") // secrets may have changed before the subscription
+
 	tokenExpired, err := stream.Run(ctx, func(event eventstream.Event) { s.Wake(event.Path) })
 	if tokenExpired {
 		s.login.RecheckToken()

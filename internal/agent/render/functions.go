@@ -35,6 +35,7 @@ func (p *templateState) functions() template.FuncMap {
 		adjust(&q)
 		return p.get(q), nil
 	}
+
 	funcs := template.FuncMap{
 		"secret":  func(args ...string) (any, error) { return secret(args, func(*query) {}) },
 		"pkiCert": func(args ...string) (any, error) { return secret(args, p.describeCertificate) },
@@ -46,9 +47,12 @@ func (p *templateState) functions() template.FuncMap {
 		"file":        p.file,
 		"writeToFile": p.writeToFile,
 	}
+
 	for _, name := range []string{
-		"datacenters", "exportedServices", "key", "keyExists", "keyOrDefault", "ls", "safeLs", "node", "nodes", "partitions", "peerings", "service", "connect",
-		"services", "tree", "safeTree", "caRoots", "caLeaf", "nomadServices", "nomadService", "nomadVarList", "nomadVarListSafe", "nomadVar", "nomadVarExists",
+		"datacenters", "exportedServices", "key", "keyExists", "keyOrDefault", "ls", "safeLs",
+		"node", "nodes", "partitions", "peerings", "service", "connect",
+		"services", "tree", "safeTree", "caRoots", "caLeaf",
+		"nomadServices", "nomadService", "nomadVarList", "nomadVarListSafe", "nomadVar", "nomadVarExists",
 	} {
 		funcs[name] = func(...any) (any, error) {
 			return nil, p.fail(fmt.Errorf("the function %s needs Consul or Nomad, which this agent does not support", name))
@@ -71,6 +75,7 @@ func (p *templateState) file(path string) (string, error) {
 			return "", p.fail(err)
 		}
 	}
+
 	content, _ := p.get(query{kind: file, path: path}).(string)
 	return content, nil
 }
@@ -84,6 +89,7 @@ func checkSandbox(dir, path string) error {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return err
 	}
+
 	relative, err := filepath.Rel(dir, real)
 	if err != nil || !filepath.IsLocal(relative) {
 		return fmt.Errorf("%s is outside sandbox_path", path)
@@ -97,6 +103,7 @@ func (p *templateState) writeToFile(path, user, group, mode string, rest ...stri
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))
 	}
+
 	perms, _, err := settings.ParseMode(mode, false)
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: invalid file mode %q: use an octal mode such as 0640", mode))

@@ -18,6 +18,7 @@ type issuedValue struct {
 func (s *Store) Inherit(previous *Store) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
+
 	s.issued = map[string]issuedValue{}
 	for key, src := range previous.sources {
 		if src.issued.value != nil {
@@ -33,6 +34,7 @@ func (s *Store) Inherit(previous *Store) {
 func (s *sourceSet) takeInherited(src *source, token string) (issuedValue, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	inherited, ok := s.issued[src.key()]
 	delete(s.issued, src.key())
 	return inherited, ok && subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1 && time.Now().Before(inherited.due)

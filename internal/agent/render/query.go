@@ -50,11 +50,13 @@ func parseQuery(args []string) (query, error) {
 	if q.path == "" {
 		return q, errors.New("the path of a secret is empty")
 	}
+
 	for _, arg := range args[1:] {
 		q.kind = write // an empty argument requests a write without parameters
 		if arg == "" {
 			continue
 		}
+
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
 			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path) // omit the argument from the error: it may be a secret
@@ -87,11 +89,13 @@ type mountPoint struct {
 func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string) (mountPoint, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	for _, mount := range m.byPath {
 		if strings.HasPrefix(path+"/", mount.path) {
 			return mount, nil
 		}
 	}
+
 	secret, err := client.Logical().ReadWithContext(ctx, "sys/internal/ui/mounts/"+path)
 	if err != nil && !remote.IsRejected(err) {
 		return mountPoint{}, err
@@ -99,6 +103,7 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 	if err != nil || secret == nil {
 		return mountPoint{}, nil // do not cache this result: the token may gain access later, or the mount may be created later
 	}
+
 	mount := mountPoint{}
 	mount.path, _ = secret.Data["path"].(string)
 	options, _ := secret.Data["options"].(map[string]any)
@@ -106,6 +111,7 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 	if i := strings.Index("/"+path+"/", "/"+mount.path); i > 0 {
 		mount.path = path[:i] + mount.path // the path starts with a namespace, which the response omits
 	}
+
 	if mount.path != "" {
 		m.byPath[mount.path] = mount
 	}
@@ -123,6 +129,7 @@ func (m mountPoint) apiPath(path, section string) string {
 	if !m.versioned {
 		return path
 	}
+
 	key := strings.TrimPrefix(path+"/", m.path)
 	for _, prefix := range []string{"data/", "metadata/", "subkeys/"} {
 		if strings.HasPrefix(key, prefix) {
@@ -138,15 +145,18 @@ func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value a
 		content, err := os.ReadFile(q.path)
 		return string(content), "", err
 	}
+
 	bare, parameters, _ := strings.Cut(q.path, "?")
 	values, err := url.ParseQuery(parameters)
 	if err != nil {
 		return nil, "", fmt.Errorf("the path %s has a malformed query string", bare)
 	}
+
 	mount, err := s.mounts.lookup(ctx, client, bare)
 	if err != nil {
 		return nil, "", err
 	}
+
 	var secret *api.Secret
 	switch q.kind {
 	case list:
@@ -186,6 +196,7 @@ func isDeleted(secret *api.Secret) bool {
 	if _, versioned := metadata["deletion_time"]; !versioned {
 		return false
 	}
+
 	for name, value := range secret.Data {
 		if name != "metadata" && value != nil {
 			return false
@@ -204,6 +215,7 @@ func listKeys(secret *api.Secret) []string {
 			}
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

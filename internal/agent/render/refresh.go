@@ -24,11 +24,13 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if src.kind == certificate {
 		return s.refreshCertificate(client, src)
 	}
+
 	if inherited, ok := s.takeInherited(src, client.Token()); ok {
 		s.publishIssued(src, inherited)
 		s.waitForRefresh(src, tokenChanged, time.After(time.Until(inherited.due)))
 		return nil
 	}
+
 	resumed, err := s.resumeCachedLease(client, src)
 	if err != nil {
 		return err
@@ -39,6 +41,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 			return err
 		}
 	}
+
 	secret, _ := value.(*api.Secret)
 	leased := secret != nil && secret.LeaseID != ""
 	if leased || src.kind == write || secret != nil && secret.Auth != nil {
@@ -47,12 +50,14 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if leased { // cache the lease first, because the agent may exit as soon as the templates get the secret
 		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
+
 	if src.kind == write && !leased {
 		created := issuedValue{value: value, token: client.Token(), due: time.Now().Add(s.refreshDelay(src, secret))}
 		s.publishIssued(src, created)
 		s.waitForRefresh(src, tokenChanged, time.After(time.Until(created.due)))
 		return nil
 	}
+
 	s.publish(src, value, eventPath)
 	switch {
 	case src.kind == file:
@@ -75,6 +80,7 @@ func (s *Store) resumeCachedLease(client *api.Client, src *source) (*api.Secret,
 	if !s.diskCache.GetInherited(name, &record) {
 		return nil, nil
 	}
+
 	err := lease.ErrExpired
 	if record.Token == client.Token() && record.Secret != nil {
 		err = record.Resume(src.ctx, client)
@@ -95,12 +101,14 @@ func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	if secret == nil {
 		return interval
 	}
+
 	replaceAfter := func(seconds int64) time.Duration { return s.replaceAfter(throttle.Seconds(seconds)) }
 	number := func(name string) int64 {
 		n, _ := secret.Data[name].(json.Number)
 		i, _ := n.Int64()
 		return i
 	}
+
 	switch {
 	case src.kind == read && isStaticRole(secret):
 		// Never wait longer than interval. If the server does not support events, only polling can detect a manual rotation.
@@ -150,6 +158,7 @@ func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, token
 		if !renewable {
 			return
 		}
+
 		renewed, err := client.Sys().RenewWithContext(src.ctx, secret.LeaseID, 0)
 		switch {
 		case err == nil && renewed != nil:

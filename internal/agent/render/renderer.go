@@ -55,12 +55,14 @@ func (r *Renderer) Run(ctx context.Context, complete func()) {
 			complete()
 			complete = nil
 		}
+
 		select {
 		case <-r.store.updated:
 		case <-time.After(time.Until(r.wakeAt)):
 		case <-ctx.Done():
 		}
 	}
+
 	r.flushCommands()
 }
 
@@ -71,6 +73,7 @@ func (r *Renderer) renderRound(ctx context.Context) {
 		r.restoreAt = now.Add(r.store.config.Interval)
 	}
 	r.wakeAt = r.restoreAt
+
 	changed := r.store.snapshot()
 	for _, p := range r.templates {
 		if changed[p.reader] {
@@ -86,6 +89,7 @@ func (r *Renderer) renderRound(ctx context.Context) {
 			r.write(p)
 		}
 	}
+
 	r.store.stopUnused()
 	r.runCommands(ctx)
 }
@@ -111,6 +115,7 @@ func (r *Renderer) render(p *templateState) {
 	if err == nil || err.Error() == p.logged {
 		return
 	}
+
 	p.logged = err.Error()
 	r.logger.Error("failed to render a template: keeping the previous output", "template", p.name(), "error", err)
 	if r.store.config.ExitOnFailure {
@@ -128,16 +133,19 @@ func (r *Renderer) write(p *templateState) {
 	if c := p.command; c != nil && (changed || c.inherited) {
 		c.due, c.inherited = true, false
 	}
+
 	if err != nil {
 		p.failedWrites++
 		p.retryAt = time.Now().Add(p.backoff.Next())
 		r.dueOrSchedule(p.retryAt)
-		r.logger.Error("failed to write a rendered template: retrying, and delaying the commands that depend on it", "template", p.name(), "error", err)
+		r.logger.Error("failed to write a rendered template: retrying, and delaying the commands that depend on it",
+			"template", p.name(), "error", err)
 		if r.store.config.ExitOnFailure && p.failedWrites >= writeAttempts {
 			r.store.fatal(fmt.Errorf("a template cannot be written, and exit_on_retry_failure is set: %w", err))
 		}
 		return
 	}
+
 	if p.Variable != "" {
 		r.setEnv(p.Variable, string(p.pending.content))
 	} else if changed {

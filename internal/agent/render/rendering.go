@@ -28,6 +28,7 @@ func (r *renderResult) write(t *config.Template) (changed bool, err error) {
 	if t.Destination != "" {
 		outputs = append(outputs[:len(outputs):len(outputs)], output{t.Destination, r.content, t.File})
 	}
+
 	for _, o := range outputs {
 		replaced, err := files.Replace(o.path, o.content, o.Options)
 		if err != nil {

@@ -36,6 +36,7 @@ func (p *templateState) describeCertificate(q *query) {
 	if q.files = slices.DeleteFunc(q.files, atomicfile.IsNull); len(q.files) > 0 {
 		q.destination = q.files[0]
 	}
+
 	if len(certificateCall.FindAllString(text, 2)) > 1 { // the other files could belong to another call
 		q.files = []string{p.Destination}
 	}
@@ -49,6 +50,7 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 	if published {
 		return pems, due
 	}
+
 	pems, leaf := src.findCertificate()
 	if leaf == nil {
 		return pems, due
@@ -72,6 +74,7 @@ func (q query) findCertificateIn(paths []string) (pems dependency.PemEncoded, le
 	if len(leaves) != 1 {
 		return pems, nil
 	}
+
 	encode := func(c *x509.Certificate) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
 	}
@@ -81,6 +84,7 @@ func (q query) findCertificateIn(paths []string) (pems dependency.PemEncoded, le
 			pems.Key = string(key)
 		}
 	}
+
 	// The files may also contain other certificates' CAs.
 	for chain, i := leaves, 0; i < len(chain); i++ {
 		for _, ca := range certs {
@@ -116,6 +120,7 @@ func (q query) matchesNames(c *x509.Certificate) bool {
 	if name, _ := q.body["common_name"].(string); name != "" && name != c.Subject.CommonName {
 		return false
 	}
+
 	normalize := func(names ...string) []string {
 		names = strings.Fields(strings.ToLower(strings.ReplaceAll(strings.Join(names, ","), ",", " ")))
 		for i, name := range names {
@@ -128,6 +133,7 @@ func (q query) matchesNames(c *x509.Certificate) bool {
 		slices.Sort(names)
 		return slices.Compact(names)
 	}
+
 	// The common name is an alternative name too, unless the request excludes it.
 	want, have := []string{c.Subject.CommonName}, slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
 	for _, parameter := range []string{"alt_names", "ip_sans", "uri_sans"} {
@@ -140,6 +146,7 @@ func (q query) matchesNames(c *x509.Certificate) bool {
 	for _, uri := range c.URIs {
 		have = append(have, uri.String())
 	}
+
 	return slices.Equal(normalize(want...), normalize(have...))
 }
 
@@ -153,11 +160,13 @@ func isFromOtherMount(ctx context.Context, client *api.Client, path string, pems
 	if err != nil {
 		return false
 	}
+
 	mount := issuePath.ReplaceAllString(path, "")
 	list, err := client.Logical().ListWithContext(ctx, mount+"/issuers")
 	if err != nil || list == nil {
 		return err == nil // there is no such mount, or it has no issuer
 	}
+
 	ids, _ := list.Data["keys"].([]any)
 	for _, id := range ids {
 		issuer, err := client.Logical().ReadWithContext(ctx, fmt.Sprint(mount, "/issuer/", id, "/json"))

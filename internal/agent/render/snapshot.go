@@ -6,6 +6,7 @@ import "maps"
 func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	changed := map[*reader]bool{}
 	for _, src := range s.sources {
 		if src.changed {
@@ -20,6 +21,7 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 func (s *sourceSet) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, src := range s.sources {
 		if src.fetching || src.changed {
 			return true
@@ -34,6 +36,7 @@ func (s *sourceSet) unsettled() bool {
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for key, src := range s.sources {
 		if !used[key] && (complete || src.lastErr != nil && src.leaseID == "") {
 			delete(src.readers, r)
@@ -46,6 +49,7 @@ func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 func (s *Store) stopUnused() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for key, src := range s.sources {
 		if len(src.readers) == 0 {
 			src.stop()

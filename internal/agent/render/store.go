@@ -101,10 +101,18 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 	if transport, ok := reconnect.Base(client.CloneConfig().HttpClient.Transport); ok && c.Server.Connections == nil {
 		transport.MaxConnsPerHost = c.Render.Connections
 	}
+
 	m := c.Auth.Method
 	s := &Store{
-		login: login, client: client, config: c.Render, retries: c.Server.Retries, backoffRange: [2]time.Duration{m.MinWait, m.MaxWait},
-		logger: logger, ctx: ctx, fatal: fatal, sourceSet: sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
+		login:        login,
+		client:       client,
+		config:       c.Render,
+		retries:      c.Server.Retries,
+		backoffRange: [2]time.Duration{m.MinWait, m.MaxWait},
+		logger:       logger,
+		ctx:          ctx,
+		fatal:        fatal,
+		sourceSet:    sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
 	}
 	s.mounts.reset()
 	return s, nil
@@ -117,6 +125,7 @@ func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 func (s *Store) get(q query, r *reader) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	key := q.key()
 	src := s.sources[key]
 	if src == nil {
@@ -126,6 +135,7 @@ func (s *Store) get(q query, r *reader) any {
 		s.sources[key] = src
 		s.running.Go(func() { s.poll(src) })
 	}
+
 	src.readers[r] = true
 	return src.visible
 }
@@ -135,6 +145,7 @@ func (s *Store) get(q query, r *reader) any {
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sum := fingerprint(value)
 	if src.value == nil || sum != src.fingerprint {
 		src.value, src.fingerprint, src.changed = value, sum, true
@@ -143,6 +154,7 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	if secret, ok := value.(*api.Secret); ok {
 		src.leaseID = secret.LeaseID
 	}
+
 	s.recordAttempt(src, nil)
 }
 
@@ -150,6 +162,7 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	src.lastErr, src.fetching = lastErr, false
 	src.attempts++
+
 	for r := range src.readers {
 		notify(r.wake)
 	}
@@ -169,6 +182,7 @@ func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 			}
 		}
 	}
+
 	s.recordAttempt(src, err)
 	return relisting
 }
@@ -184,6 +198,7 @@ func fingerprint(value any) [sha256.Size]byte {
 		}
 		value = []any{data, secret.LeaseID, secret.Auth, secret.WrapInfo}
 	}
+
 	text, err := json.Marshal(value)
 	if err != nil {
 		text = []byte(rand.Text()) // treat the value as changed
@@ -205,6 +220,7 @@ func (s *Store) poll(src *source) {
 			}
 			continue
 		}
+
 		client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
 		if err == nil {
 			err = s.refresh(client, src, tokenChanged)
@@ -217,6 +233,7 @@ func (s *Store) poll(src *source) {
 		if src.ctx.Err() != nil {
 			return
 		}
+
 		relisting := s.recordFailure(src, err)
 		wait := backoff.Next()
 		if IsPermanent(err) {
@@ -229,7 +246,9 @@ func (s *Store) poll(src *source) {
 		} else {
 			wait = min(wait, remote.Jitter(maxRetryDelay))
 		}
-		s.logger.Warn("failed to read a secret: keeping the rendered output", "path", src.path, "error", err, "next try in", wait.Round(time.Millisecond))
+
+		s.logger.Warn("failed to read a secret: keeping the rendered output",
+			"path", src.path, "error", err, "next try in", wait.Round(time.Millisecond))
 		s.waitForRefresh(src, tokenChanged, time.After(wait))
 	}
 }
@@ -245,6 +264,7 @@ func (s *Store) waitForLimiters(src *source) bool {
 		return false
 	}
 	src.reads.Record()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	src.fetching = true
@@ -276,6 +296,7 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, src := range s.sources {
 		switch {
 		case src.kind != read && src.kind != list || src.leaseID != "":
@@ -301,11 +322,13 @@ func (s *Store) Revoke(ctx context.Context) error {
 	}
 	s.mu.Unlock()
 	slices.Sort(leases)
+
 	token, _ := s.login.Token()
 	client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
 	if err != nil {
 		return err
 	}
+
 	leases = slices.Compact(leases)
 	errs := make([]error, len(leases))
 	var requests sync.WaitGroup

@@ -50,6 +50,7 @@ func (r *Subscription) Attempted() <-chan struct{} { return r.reader.wake }
 func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err error) {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
+
 	complete = true
 	for _, q := range r.queries {
 		src := r.store.sources[q.key()]
@@ -67,6 +68,7 @@ func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err erro
 func (r *Subscription) Refresh(ctx context.Context) error {
 	before := r.attemptCounts()
 	r.store.Wake("")
+
 	for {
 		waiting := false
 		for key, attempts := range r.attemptCounts() {
@@ -75,6 +77,7 @@ func (r *Subscription) Refresh(ctx context.Context) error {
 		if !waiting {
 			return nil
 		}
+
 		select {
 		case <-r.reader.wake:
 		case <-ctx.Done():
@@ -86,6 +89,7 @@ func (r *Subscription) Refresh(ctx context.Context) error {
 func (r *Subscription) attemptCounts() map[string]int {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
+
 	count := map[string]int{}
 	for _, q := range r.queries {
 		if src := r.store.sources[q.key()]; src.kind == read && src.leaseID == "" {

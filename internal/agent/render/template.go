@@ -47,15 +47,31 @@ type execution struct {
 }
 
 func newTemplateState(t config.Template, store *Store) (*templateState, error) {
-	p := &templateState{Template: t, store: store, reader: &reader{}, stale: true, backoff: remote.Backoff{Min: time.Second, Max: maxRetryDelay}}
+	p := &templateState{
+		Template: t,
+		store:    store,
+		reader:   &reader{},
+		stale:    true,
+		backoff:  remote.Backoff{Min: time.Second, Max: maxRetryDelay},
+	}
+
 	var err error
 	p.parsed, err = consul.NewTemplate(&consul.NewTemplateInput{
-		Contents: t.Contents, Source: t.Source, ReaderFunc: p.readSource, Destination: t.Destination, ErrMissingKey: t.ErrorOnMissingKey,
-		LeftDelim: t.Left, RightDelim: t.Right, FunctionDenylist: t.DeniedFunctions, SandboxPath: t.Sandbox, ExtFuncMap: p.functions(),
+		Contents:         t.Contents,
+		Source:           t.Source,
+		ReaderFunc:       p.readSource,
+		Destination:      t.Destination,
+		ErrMissingKey:    t.ErrorOnMissingKey,
+		LeftDelim:        t.Left,
+		RightDelim:       t.Right,
+		FunctionDenylist: t.DeniedFunctions,
+		SandboxPath:      t.Sandbox,
+		ExtFuncMap:       p.functions(),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.At, err)
 	}
+
 	if _, err := p.execute(); errors.As(err, new(syntaxError)) {
 		return nil, err // report only syntax errors here: other errors may depend on secrets that have not been read yet
 	}
@@ -70,6 +86,7 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := usertext.Decode(content)
 	hasBOM := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
 	switch {
@@ -90,6 +107,7 @@ func (p *templateState) markStale(now time.Time) {
 		p.stale = true
 		return
 	}
+
 	if !p.stale {
 		p.stale, p.latest = true, now.Add(p.MaxWait)
 	}
@@ -112,12 +130,14 @@ func Check(c *config.Config) error {
 	if len(c.Files)+len(c.Env) == 0 {
 		return nil
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	store, err := NewStore(ctx, c, noLogin{}, hclog.NewNullLogger(), func(error) {})
 	if err != nil {
 		return err
 	}
+
 	_, err = NewRenderer(c, store, hclog.NewNullLogger(), nil)
 	return err
 }
@@ -135,6 +155,7 @@ func (p *templateState) execute() (*renderResult, error) {
 	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
 	p.store.release(p.reader, p.last.used, err == nil && !p.last.missing)
+
 	switch {
 	case p.last.err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, p.last.err)
@@ -156,6 +177,7 @@ func redactError(err error) error {
 	if strings.HasPrefix(text, "parse: ") {
 		return syntaxError{err} // parsing happens before any secret is read, so err cannot contain one
 	}
+
 	where, _, _ := strings.Cut(text, ">: ")
 	if cause := safeCauses.FindString(strings.TrimPrefix(text, where)); cause != "" {
 		return fmt.Errorf("%s>: %s", where, cause)

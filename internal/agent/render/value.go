@@ -31,15 +31,32 @@ func (s *templateSecret) MarshalYAML() (any, error)    { return s.consulForm(), 
 
 func (s *templateSecret) consulForm() *dependency.Secret {
 	secret := &dependency.Secret{
-		RequestID: s.RequestID, LeaseID: s.LeaseID, LeaseDuration: s.LeaseDuration, Renewable: s.Renewable, Data: s.Data, Warnings: s.Warnings,
+		RequestID:     s.RequestID,
+		LeaseID:       s.LeaseID,
+		LeaseDuration: s.LeaseDuration,
+		Renewable:     s.Renewable,
+		Data:          s.Data,
+		Warnings:      s.Warnings,
 	}
+
 	if a := s.Auth; a != nil {
 		secret.Auth = &dependency.SecretAuth{
-			ClientToken: a.ClientToken, Accessor: a.Accessor, Policies: a.Policies, Metadata: a.Metadata, LeaseDuration: a.LeaseDuration, Renewable: a.Renewable,
+			ClientToken:   a.ClientToken,
+			Accessor:      a.Accessor,
+			Policies:      a.Policies,
+			Metadata:      a.Metadata,
+			LeaseDuration: a.LeaseDuration,
+			Renewable:     a.Renewable,
 		}
 	}
+
 	if w := s.WrapInfo; w != nil {
-		secret.WrapInfo = &dependency.SecretWrapInfo{Token: w.Token, TTL: w.TTL, CreationTime: w.CreationTime, WrappedAccessor: w.WrappedAccessor}
+		secret.WrapInfo = &dependency.SecretWrapInfo{
+			Token:           w.Token,
+			TTL:             w.TTL,
+			CreationTime:    w.CreationTime,
+			WrappedAccessor: w.WrappedAccessor,
+		}
 	}
 	return secret
 }

@@ -33,20 +33,29 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	m := &c.Auth.Method
 	switch cfg := m.Way.(type) {
 	case *config.JWT:
-		return &fileLogin{method: m, file: credential{CredentialFile: cfg.File, logger: logger}, body: func(jwt string) (string, map[string]any) {
-			return "login", map[string]any{"role": cfg.Role, "jwt": jwt}
-		}}
+		return &fileLogin{
+			method: m,
+			file:   credential{CredentialFile: cfg.File, logger: logger},
+			body: func(jwt string) (string, map[string]any) {
+				return "login", map[string]any{"role": cfg.Role, "jwt": jwt}
+			},
+		}
 	case *config.SuppliedJWT:
 		return &suppliedJWT{m, cfg}
 	case *config.Password:
-		return &fileLogin{method: m, file: credential{CredentialFile: cfg.File, logger: logger}, body: func(password string) (string, map[string]any) {
-			return "login/" + cfg.Username, map[string]any{"password": password}
-		}}
+		return &fileLogin{
+			method: m,
+			file:   credential{CredentialFile: cfg.File, logger: logger},
+			body: func(password string) (string, map[string]any) {
+				return "login/" + cfg.Username, map[string]any{"password": password}
+			},
+		}
 	case *config.AppRole:
 		return &appRole{
-			method: m, wrappingPath: cfg.Wrapped,
-			role:   credential{CredentialFile: config.CredentialFile{Path: cfg.RoleID}, logger: logger},
-			secret: credential{CredentialFile: cfg.SecretID, logger: logger},
+			method:       m,
+			wrappingPath: cfg.Wrapped,
+			role:         credential{CredentialFile: config.CredentialFile{Path: cfg.RoleID}, logger: logger},
+			secret:       credential{CredentialFile: cfg.SecretID, logger: logger},
 		}
 	case *config.Cert:
 		return &cert{method: m, Cert: *cfg, server: c.Server}
@@ -98,6 +107,7 @@ func (c *credential) read() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot read the credential file: %w", err)
 	}
+
 	text, err := usertext.Decode(content)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", c.Path, err)
@@ -108,6 +118,7 @@ func (c *credential) read() (string, error) {
 		}
 		return "", fmt.Errorf("%s is empty", c.Path)
 	}
+
 	c.value = text
 	return text, nil
 }
@@ -118,12 +129,14 @@ func (c *credential) removeAfterLogin() {
 	if !c.Remove {
 		return
 	}
+
 	path := c.Path
 	if c.FollowLinks {
 		if target, err := filepath.EvalSymlinks(path); err == nil {
 			path = target
 		}
 	}
+
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.logger.Warn("failed to remove the credential file", "error", err)
 	}
@@ -155,6 +168,7 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 	if m.WrapTTL > 0 {
 		client.SetWrappingLookupFunc(func(string, string) string { return m.WrapTTL.String() })
 	}
+
 	var raw bytes.Buffer // api.SecretAuth omits num_uses
 	client = client.WithResponseCallbacks(func(r *api.Response) {
 		r.Body = struct {
@@ -162,6 +176,7 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 			io.Closer
 		}{io.TeeReader(r.Body, &raw), r.Body}
 	})
+
 	secret, err := requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
 	var response struct {
 		Auth struct {
@@ -189,6 +204,7 @@ func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret,
 	if err != nil {
 		return nil, err
 	}
+
 	path, body := m.body(content)
 	secret, err := sendLogin(ctx, client, m.method, path, body)
 	if err == nil {
@@ -229,6 +245,7 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 	if err != nil {
 		return nil, err
 	}
+
 	body := map[string]any{"role_id": role}
 	if m.secret.Path != "" {
 		id, err := m.secret.read()
@@ -240,6 +257,7 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 		}
 		body["secret_id"] = id
 	}
+
 	secret, err := sendLogin(ctx, client, m.method, "login", body)
 	if err == nil && m.secret.Path != "" {
 		m.secret.removeAfterLogin()
@@ -253,21 +271,26 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	if token == m.wrappingToken {
 		return m.secretID, nil
 	}
+
 	client, err := remote.CloneWith(client, m.method.Namespace, token)
 	if err != nil {
 		return "", err
 	}
+
 	info, err := client.Logical().WriteWithContext(ctx, "sys/wrapping/lookup", map[string]any{"token": token})
 	if err != nil {
 		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
 	if info == nil || info.Data["creation_path"] != m.wrappingPath {
-		return "", fmt.Errorf("the wrapped secret ID's creation path is not %s: someone may have intercepted it; generate a new secret ID", m.wrappingPath)
+		return "", fmt.Errorf("the wrapped secret ID's creation path is not %s: someone may have intercepted it; generate a new secret ID",
+			m.wrappingPath)
 	}
+
 	secret, err := client.Logical().UnwrapWithContext(ctx, token)
 	if err != nil {
 		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
+
 	id := ""
 	if secret != nil {
 		id, _ = secret.Data["secret_id"].(string)
@@ -275,6 +298,7 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	if id == "" {
 		return "", errors.New("the wrapped response contains no secret_id")
 	}
+
 	m.wrappingToken, m.secretID = token, id
 	return id, nil
 }
@@ -304,12 +328,14 @@ func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
 		if server.ClientCert == "" {
 			return nil, errors.New("there is no certificate to log in with: set client_cert and client_key in the method's config block")
 		}
+
 		client, err := remote.New(server, "auto-auth")
 		if err != nil {
 			return nil, err
 		}
 		m.client, m.seen = client, m.readCertificate()
 	}
+
 	body := map[string]any{}
 	if m.Role != "" {
 		body["name"] = m.Role
@@ -347,10 +373,12 @@ func (m *tokenFile) login(ctx context.Context, client *api.Client) (*api.Secret,
 	if client, err = remote.CloneWith(client, m.method.Namespace, token); err != nil {
 		return nil, err
 	}
+
 	secret, err := client.Auth().Token().LookupSelfWithContext(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("the token in %s is not valid: %w", m.file.Path, err)
 	}
+
 	ttl, err := secret.TokenTTL()
 	if err != nil {
 		return nil, err

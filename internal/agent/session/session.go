@@ -64,7 +64,16 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{auth: *c.Auth, address: c.Server.Address, client: client, logger: logger, recheck: make(chan struct{}, 1), changed: make(chan struct{}), sinksWritten: make(chan struct{})}
+
+	s := &Session{
+		auth:         *c.Auth,
+		address:      c.Server.Address,
+		client:       client,
+		logger:       logger,
+		recheck:      make(chan struct{}, 1),
+		changed:      make(chan struct{}),
+		sinksWritten: make(chan struct{}),
+	}
 	s.logins.Policy = throttle.Logins()
 	s.counters.success, s.counters.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
 	r.Watch(func(emit metrics.Emit) {
@@ -78,6 +87,7 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	if s.shared && len(c.Files)+len(c.Env) == 0 { // only other processes use the token, so no request would reveal that it is invalid
 		s.checkEvery = min(cmp.Or(c.Render.Interval, maxCheckInterval), maxCheckInterval)
 	}
+
 	if previous != nil {
 		s.inherit(previous)
 	}
@@ -90,6 +100,7 @@ func (s *Session) inherit(previous *Session) {
 	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
 		return
 	}
+
 	inheritCredentials(s.method, previous.method)
 	s.reloaded = previous.reloaded || previous.schedule != nil
 	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // a changed service account token is only a routine rotation, and needs no new login
@@ -136,6 +147,7 @@ func (s *Session) Run(ctx context.Context) error {
 	if s.current == nil && !s.reloaded {
 		s.setLogin(s.resume(ctx))
 	}
+
 	for ctx.Err() == nil {
 		if s.current == nil {
 			secret, err := s.login(ctx)
@@ -144,10 +156,12 @@ func (s *Session) Run(ctx context.Context) error {
 			}
 			s.setLogin(secret)
 		}
+
 		secret := s.current
 		if secret.Auth != nil { // cache the token first, because the agent may exit as soon as the token is delivered
 			s.diskCache.Put(tokenRecord, lease.Record{Secret: secret, At: time.Now()})
 		}
+
 		sinkCtx, cancel := context.WithCancel(ctx)
 		var sinks sync.WaitGroup
 		sinks.Go(func() {
@@ -155,12 +169,14 @@ func (s *Session) Run(ctx context.Context) error {
 				markSinksWritten()
 			}
 		})
+
 		if secret.Auth == nil {
 			s.awaitCredentials(ctx, nil, nil)
 		} else {
 			s.publish(secret.Auth.ClientToken)
 			s.keepRenewed(ctx, secret)
 		}
+
 		cancel()
 		sinks.Wait()
 		if ctx.Err() == nil {
@@ -194,6 +210,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
 		return nil
 	}
+
 	backoff := remote.Backoff{Min: s.auth.Method.MinWait, Max: lease.MaxRetryDelay}
 	for {
 		client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, record.Secret.Auth.ClientToken)
@@ -209,6 +226,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 			s.logger.Info("the cached token is no longer valid: logging in", "error", err)
 			return nil
 		}
+
 		wait := backoff.Next()
 		if ctx.Err() == nil {
 			s.logger.Warn("failed to check the cached token: retrying", "error", err, "next try in", wait.Round(time.Millisecond))
@@ -227,6 +245,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	if !s.logins.Wait(ctx) {
 		return nil, nil
 	}
+
 	m := s.auth.Method
 	backoff := remote.Backoff{Min: m.MinWait, Max: m.MaxWait}
 	for {
@@ -240,6 +259,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 		if ctx.Err() != nil {
 			return nil, nil
 		}
+
 		s.counters.failure.Add(1)
 		if s.onLoginError != nil {
 			s.onLoginError(err)
@@ -247,6 +267,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 		if m.ExitOnErr {
 			return nil, fmt.Errorf("login with %s failed, and exit_on_err is set: %w", m.Type, err)
 		}
+
 		wait := backoff.Next()
 		if !remote.IsRejected(err) {
 			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // the credentials were not rejected, so retry soon
@@ -270,6 +291,7 @@ func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 		timing.Sleep(request, loginGrace)
 		cancel()
 	})()
+
 	return s.method.login(request, s.client)
 }
 
@@ -281,10 +303,12 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 		s.logger.Error("the token cannot be renewed", "error", err)
 		return
 	}
+
 	var check <-chan time.Time
 	if login.Data[unlimitedUses] == true { // otherwise, lookups would use the token up
 		check = time.Tick(s.checkEvery)
 	}
+
 	schedule := s.schedule
 	for {
 		due, renewable := schedule.Next()
@@ -305,6 +329,7 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 				continue
 			}
 		}
+
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -343,6 +368,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due, check <-chan time.T
 		defer ticker.Stop()
 		poll = ticker.C
 	}
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -371,6 +397,7 @@ func (s *Session) Revoke(ctx context.Context) (bool, error) {
 	if _, external := s.method.(*tokenFile); external || token == "" || s.shared {
 		return false, nil
 	}
+
 	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, token)
 	if err != nil {
 		return false, err

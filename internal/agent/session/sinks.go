@@ -84,6 +84,7 @@ func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.S
 	if err != nil {
 		return err
 	}
+
 	_, err = files.Replace(sink.Path, content, sink.File)
 	return err
 }
@@ -95,6 +96,7 @@ func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]
 		return nil, err
 	}
 	client.SetWrappingLookupFunc(func(string, string) string { return ttl.String() })
+
 	secret, err := client.Logical().WriteWithContext(ctx, "sys/wrapping/wrap", map[string]any{"token": token})
 	if err != nil {
 		return nil, fmt.Errorf("the token cannot be wrapped: %w", err)
@@ -135,6 +137,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: %s: %w", sink.KeyFile, err)
 	}
+
 	private, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, err
@@ -144,6 +147,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		return nil, err
 	}
 	defer clear(shared)
+
 	if sink.DeriveKey { // sort the two public keys: the first is the HKDF salt, and the second is the HKDF info
 		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
@@ -152,6 +156,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		}
 		defer clear(shared)
 	}
+
 	block, err := aes.NewCipher(shared)
 	if err != nil {
 		return nil, err
