@@ -36,18 +36,20 @@ Options:
 
 // Main runs the agent until ctx is done, and returns the exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"agent", `  Logs in, renews the token, and writes secrets to files or to the environment of a process.
+	const description = `  Logs in, renews the token, and writes secrets to files or to the environment of a process.
 
     $ vault agent -config=agent.hcl
-`}, args, stdout, stderr)
+`
+	return run(ctx, program{"agent", description}, args, stdout, stderr)
 }
 
 // Proxy runs the proxy until ctx is done, and returns the exit code.
 func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"proxy", `  Forwards requests to the server, adds the auto-auth token to them, and caches tokens and leased secrets.
+	const description = `  Forwards requests to the server, adds the auto-auth token to them, and caches tokens and leased secrets.
 
     $ vault proxy -config=proxy.hcl
-`}, args, stdout, stderr)
+`
+	return run(ctx, program{"proxy", description}, args, stdout, stderr)
 }
 
 type options struct {
@@ -65,7 +67,9 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	o := &options{program: p, flags: map[string]string{}, headers: http.Header{}}
 	flags := flag.NewFlagSet(p.name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", func(s string) error {
+
+	const configUsage = "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated"
+	flags.Func("config", configUsage, func(s string) error {
 		o.paths = append(o.paths, s)
 		return nil
 	})
@@ -106,27 +110,39 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 		flags.PrintDefaults()
 		return nil, err
 	}
-	if err == nil && flags.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q: specify the configuration with -config=PATH", flags.Arg(0))
+	if err != nil {
+		return o, err
 	}
-	return o, err
+	if flags.NArg() > 0 {
+		return o, fmt.Errorf("unexpected argument %q: specify the configuration with -config=PATH", flags.Arg(0))
+	}
+	return o, nil
 }
 
 func (o *options) load() (*config.Config, []string, error) {
 	c, warnings, err := config.Load(o.paths, o.flags)
-	if err == nil && o.name == "proxy" {
-		switch {
-		case len(c.Files)+len(c.Env) > 0 || c.Exec != nil:
-			err = errors.New("the proxy does not support templates: use vault agent instead")
-		case len(c.Listeners) == 0:
-			err = errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8100\" tls_disable = true }")
+	if err != nil {
+		return c, warnings, err
+	}
+	if o.name == "proxy" {
+		if err := checkProxyConfig(c); err != nil {
+			return c, warnings, err
 		}
 	}
-	if err == nil {
-		c.Server.Headers, warnings = o.headers, append(warnings, o.warnings...)
-		c.Log = o.log.Or(c.Log).Or(logs.Options{Level: "info", Format: "standard"})
+
+	c.Server.Headers = o.headers
+	c.Log = o.log.Or(c.Log).Or(logs.Options{Level: "info", Format: "standard"})
+	return c, append(warnings, o.warnings...), nil
+}
+
+func checkProxyConfig(c *config.Config) error {
+	switch {
+	case len(c.Files)+len(c.Env) > 0 || c.Exec != nil:
+		return errors.New("the proxy does not support templates: use vault agent instead")
+	case len(c.Listeners) == 0:
+		return errors.New("no listener is configured: add listener \"tcp\" { address = \"127.0.0.1:8100\" tls_disable = true }")
 	}
-	return c, warnings, err
+	return nil
 }
 
 func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer) int {
@@ -143,27 +159,42 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
 	}
-	var c *config.Config
-	var warnings []string
-	if err == nil {
-		c, warnings, err = o.load()
-	}
 	if err != nil {
-		fmt.Fprintf(stderr, "The %s cannot start: %v\n", p.name, err)
-		return 1
+		return p.reportStartFailure(stderr, err)
 	}
+
+	c, warnings, err := o.load()
+	if err != nil {
+		return p.reportStartFailure(stderr, err)
+	}
+
 	logger, closeLog, err := logs.New(c.Log, p.name+".log", bestEffort{stderr})
-	if err == nil {
-		defer closeLog() //nolint:errcheck // there is no log left to report the error to
-		for _, warning := range warnings {
-			logger.Warn(warning)
-		}
-		var remove func()
-		if remove, err = writePID(c.PIDFile); err == nil {
-			defer remove()
-			err = o.runWithReload(ctx, c, hangup, logger)
-		}
+	if err != nil {
+		return p.reportExit(stderr, err)
 	}
+	defer closeLog() //nolint:errcheck // there is no log left to report the error to
+	for _, warning := range warnings {
+		logger.Warn(warning)
+	}
+
+	removePID, err := writePID(c.PIDFile)
+	if err != nil {
+		return p.reportExit(stderr, err)
+	}
+	defer removePID()
+
+	err = o.runWithReload(ctx, c, hangup, logger)
+	return p.reportExit(stderr, err)
+}
+
+// reportStartFailure prints err and returns the exit code.
+func (p program) reportStartFailure(stderr io.Writer, err error) int {
+	fmt.Fprintf(stderr, "The %s cannot start: %v\n", p.name, err)
+	return 1
+}
+
+// reportExit prints err, unless it is nil or the child process's exit status. It returns the exit code.
+func (p program) reportExit(stderr io.Writer, err error) int {
 	if err != nil && !errors.As(err, new(exitError)) {
 		fmt.Fprintf(stderr, "The %s stopped: %v\n", p.name, err)
 	}
@@ -191,7 +222,8 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 		next, err := newAgent(agentCtx, o.name, c, a, logger)
 		if err != nil {
 			cancel()
-			if a.config == nil || c == a.config {
+			canRollBack := a.config != nil && c != a.config
+			if !canRollBack {
 				a.revokeLeases()
 				return err
 			}
@@ -220,7 +252,9 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 		if a.store != nil {
 			a.store.Close()
 		}
-		if len(changed) == 0 || err != nil || ctx.Err() != nil {
+
+		reloading := len(changed) > 0 && err == nil && ctx.Err() == nil
+		if !reloading {
 			a.revokeLeases()
 			return err
 		}
@@ -239,10 +273,7 @@ func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logg
 		}
 
 		systemd.Reloading(logger)
-		c, warnings, err := o.load()
-		if err == nil {
-			err = render.Check(c)
-		}
+		c, warnings, err := o.reload()
 		if err != nil {
 			logger.Error("the reloaded configuration is invalid: keeping the previous one", "error", err)
 			systemd.Ready(logger)
@@ -256,4 +287,13 @@ func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logg
 		logger.Info("reloaded the configuration")
 		return c
 	}
+}
+
+// reload is like load, but also checks the templates, so that a broken one does not interrupt the running agent.
+func (o *options) reload() (*config.Config, []string, error) {
+	c, warnings, err := o.load()
+	if err != nil {
+		return nil, nil, err
+	}
+	return c, warnings, render.Check(c)
 }

@@ -34,6 +34,10 @@ type supervisor struct {
 
 func newSupervisor(c *config.Config, logger hclog.Logger) (*supervisor, error) {
 	restartSignal, err := child.ParseSignal(c.Exec.RestartSignal)
+	if err != nil {
+		return nil, err
+	}
+
 	names := map[string]bool{}
 	for _, t := range c.Env {
 		names[t.Variable] = true
@@ -46,7 +50,7 @@ func newSupervisor(c *config.Config, logger hclog.Logger) (*supervisor, error) {
 		logger:        logger,
 		values:        map[string]string{},
 		changed:       make(chan struct{}, 1),
-	}, err
+	}, nil
 }
 
 func (s *supervisor) set(name, value string) {
@@ -106,7 +110,8 @@ func (s *supervisor) run(ctx context.Context) error {
 
 		case sig := <-signals:
 			if sig == os.Interrupt || sig == syscall.SIGTERM {
-				if interrupted = time.Now(); process == nil {
+				interrupted = time.Now()
+				if process == nil {
 					return exitError(128 + int(sig.(syscall.Signal)))
 				}
 			}
@@ -122,7 +127,8 @@ func (s *supervisor) run(ctx context.Context) error {
 		case <-due:
 			due = nil
 			values, version := s.snapshot()
-			if version == runningVersion || process != nil && s.KeepRunning {
+			neverRestart := process != nil && s.KeepRunning
+			if version == runningVersion || neverRestart {
 				continue
 			}
 			if time.Since(interrupted) < child.GracePeriod { // the process was just told to exit, so do not restart it yet
@@ -146,7 +152,8 @@ func (s *supervisor) run(ctx context.Context) error {
 				return err
 			}
 			starts.Record()
-			process, done, runningVersion = next, next.Done(), version
+			process, done = next, next.Done()
+			runningVersion = version
 		}
 	}
 }

@@ -40,15 +40,21 @@ func parse(kill bool, args []string) (*options, error) {
 		args = args[1:]
 
 		option, isOption := strings.CutPrefix(arg, "-")
-		var err error
-		if signal, ok := parseSignal(option); kill && isOption && ok {
+		signal, isSignal := parseSignal(option)
+		switch {
+		case kill && isOption && isSignal:
 			o.signal = signal
-		} else if arg == "--" {
-			patterns, args = append(patterns, args...), nil
-		} else if !isOption || option == "" {
+		case arg == "--":
+			patterns = append(patterns, args...)
+			args = nil
+		case !isOption || option == "":
 			patterns = append(patterns, arg)
-		} else if args, err = o.parseLetters(kill, option, args); err != nil {
-			return nil, fmt.Errorf("%s: %w", arg, err)
+		default:
+			rest, err := o.parseLetters(kill, option, args)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", arg, err)
+			}
+			args = rest
 		}
 	}
 
@@ -83,29 +89,38 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 
 	switch withValue[0] {
 	case 'P':
-		if o.parent, err = strconv.Atoi(value); err != nil || o.parent < 0 {
-			err = fmt.Errorf("%q is not a process ID", value)
+		o.parent, err = strconv.Atoi(value)
+		if err != nil || o.parent < 0 {
+			return args, fmt.Errorf("%q is not a process ID", value)
 		}
 	case 'u':
-		if o.user, err = files.User(value); err != nil || o.user < 0 {
-			err = fmt.Errorf("unknown user %q", value)
+		o.user, err = files.User(value)
+		if err != nil || o.user < 0 {
+			return args, fmt.Errorf("unknown user %q", value)
 		}
 	default:
-		err = errors.New("unknown option or signal")
+		return args, errors.New("unknown option or signal")
 	}
-	return args, err
+	return args, nil
 }
 
 // compile sets the pattern. It rejects an empty pattern (from an unset shell variable, for example), which would match every process.
 func (o *options) compile(patterns []string) error {
+	hasOtherFilter := o.parent >= 0 || o.user >= 0
 	switch {
-	case len(patterns) == 0 && (o.parent >= 0 || o.user >= 0):
+	case len(patterns) == 0 && hasOtherFilter:
 		return nil
 	case len(patterns) != 1 || patterns[0] == "":
 		return errors.New("specify exactly one pattern")
 	}
+
 	var err error
-	if o.pattern, err = regexp.Compile(patterns[0]); err == nil && o.hasSwitch('x') {
+	o.pattern, err = regexp.Compile(patterns[0])
+	if err != nil {
+		return err
+	}
+
+	if o.hasSwitch('x') {
 		o.pattern, err = regexp.Compile("^(?:" + patterns[0] + ")$")
 	}
 	return err

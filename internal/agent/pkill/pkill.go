@@ -23,7 +23,8 @@ const (
 
 // Main runs the named command (pkill or pgrep) and returns its exit code.
 func Main(name string, args []string, stdout, stderr io.Writer) int {
-	return command{name, os.DirFS("/proc"), os.Getpid(), syscall.Kill, stdout, stderr}.run(args)
+	c := command{name: name, proc: os.DirFS("/proc"), self: os.Getpid(), kill: syscall.Kill, stdout: stdout, stderr: stderr}
+	return c.run(args)
 }
 
 type command struct {
@@ -50,14 +51,19 @@ func (c command) run(args []string) int {
 	for _, p := range o.selectProcesses(readProcesses(c.proc, c.self)) {
 		if c.name == "pgrep" {
 			fmt.Fprintln(c.stdout, o.format(p))
-		} else if err := c.kill(p.pid, o.signal); err != nil {
+			code = exitMatched
+			continue
+		}
+
+		if err := c.kill(p.pid, o.signal); err != nil {
 			hint := ""
 			if err == syscall.EPERM {
 				hint = ": run the agent as the application's user, with the annotation vault.hashicorp.com/agent-run-as-same-user"
 			}
 			fmt.Fprintf(c.stderr, "pkill: cannot signal %s (pid %d): %v%s\n", p.name, p.pid, err, hint)
 			continue
-		} else if o.hasSwitch('e') {
+		}
+		if o.hasSwitch('e') {
 			fmt.Fprintf(c.stdout, "%s killed (pid %d)\n", p.name, p.pid)
 		}
 		code = exitMatched
@@ -66,7 +72,9 @@ func (c command) run(args []string) int {
 }
 
 func (o *options) selectProcesses(all []process) []process {
-	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == o.hasSwitch('v') })
+	inverted := o.hasSwitch('v')
+	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == inverted })
+
 	byAge := func(a, b process) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) }
 	switch {
 	case len(chosen) > 0 && o.hasSwitch('n'):
@@ -79,7 +87,9 @@ func (o *options) selectProcesses(all []process) []process {
 
 func (o *options) matches(p process) bool {
 	switch {
-	case o.parent >= 0 && p.parent != o.parent, o.user >= 0 && p.user != o.user:
+	case o.parent >= 0 && p.parent != o.parent:
+		return false
+	case o.user >= 0 && p.user != o.user:
 		return false
 	case o.pattern == nil, o.pattern.MatchString(p.name):
 		return true

@@ -21,10 +21,12 @@ type process struct {
 func readProcesses(proc fs.FS, self int) (all []process) {
 	entries, _ := fs.ReadDir(proc, ".") // without /proc, nothing matches
 	for _, entry := range entries {
-		if pid, err := strconv.Atoi(entry.Name()); err == nil && pid > 0 && pid != self {
-			if p, ok := readProcess(proc, pid); ok {
-				all = append(all, p)
-			}
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil || pid <= 0 || pid == self {
+			continue
+		}
+		if p, ok := readProcess(proc, pid); ok {
+			all = append(all, p)
 		}
 	}
 
@@ -43,13 +45,18 @@ func readProcess(proc fs.FS, pid int) (p process, ok bool) {
 	stat := read("stat")
 	start, end := strings.IndexByte(stat, '('), strings.LastIndexByte(stat, ')')
 	fields := strings.Fields(stat[end+1:])
-	const state, parent, started = 0, 1, 19
-	if start < 0 || end < start || len(fields) <= started || fields[state] == "Z" {
+	const state, parent, started = 0, 1, 19 // indexes into fields
+	malformed := start < 0 || end < start || len(fields) <= started
+	if malformed || fields[state] == "Z" {
 		return p, false
 	}
-	p.pid, p.name = pid, stat[start+1:end]
+
+	p.pid = pid
+	p.name = stat[start+1 : end]
 	p.args = strings.Split(strings.TrimRight(read("cmdline"), "\x00"), "\x00")
+
+	var realUser int // precedes the effective user ID
 	_, users, _ := strings.Cut(read("status"), "\nUid:")
-	_, err := fmt.Sscan(fields[parent]+" "+fields[started]+" "+users, &p.parent, &p.started, new(int), &p.user)
+	_, err := fmt.Sscan(fields[parent]+" "+fields[started]+" "+users, &p.parent, &p.started, &realUser, &p.user)
 	return p, err == nil
 }

@@ -34,25 +34,15 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	}
 
 	c.Address, c.AgentAddress = s.Address, ""
-	c.MaxRetries, c.CloneHeaders = 0, true
+	c.MaxRetries = 0
+	c.CloneHeaders = true
 	c.DisableRedirects = c.DisableRedirects || s.NoRedirects
 	if os.Getenv(api.EnvVaultClientTimeout) == "" {
 		c.Timeout = requestTimeout
 	}
-	if s.Connections != nil {
-		c.HttpClient.Transport = s.Connections
-	} else if err := configureTLS(c, s); err != nil {
+
+	if err := configureTransport(c, s, feature); err != nil {
 		return nil, err
-	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
-		transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
-		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
-			// Hide the unix:// address from the client library. If the library saw that address, every call to Clone would
-			// replace the dialer of the shared transport.
-			c.Address, transport.Proxy = "http://localhost", nil
-			transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
-				return new(net.Dialer).DialContext(ctx, "unix", socket)
-			}
-		}
 	}
 	trust.Reconnect(c)
 
@@ -67,6 +57,35 @@ func New(s config.Server, feature string) (*api.Client, error) {
 		}
 	}
 	return CloneWith(client, s.Namespace, "")
+}
+
+// configureTransport gives c the shared transport if there is one. Otherwise it configures c's own.
+func configureTransport(c *api.Config, s config.Server, feature string) error {
+	if s.Connections != nil {
+		c.HttpClient.Transport = s.Connections
+		return nil
+	}
+
+	if err := configureTLS(c, s); err != nil {
+		return err
+	}
+
+	transport, ok := c.HttpClient.Transport.(*http.Transport)
+	if !ok {
+		return nil
+	}
+	transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
+
+	if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
+		// Hide the unix:// address from the client library. If the library saw that address, every call to Clone would
+		// replace the dialer of the shared transport.
+		c.Address = "http://localhost"
+		transport.Proxy = nil
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", socket)
+		}
+	}
+	return nil
 }
 
 func configureTLS(c *api.Config, s config.Server) error {
@@ -111,7 +130,8 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	if token != "" {
 		client.SetToken(token)
 	}
-	if namespace = strings.Trim(namespace, "/"); namespace != "" {
+	namespace = strings.Trim(namespace, "/")
+	if namespace != "" {
 		client.SetNamespace(namespace)
 	}
 	return client, nil
@@ -121,8 +141,15 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 // unreachable, sealed, busy or electing a leader.
 func IsRejected(err error) bool {
 	var respErr *api.ResponseError
-	return errors.As(err, &respErr) && respErr.StatusCode >= 400 && respErr.StatusCode < 500 &&
-		respErr.StatusCode != http.StatusTooManyRequests && respErr.StatusCode != http.StatusPreconditionFailed && respErr.StatusCode != http.StatusRequestTimeout
+	if !errors.As(err, &respErr) {
+		return false
+	}
+
+	switch respErr.StatusCode {
+	case http.StatusTooManyRequests, http.StatusPreconditionFailed, http.StatusRequestTimeout:
+		return false
+	}
+	return respErr.StatusCode >= 400 && respErr.StatusCode < 500
 }
 
 // IsForbidden reports whether the server responded with 403 Forbidden.

@@ -30,8 +30,11 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	reused := time.Until(due) > 0
 	if inherited, ok := s.takeInherited(src, ""); ok {
 		pems, due = inherited.value.(dependency.PemEncoded), inherited.due
-	} else if reused && (isFromOtherMount(src.ctx, client, src.path, pems) || isRevoked(src.ctx, client, src.path, pems)) {
-		due, reused = time.Time{}, false
+	} else if reused {
+		if isFromOtherMount(src.ctx, client, src.path, pems) || isRevoked(src.ctx, client, src.path, pems) {
+			due = time.Time{}
+			reused = false
+		}
 	}
 
 	if time.Until(due) <= 0 {
@@ -45,22 +48,29 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		}
 
 		var leaf *x509.Certificate
-		if pems, leaf, err = parsePEM(pemBundle(secret)); err != nil {
+		pems, leaf, err = parsePEM(pemBundle(secret))
+		if err != nil {
 			return fmt.Errorf("%w: %w", errUnusable, err)
 		}
 
 		// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
-		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
+		lifetime := min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))
+		due = time.Now().Add(s.replaceAfter(lifetime))
 	}
 	s.publishIssued(src, issuedValue{value: pems, due: due})
 
 	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
 	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
-	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
-		if !timing.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
+	backoff := remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}
+	for reused && time.Until(due) > 0 {
+		if !timing.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) {
+			return nil
+		}
+		if isRevoked(src.ctx, client, src.path, pems) {
 			return nil
 		}
 	}
+
 	timing.Sleep(src.ctx, time.Until(due))
 	return nil
 }
@@ -78,12 +88,15 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 	if err != nil {
 		return false
 	}
-	if client, err = remote.CloneWith(client, client.Namespace(), ""); err != nil { // reading a certificate needs no token
+
+	client, err = remote.CloneWith(client, client.Namespace(), "") // reading a certificate needs no token
+	if err != nil {
 		return false
 	}
 
 	serial := strings.ReplaceAll(fmt.Sprintf("% x", leaf.SerialNumber.Bytes()), " ", "-")
-	secret, err := client.Logical().ReadWithContext(ctx, issuePath.ReplaceAllString(path, "")+"/cert/"+serial)
+	mount := issuePath.ReplaceAllString(path, "")
+	secret, err := client.Logical().ReadWithContext(ctx, mount+"/cert/"+serial)
 	if err != nil || secret == nil {
 		return false
 	}
@@ -117,7 +130,8 @@ func pemBundle(secret *api.Secret) []byte {
 func parsePEM(text []byte) (pems dependency.PemEncoded, leaf *x509.Certificate, err error) {
 	for {
 		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
+		block, text = pem.Decode(text)
+		if block == nil {
 			break
 		}
 
@@ -128,9 +142,11 @@ func parsePEM(text []byte) (pems dependency.PemEncoded, leaf *x509.Certificate, 
 		}
 
 		parsed, err := x509.ParseCertificate(block.Bytes)
-		switch {
-		case err != nil:
+		if err != nil {
 			return pems, nil, err
+		}
+
+		switch {
 		case !parsed.IsCA:
 			pems.Cert, leaf = part, parsed
 		case !slices.Contains(pems.CAChain, part):

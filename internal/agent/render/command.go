@@ -51,22 +51,31 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 // would trigger them.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
-		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
+		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool {
+			pending := old.due || old.inherited
+			return pending && slices.Equal(old.args, c.args)
+		})
 	}
+}
+
+func (r *Renderer) hasDueCommand() bool {
+	return slices.ContainsFunc(r.commands, func(c *command) bool { return c.due })
 }
 
 // runCommands runs the commands that are due, in the order of the configuration. A command that exceeds its rate limit is
 // postponed. Files are still written in the meantime, and the postponed command then runs once for all of those changes.
 func (r *Renderer) runCommands(ctx context.Context) {
-	if !slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
+	if !r.hasDueCommand() {
 		return
 	}
 
 	if r.heldSince.IsZero() {
 		r.heldSince = time.Now()
 	}
-	if r.store.unsettled() && !r.dueOrSchedule(r.heldSince.Add(readWait)) {
-		return
+	if r.store.unsettled() {
+		if timedOut := r.dueOrSchedule(r.heldSince.Add(readWait)); !timedOut {
+			return
+		}
 	}
 	r.heldSince = time.Time{}
 
@@ -93,7 +102,10 @@ func (r *Renderer) runCommands(ctx context.Context) {
 // that does. Its file is outdated, because its wait period has not ended or a write failed.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
-		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
+		if outdated := p.stale || p.pending != nil; !outdated {
+			continue
+		}
+		if slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
 			return p
 		}
 	}
@@ -104,7 +116,7 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 // find the files already up to date.
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
-		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
+		if p.stale && r.hasDueCommand() {
 			r.render(p) // skip the rest of the template's wait period
 			if p.pending != nil {
 				r.write(p)

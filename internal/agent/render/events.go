@@ -21,13 +21,15 @@ const eventsRetryInterval = 10 * time.Minute
 // only delays an update.
 func (s *Store) WatchEvents(ctx context.Context) {
 	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
-	loggedUnsupported, unreachable := false, false
-	rechecked := false // since the last subscription; limits logins if every token runs out of uses before it can subscribe
+	var loggedUnsupported, unreachable bool
+	// The token is rechecked at most once between subscriptions. This limits logins if every token runs out of uses too early.
+	rechecked := false
 	onConnect := func() {
 		if unreachable {
 			s.logger.Info("the server is reachable again")
 		}
-		unreachable, rechecked = false, false
+		unreachable = false
+		rechecked = false
 	}
 
 	for ctx.Err() == nil {
@@ -52,7 +54,8 @@ func (s *Store) WatchEvents(ctx context.Context) {
 		}
 		if errors.Is(err, eventstream.ErrInvalidToken) && !rechecked { // for example, after a restore
 			s.login.RecheckToken()
-			rechecked, wait = true, time.After(eventsRetryInterval)
+			rechecked = true
+			wait = time.After(eventsRetryInterval)
 		} else if errors.Is(err, eventstream.ErrNone) {
 			if !loggedUnsupported {
 				s.logger.Info("events are not available from the server: polling secrets instead",

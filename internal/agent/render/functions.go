@@ -64,7 +64,9 @@ func (p *templateState) functions() template.FuncMap {
 func (p *templateState) get(q query) any {
 	value := p.store.get(q, p.reader)
 	p.last.used[q.key()] = true
-	p.last.missing = p.last.missing || value == nil
+	if value == nil {
+		p.last.missing = true
+	}
 	return templateValue(value)
 }
 
@@ -86,7 +88,8 @@ func checkSandbox(dir, path string) error {
 	if err != nil {
 		return err
 	}
-	if dir, err = filepath.EvalSymlinks(dir); err != nil {
+	dir, err = filepath.EvalSymlinks(dir)
+	if err != nil {
 		return err
 	}
 
@@ -101,40 +104,68 @@ func checkSandbox(dir, path string) error {
 // content. The arguments are the path, user, group, mode, an optional "append", "newline" or "append,newline", and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
-		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))
+		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, " +
+			"optionally \"append\" or \"newline\", and the content"))
+	}
+	content := rest[len(rest)-1]
+	var flags string
+	if len(rest) == 2 {
+		flags = rest[0]
 	}
 
 	perms, _, err := settings.ParseMode(mode, false)
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: invalid file mode %q: use an octal mode such as 0640", mode))
 	}
-	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, CreateDirs: true}}
-	if o.Owner, err = files.User(user); err == nil {
-		o.Group, err = files.Group(group)
-	}
-	if err == nil && !atomicfile.IsNull(path) {
-		err = atomicfile.CheckRegular(path)
-	}
+
+	o, err := newOutput(path, user, group, perms)
 	if err != nil {
 		return "", p.fail(fmt.Errorf("writeToFile: %w", err))
 	}
-	if len(rest) == 2 && strings.Contains(rest[0], "newline") {
+	o.content = []byte(content)
+	if strings.Contains(flags, "newline") {
 		o.content = append(o.content, '\n')
 	}
+
 	i := slices.IndexFunc(p.last.extra, func(other output) bool { return other.path == path })
 	if i < 0 {
 		i = len(p.last.extra)
 		p.last.extra = append(p.last.extra, output{})
 	}
-	if len(rest) == 2 && strings.Contains(rest[0], "append") {
-		existing := p.last.extra[i].content
-		if p.last.extra[i].path == "" {
-			if existing, err = files.Read(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	queued := &p.last.extra[i]
+
+	if strings.Contains(flags, "append") {
+		existing := queued.content
+		if queued.path == "" { // this execution has not written to path yet
+			existing, err = files.Read(path)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return "", p.fail(fmt.Errorf("writeToFile cannot append: %w", err))
 			}
 		}
 		o.content = append(existing, o.content...)
 	}
-	p.last.extra[i] = o
+
+	*queued = o
 	return "", nil
+}
+
+// newOutput checks the arguments of writeToFile, and returns an output without content.
+func newOutput(path, user, group string, mode fs.FileMode) (output, error) {
+	uid, err := files.User(user)
+	if err != nil {
+		return output{}, err
+	}
+	gid, err := files.Group(group)
+	if err != nil {
+		return output{}, err
+	}
+
+	if !atomicfile.IsNull(path) {
+		if err := atomicfile.CheckRegular(path); err != nil {
+			return output{}, err
+		}
+	}
+
+	options := files.Options{Mode: mode, NoAccess: mode == 0, Owner: uid, Group: gid, CreateDirs: true}
+	return output{path: path, Options: options}, nil
 }

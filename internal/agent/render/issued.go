@@ -36,8 +36,13 @@ func (s *sourceSet) takeInherited(src *source, token string) (issuedValue, bool)
 	defer s.mu.Unlock()
 
 	inherited, ok := s.issued[src.key()]
+	if !ok {
+		return issuedValue{}, false
+	}
 	delete(s.issued, src.key())
-	return inherited, ok && subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1 && time.Now().Before(inherited.due)
+
+	sameToken := subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1
+	return inherited, sameToken && time.Now().Before(inherited.due)
 }
 
 func (s *sourceSet) publishIssued(src *source, created issuedValue) {

@@ -59,7 +59,8 @@ func parseQuery(args []string) (query, error) {
 
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path) // omit the argument from the error: it may be a secret
+			// Omit the argument from the error: it may be a secret.
+			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path)
 		}
 		if q.body == nil {
 			q.body = map[string]any{}

@@ -20,7 +20,12 @@ const (
 )
 
 // refresh reads a source once, and blocks until it should be read again. It returns an error if the read failed.
-func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan struct{}) error {
+func (s *Store) refresh(token string, src *source, tokenChanged <-chan struct{}) error {
+	client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
+	if err != nil {
+		return err
+	}
+
 	if src.kind == certificate {
 		return s.refreshCertificate(client, src)
 	}
@@ -35,16 +40,20 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if err != nil {
 		return err
 	}
-	value, eventPath := any(resumed), ""
+
+	var value any = resumed
+	var eventPath string
 	if resumed == nil {
-		if value, eventPath, err = s.fetch(src.ctx, client, src.query); err != nil {
+		value, eventPath, err = s.fetch(src.ctx, client, src.query)
+		if err != nil {
 			return err
 		}
 	}
 
 	secret, _ := value.(*api.Secret)
 	leased := secret != nil && secret.LeaseID != ""
-	if leased || src.kind == write || secret != nil && secret.Auth != nil {
+	hasToken := secret != nil && secret.Auth != nil
+	if leased || src.kind == write || hasToken {
 		src.issues.Record()
 	}
 	if leased { // cache the lease first, because the agent may exit as soon as the templates get the secret
@@ -81,18 +90,20 @@ func (s *Store) resumeCachedLease(client *api.Client, src *source) (*api.Secret,
 		return nil, nil
 	}
 
-	err := lease.ErrExpired
-	if record.Token == client.Token() && record.Secret != nil {
-		err = record.Resume(src.ctx, client)
+	if record.Token != client.Token() || record.Secret == nil {
+		s.diskCache.Delete(name)
+		return nil, nil
 	}
-	switch {
-	case err == nil:
-		return record.Secret, nil
-	case errors.Is(err, lease.ErrExpired):
+
+	err := record.Resume(src.ctx, client)
+	if errors.Is(err, lease.ErrExpired) {
 		s.diskCache.Delete(name) // the nil result makes the caller request a new secret
 		return nil, nil
 	}
-	return nil, err
+	if err != nil {
+		return nil, err
+	}
+	return record.Secret, nil
 }
 
 // refreshDelay returns how long to wait before rereading a value that has no lease.

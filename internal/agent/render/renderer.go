@@ -51,7 +51,7 @@ func NewRenderer(c *config.Config, store *Store, logger hclog.Logger, setEnv fun
 func (r *Renderer) Run(ctx context.Context, complete func()) {
 	for ctx.Err() == nil {
 		r.renderRound(ctx)
-		if complete != nil && !slices.ContainsFunc(r.templates, func(p *templateState) bool { return p.written == nil }) {
+		if complete != nil && r.allWritten() {
 			complete()
 			complete = nil
 		}
@@ -64,6 +64,10 @@ func (r *Renderer) Run(ctx context.Context, complete func()) {
 	}
 
 	r.flushCommands()
+}
+
+func (r *Renderer) allWritten() bool {
+	return !slices.ContainsFunc(r.templates, func(p *templateState) bool { return p.written == nil })
 }
 
 func (r *Renderer) renderRound(ctx context.Context) {
@@ -79,14 +83,21 @@ func (r *Renderer) renderRound(ctx context.Context) {
 		if changed[p.reader] {
 			p.markStale(now)
 		}
-		if p.stale && r.dueOrSchedule(p.renderAt) {
-			r.render(p)
+		if p.stale {
+			if due := r.dueOrSchedule(p.renderAt); due {
+				r.render(p)
+			}
 		}
-		if restore && p.pending == nil && p.written != nil && p.Variable == "" {
+
+		fileIsWritten := p.pending == nil && p.written != nil && p.Variable == ""
+		if restore && fileIsWritten {
 			p.pending = p.written.repairFor(p.Destination)
 		}
-		if p.pending != nil && r.dueOrSchedule(p.retryAt) {
-			r.write(p)
+
+		if p.pending != nil {
+			if due := r.dueOrSchedule(p.retryAt); due {
+				r.write(p)
+			}
 		}
 	}
 
@@ -110,7 +121,9 @@ func (r *Renderer) render(p *templateState) {
 	p.stale = false
 	result, err := p.execute()
 	if result != nil {
-		p.pending, p.retryAt, p.logged = result, time.Time{}, ""
+		p.pending = result
+		p.retryAt = time.Time{}
+		p.logged = ""
 	}
 	if err == nil || err.Error() == p.logged {
 		return
@@ -130,8 +143,13 @@ func (r *Renderer) write(p *templateState) {
 		previous := cmp.Or(p.written, &renderResult{})
 		changed = changed || subtle.ConstantTimeCompare(bytes.TrimSpace(p.pending.content), bytes.TrimSpace(previous.content)) == 0
 	}
-	if c := p.command; c != nil && (changed || c.inherited) {
-		c.due, c.inherited = true, false
+
+	// Even a failed write may have changed some of the template's files.
+	if c := p.command; c != nil {
+		if changed || c.inherited {
+			c.due = true
+		}
+		c.inherited = false
 	}
 
 	if err != nil {
@@ -151,6 +169,8 @@ func (r *Renderer) write(p *templateState) {
 	} else if changed {
 		r.logger.Info("rendered", "destination", p.Destination)
 	}
-	p.written, p.pending, p.failedWrites = p.pending, nil, 0
+
+	p.written, p.pending = p.pending, nil
+	p.failedWrites = 0
 	p.backoff.Reset()
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/subtle"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/files"
@@ -26,7 +27,7 @@ type output struct {
 func (r *renderResult) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {
-		outputs = append(outputs[:len(outputs):len(outputs)], output{t.Destination, r.content, t.File})
+		outputs = append(slices.Clip(outputs), output{t.Destination, r.content, t.File})
 	}
 
 	for _, o := range outputs {
@@ -43,7 +44,8 @@ func (r *renderResult) write(t *config.Template) (changed bool, err error) {
 // unreadable.
 func (r *renderResult) repairFor(destination string) *renderResult {
 	found, err := files.Read(destination)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && subtle.ConstantTimeCompare(found, r.content) == 0 {
+	edited := err == nil && subtle.ConstantTimeCompare(found, r.content) == 0
+	if errors.Is(err, fs.ErrNotExist) || edited {
 		return &renderResult{content: r.content}
 	}
 	return nil

@@ -29,11 +29,15 @@ var certificateCall = regexp.MustCompile("pkiCert\\s+[\"`($.]")
 // describeCertificate turns q into a query for a certificate that p may have written before a restart.
 func (p *templateState) describeCertificate(q *query) {
 	text := p.parsed.Contents()
-	q.kind, q.files, q.needsCA = certificate, []string{p.Destination}, strings.Contains(text, ".CA")
+	q.kind = certificate
+	q.needsCA = strings.Contains(text, ".CA")
+
+	q.files = []string{p.Destination}
 	for _, match := range writtenPath.FindAllStringSubmatch(text, -1) {
 		q.files = append(q.files, match[1])
 	}
-	if q.files = slices.DeleteFunc(q.files, atomicfile.IsNull); len(q.files) > 0 {
+	q.files = slices.DeleteFunc(q.files, atomicfile.IsNull)
+	if len(q.files) > 0 {
 		q.destination = q.files[0]
 	}
 
@@ -60,7 +64,8 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 
 // findCertificate prefers a complete destination, because a file that the template appends to has older certificates.
 func (q query) findCertificate() (pems dependency.PemEncoded, leaf *x509.Certificate) {
-	if pems, leaf = q.findCertificateIn(q.files[:min(1, len(q.files))]); leaf != nil {
+	pems, leaf = q.findCertificateIn(q.files[:min(1, len(q.files))])
+	if leaf != nil {
 		return pems, leaf
 	}
 	return q.findCertificateIn(q.files)
@@ -86,15 +91,19 @@ func (q query) findCertificateIn(paths []string) (pems dependency.PemEncoded, le
 	}
 
 	// The files may also contain other certificates' CAs.
-	for chain, i := leaves, 0; i < len(chain); i++ {
+	chain := leaves
+	for i := 0; i < len(chain); i++ {
 		for _, ca := range certs {
 			if !slices.Contains(chain, ca) && chain[i].CheckSignatureFrom(ca) == nil {
-				chain, pems.CAChain = append(chain, ca), append(pems.CAChain, encode(ca))
+				chain = append(chain, ca)
+				pems.CAChain = append(pems.CAChain, encode(ca))
 				pems.CA = pems.CAChain[0]
 			}
 		}
 	}
-	if pems.Key == "" || q.needsCA && pems.CA == "" {
+
+	lacksCA := q.needsCA && pems.CA == ""
+	if pems.Key == "" || lacksCA {
 		return pems, nil
 	}
 	return pems, leaves[0]
@@ -107,7 +116,11 @@ func readPEM(paths []string) (certs []*x509.Certificate, keys [][]byte) {
 		for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 			if block.Type != "CERTIFICATE" {
 				keys = append(keys, pem.EncodeToMemory(block))
-			} else if c, err := x509.ParseCertificate(block.Bytes); err == nil && !slices.ContainsFunc(certs, c.Equal) {
+				continue
+			}
+
+			c, err := x509.ParseCertificate(block.Bytes)
+			if err == nil && !slices.ContainsFunc(certs, c.Equal) {
 				certs = append(certs, c)
 			}
 		}
@@ -121,25 +134,14 @@ func (q query) matchesNames(c *x509.Certificate) bool {
 		return false
 	}
 
-	normalize := func(names ...string) []string {
-		names = strings.Fields(strings.ToLower(strings.ReplaceAll(strings.Join(names, ","), ",", " ")))
-		for i, name := range names {
-			if ip := net.ParseIP(name); ip != nil {
-				names[i] = ip.String()
-			} else if ascii, err := idna.ToASCII(name); err == nil {
-				names[i] = ascii
-			}
-		}
-		slices.Sort(names)
-		return slices.Compact(names)
-	}
-
 	// The common name is an alternative name too, unless the request excludes it.
-	want, have := []string{c.Subject.CommonName}, slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
+	want := []string{c.Subject.CommonName}
 	for _, parameter := range []string{"alt_names", "ip_sans", "uri_sans"} {
 		names, _ := q.body[parameter].(string)
 		want = append(want, names)
 	}
+
+	have := slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
 	for _, ip := range c.IPAddresses {
 		have = append(have, ip.String())
 	}
@@ -147,24 +149,45 @@ func (q query) matchesNames(c *x509.Certificate) bool {
 		have = append(have, uri.String())
 	}
 
-	return slices.Equal(normalize(want...), normalize(have...))
+	return slices.Equal(normalizeNames(want), normalizeNames(have))
+}
+
+// normalizeNames returns the distinct names in comma-separated lists, sorted and in canonical form.
+func normalizeNames(lists []string) []string {
+	joined := strings.ToLower(strings.Join(lists, ","))
+	names := strings.Fields(strings.ReplaceAll(joined, ",", " "))
+	for i, name := range names {
+		if ip := net.ParseIP(name); ip != nil {
+			names[i] = ip.String()
+		} else if ascii, err := idna.ToASCII(name); err == nil {
+			names[i] = ascii
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // isFromOtherMount reports whether no issuer in the mount of path has signed a certificate. If the issuers cannot be read, the
 // certificate is assumed to be the mount's.
 func isFromOtherMount(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
-	if err == nil {
-		client, err = remote.CloneWith(client, client.Namespace(), "") // issuers are public
+	if err != nil {
+		return false
 	}
+
+	client, err = remote.CloneWith(client, client.Namespace(), "") // issuers are public
 	if err != nil {
 		return false
 	}
 
 	mount := issuePath.ReplaceAllString(path, "")
 	list, err := client.Logical().ListWithContext(ctx, mount+"/issuers")
-	if err != nil || list == nil {
-		return err == nil // there is no such mount, or it has no issuer
+	if err != nil {
+		return false
+	}
+	if list == nil {
+		return true // there is no such mount, or it has no issuer
 	}
 
 	ids, _ := list.Data["keys"].([]any)
@@ -173,10 +196,14 @@ func isFromOtherMount(ctx context.Context, client *api.Client, path string, pems
 		if err != nil || issuer == nil {
 			return false
 		}
-		if block, _ := pem.Decode(fmt.Append(nil, issuer.Data["certificate"])); block != nil {
-			if ca, err := x509.ParseCertificate(block.Bytes); err == nil && leaf.CheckSignatureFrom(ca) == nil {
-				return false
-			}
+
+		block, _ := pem.Decode(fmt.Append(nil, issuer.Data["certificate"]))
+		if block == nil {
+			continue
+		}
+		ca, err := x509.ParseCertificate(block.Bytes)
+		if err == nil && leaf.CheckSignatureFrom(ca) == nil {
+			return false
 		}
 	}
 	return true

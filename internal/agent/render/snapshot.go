@@ -10,7 +10,8 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 	changed := map[*reader]bool{}
 	for _, src := range s.sources {
 		if src.changed {
-			src.visible, src.changed = src.value, false
+			src.visible = src.value
+			src.changed = false
 			maps.Copy(changed, src.readers)
 		}
 	}
@@ -38,7 +39,11 @@ func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	defer s.mu.Unlock()
 
 	for key, src := range s.sources {
-		if !used[key] && (complete || src.lastErr != nil && src.leaseID == "") {
+		if used[key] {
+			continue
+		}
+		failingWithoutLease := src.lastErr != nil && src.leaseID == ""
+		if complete || failingWithoutLease {
 			delete(src.readers, r)
 		}
 	}

@@ -131,7 +131,8 @@ func (s *Store) get(q query, r *reader) any {
 	if src == nil {
 		src = &source{query: q, wake: make(chan struct{}, 1), readers: map[*reader]bool{}, fetching: true}
 		src.ctx, src.stop = context.WithCancel(s.ctx)
-		src.reads.Policy, src.issues.Policy = throttle.Reads(), throttle.Issues()
+		src.reads.Policy = throttle.Reads()
+		src.issues.Policy = throttle.Issues()
 		s.sources[key] = src
 		s.running.Go(func() { s.poll(src) })
 	}
@@ -148,9 +149,12 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 
 	sum := fingerprint(value)
 	if src.value == nil || sum != src.fingerprint {
-		src.value, src.fingerprint, src.changed = value, sum, true
+		src.value, src.fingerprint = value, sum
+		src.changed = true
 	}
-	src.eventPath, src.leaseID = eventPath, ""
+
+	src.eventPath = eventPath
+	src.leaseID = ""
 	if secret, ok := value.(*api.Secret); ok {
 		src.leaseID = secret.LeaseID
 	}
@@ -160,7 +164,8 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 
 // recordAttempt records the outcome of an attempt and wakes the readers. The caller must hold s.mu.
 func (s *sourceSet) recordAttempt(src *source, lastErr error) {
-	src.lastErr, src.fetching = lastErr, false
+	src.lastErr = lastErr
+	src.fetching = false
 	src.attempts++
 
 	for r := range src.readers {
@@ -174,7 +179,9 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if src.value != nil && src.lastErr == nil && errors.As(err, new(notFoundError)) {
+
+	justDeleted := src.value != nil && src.lastErr == nil && errors.As(err, new(notFoundError))
+	if justDeleted {
 		for _, other := range s.sources {
 			if other.kind == list {
 				notify(other.wake)
@@ -221,10 +228,7 @@ func (s *Store) poll(src *source) {
 			continue
 		}
 
-		client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
-		if err == nil {
-			err = s.refresh(client, src, tokenChanged)
-		}
+		err := s.refresh(token, src, tokenChanged)
 		if err == nil {
 			backoff.Reset()
 			failures = 0
@@ -260,7 +264,11 @@ func (s *Store) waitForLimiters(src *source) bool {
 		s.logger.Warn("a secret is being reissued too often: check its TTL, and compare this machine's clock with the server's",
 			"path", src.path, "next try in", delay.Round(time.Millisecond))
 	}
-	if !src.issues.Wait(src.ctx) || !src.reads.Wait(src.ctx) {
+
+	if !src.issues.Wait(src.ctx) {
+		return false
+	}
+	if !src.reads.Wait(src.ctx) {
 		return false
 	}
 	src.reads.Record()
@@ -298,12 +306,28 @@ func (s *Store) Wake(eventPath string) {
 	defer s.mu.Unlock()
 
 	for _, src := range s.sources {
-		switch {
-		case src.kind != read && src.kind != list || src.leaseID != "":
-		case eventPath == "", src.eventPath == eventPath, src.value == nil && (src.lastErr == nil || IsPermanent(src.lastErr)), src.kind == list && strings.HasPrefix(metadataPath(eventPath), src.eventPath):
+		if src.affectedBy(eventPath) {
 			notify(src.wake)
 		}
 	}
+}
+
+// affectedBy reports whether Wake(eventPath) should reread src. The caller must hold the store's lock.
+func (src *source) affectedBy(eventPath string) bool {
+	isRead := src.kind == read || src.kind == list
+	if !isRead || src.leaseID != "" {
+		return false
+	}
+
+	if eventPath == "" || src.eventPath == eventPath {
+		return true
+	}
+	if src.value == nil { // never read, so its event path is unknown
+		if src.lastErr == nil || IsPermanent(src.lastErr) {
+			return true
+		}
+	}
+	return src.kind == list && strings.HasPrefix(metadataPath(eventPath), src.eventPath)
 }
 
 // metadataPath converts the data path of a KV version 2 secret to its metadata path, which list requests use.

@@ -87,12 +87,17 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 		return nil, err
 	}
 
-	text, err := usertext.Decode(content)
 	hasBOM := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
-	switch {
-	case err != nil && hasBOM:
-		return nil, fmt.Errorf("%s: %w", path, err)
-	case err == nil && (hasBOM || bytes.IndexByte(content, 0) >= 0 || p.Variable != ""):
+	text, err := usertext.Decode(content)
+	if err != nil {
+		if hasBOM {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		return content, nil
+	}
+
+	isUTF16 := hasBOM || bytes.IndexByte(content, 0) >= 0
+	if isUTF16 || p.Variable != "" {
 		return []byte(text), nil
 	}
 	return content, nil
@@ -109,9 +114,11 @@ func (p *templateState) markStale(now time.Time) {
 	}
 
 	if !p.stale {
-		p.stale, p.latest = true, now.Add(p.MaxWait)
+		p.stale = true
+		p.latest = now.Add(p.MaxWait)
 	}
-	if p.renderAt = now.Add(p.MinWait); p.renderAt.After(p.latest) {
+	p.renderAt = now.Add(p.MinWait)
+	if p.renderAt.After(p.latest) {
 		p.renderAt = p.latest
 	}
 }
@@ -154,7 +161,8 @@ type syntaxError struct{ error }
 func (p *templateState) execute() (*renderResult, error) {
 	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
-	p.store.release(p.reader, p.last.used, err == nil && !p.last.missing)
+	complete := err == nil && !p.last.missing
+	p.store.release(p.reader, p.last.used, complete)
 
 	switch {
 	case p.last.err != nil:
@@ -168,7 +176,11 @@ func (p *templateState) execute() (*renderResult, error) {
 }
 
 // safeCauses matches parts of a template error that cannot contain a secret value, and so are safe to show.
-var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
+var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"` +
+	`|nil pointer evaluating .*` +
+	`|can't evaluate field \S+ in type .*` +
+	`|function "[^"]*" not defined` +
+	`|error calling \w+)`)
 
 // redactError removes values from a template error. A function that cannot handle its argument may quote the argument in its
 // error, and the argument may be a secret.

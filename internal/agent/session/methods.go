@@ -112,7 +112,8 @@ func (c *credential) read() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", c.Path, err)
 	}
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	if text == "" {
 		if c.value != "" {
 			return c.value, nil // the file may be empty because it is being rewritten
 		}
@@ -154,7 +155,9 @@ func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secret == nil || secret.WrapInfo == nil && (secret.Auth == nil || secret.Auth.ClientToken == "") {
+	hasToken := secret != nil && secret.Auth != nil && secret.Auth.ClientToken != ""
+	isWrapped := secret != nil && secret.WrapInfo != nil
+	if !hasToken && !isWrapped {
 		return nil, errors.New("the login response contains no token")
 	}
 	return secret, nil
@@ -178,15 +181,19 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 	})
 
 	secret, err := requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
+	if err != nil {
+		return nil, err
+	}
+
 	var response struct {
 		Auth struct {
 			NumUses json.Number `json:"num_uses"`
 		} `json:"auth"`
 	}
-	if err == nil && json.Unmarshal(raw.Bytes(), &response) == nil && response.Auth.NumUses == "0" {
+	if err := json.Unmarshal(raw.Bytes(), &response); err == nil && response.Auth.NumUses == "0" {
 		secret.Data = map[string]any{unlimitedUses: true}
 	}
-	return secret, err
+	return secret, nil
 }
 
 // unlimitedUses is the key in a login response's Data that sendLogin sets to true if the token has no use limit.
@@ -207,10 +214,12 @@ func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret,
 
 	path, body := m.body(content)
 	secret, err := sendLogin(ctx, client, m.method, path, body)
-	if err == nil {
-		m.file.removeAfterLogin()
+	if err != nil {
+		return nil, err
 	}
-	return secret, err
+
+	m.file.removeAfterLogin()
+	return secret, nil
 }
 
 func (m *fileLogin) changed() bool               { return m.file.changed() }
@@ -249,20 +258,27 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 	body := map[string]any{"role_id": role}
 	if m.secret.Path != "" {
 		id, err := m.secret.read()
-		if err == nil && m.wrappingPath != "" {
-			id, err = m.unwrap(ctx, client, id)
-		}
 		if err != nil {
 			return nil, err
+		}
+		if m.wrappingPath != "" {
+			id, err = m.unwrap(ctx, client, id)
+			if err != nil {
+				return nil, err
+			}
 		}
 		body["secret_id"] = id
 	}
 
 	secret, err := sendLogin(ctx, client, m.method, "login", body)
-	if err == nil && m.secret.Path != "" {
+	if err != nil {
+		return nil, err
+	}
+
+	if m.secret.Path != "" {
 		m.secret.removeAfterLogin()
 	}
-	return secret, err
+	return secret, nil
 }
 
 // unwrap unwraps a token once and caches the secret ID. It rejects a wrapping token with an unexpected creation path, because
@@ -333,7 +349,8 @@ func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.client, m.seen = client, m.readCertificate()
+		m.client = client
+		m.seen = m.readCertificate()
 	}
 
 	body := map[string]any{}
@@ -370,7 +387,8 @@ func (m *tokenFile) login(ctx context.Context, client *api.Client) (*api.Secret,
 	if err != nil {
 		return nil, err
 	}
-	if client, err = remote.CloneWith(client, m.method.Namespace, token); err != nil {
+	client, err = remote.CloneWith(client, m.method.Namespace, token)
+	if err != nil {
 		return nil, err
 	}
 

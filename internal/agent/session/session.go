@@ -75,7 +75,9 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 		sinksWritten: make(chan struct{}),
 	}
 	s.logins.Policy = throttle.Logins()
-	s.counters.success, s.counters.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
+
+	s.counters.success = r.Counter(name + ".auth.success")
+	s.counters.failure = r.Counter(name + ".auth.failure")
 	r.Watch(func(emit metrics.Emit) {
 		authenticated := 0.0
 		if token, _ := s.Token(); token != "" {
@@ -83,7 +85,9 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 		}
 		emit(name+".authenticated", authenticated)
 	})
-	s.method, s.shared = newAuthMethod(c, logger), len(c.Auth.Sinks) > 0
+
+	s.method = newAuthMethod(c, logger)
+	s.shared = len(c.Auth.Sinks) > 0
 	if s.shared && len(c.Files)+len(c.Env) == 0 { // only other processes use the token, so no request would reveal that it is invalid
 		s.checkEvery = min(cmp.Or(c.Render.Interval, maxCheckInterval), maxCheckInterval)
 	}
@@ -97,19 +101,27 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 // inherit reuses the previous session's token after a reload, if both sessions have the same credentials.
 func (s *Session) inherit(previous *Session) {
 	old, m := previous.auth.Method, s.auth.Method
-	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
+	sameMount := old.Type == m.Type && old.Mount == m.Mount && old.Namespace == m.Namespace
+	if !sameMount || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
 		return
 	}
 
 	inheritCredentials(s.method, previous.method)
 	s.reloaded = previous.reloaded || previous.schedule != nil
-	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // a changed service account token is only a routine rotation, and needs no new login
+
+	if previous.current == nil {
+		return
+	}
+	// A changed service account token is only a routine rotation, and needs no new login.
+	if m.Type != "kubernetes" && s.method.changed() {
 		return
 	}
 	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
 		return // a wrapped token can be unwrapped only once, so a new sink needs a new login
 	}
-	s.current, s.schedule, s.shared = previous.current, previous.schedule, s.shared || previous.shared
+
+	s.current, s.schedule = previous.current, previous.schedule
+	s.shared = s.shared || previous.shared
 	s.inSinks = s.current.Auth == nil && previous.inSinks // do not write a wrapped token again: it may already have been unwrapped
 	if previous.address != s.address {
 		s.RecheckToken() // the new address may be a different cluster
@@ -165,12 +177,15 @@ func (s *Session) Run(ctx context.Context) error {
 		sinkCtx, cancel := context.WithCancel(ctx)
 		var sinks sync.WaitGroup
 		sinks.Go(func() {
-			if s.inSinks = s.inSinks || s.writeSinks(sinkCtx, secret); s.inSinks {
+			if !s.inSinks {
+				s.inSinks = s.writeSinks(sinkCtx, secret)
+			}
+			if s.inSinks {
 				markSinksWritten()
 			}
 		})
 
-		if secret.Auth == nil {
+		if secret.Auth == nil { // the token is wrapped, so the agent can neither use nor renew it
 			s.awaitCredentials(ctx, nil, nil)
 		} else {
 			s.publish(secret.Auth.ClientToken)
@@ -180,7 +195,8 @@ func (s *Session) Run(ctx context.Context) error {
 		cancel()
 		sinks.Wait()
 		if ctx.Err() == nil {
-			s.current, s.inSinks = nil, false
+			s.current = nil
+			s.inSinks = false
 		}
 	}
 	return nil
@@ -206,17 +222,19 @@ const tokenRecord = "token"
 
 // resume returns the previous agent's login response from the disk cache. It returns nil if there is none or its token has expired.
 func (s *Session) resume(ctx context.Context) *api.Secret {
+	if _, external := s.method.(*tokenFile); external {
+		return nil
+	}
+
 	var record lease.Record
-	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
+	found := s.diskCache.GetInherited(tokenRecord, &record)
+	if !found || record.Secret == nil || record.Secret.Auth == nil {
 		return nil
 	}
 
 	backoff := remote.Backoff{Min: s.auth.Method.MinWait, Max: lease.MaxRetryDelay}
 	for {
-		client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, record.Secret.Auth.ClientToken)
-		if err == nil {
-			err = record.Resume(ctx, client)
-		}
+		err := s.checkCachedToken(ctx, &record)
 		switch {
 		case err == nil:
 			s.logger.Info("reusing the cached token")
@@ -237,10 +255,20 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 	}
 }
 
+// checkCachedToken asks the server whether the record's token is still valid, and updates its TTL.
+func (s *Session) checkCachedToken(ctx context.Context, record *lease.Record) error {
+	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, record.Secret.Auth.ClientToken)
+	if err != nil {
+		return err
+	}
+	return record.Resume(ctx, client)
+}
+
 // login retries until it gets a token, which may be wrapped. It returns nil when ctx is done.
 func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	if delay := s.logins.Delay(); delay > 0 {
-		s.logger.Warn("logging in too often: check the role's token TTL, and check that the token's policies allow renew-self and lookup-self", "next login in", delay.Round(time.Millisecond))
+		s.logger.Warn("logging in too often: check the role's token TTL, "+
+			"and check that the token's policies allow renew-self and lookup-self", "next login in", delay.Round(time.Millisecond))
 	}
 	if !s.logins.Wait(ctx) {
 		return nil, nil
@@ -287,10 +315,12 @@ const loginGrace = 2 * time.Second
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() {
+
+	stop := context.AfterFunc(ctx, func() {
 		timing.Sleep(request, loginGrace)
 		cancel()
-	})()
+	})
+	defer stop()
 
 	return s.method.login(request, s.client)
 }
@@ -313,19 +343,22 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 	for {
 		due, renewable := schedule.Next()
 		cause := s.awaitCredentials(ctx, due, check)
-		var next *api.Secret
-		switch {
-		case cause == wakeCanceled || cause == wakeNewCredentials || cause == wakeDue && !renewable:
+
+		var renewed *api.SecretAuth
+		switch cause {
+		case wakeCanceled, wakeNewCredentials:
 			return
-		case cause == wakeDue:
-			if next, err = client.Auth().Token().RenewSelfWithContext(ctx, 0); err == nil && (next == nil || next.Auth == nil) {
-				err = lease.ErrEmpty
+		case wakeDue:
+			if !renewable {
+				return
 			}
+			renewed, err = renewToken(ctx, client)
 		default:
 			_, err = client.Auth().Token().LookupSelfWithContext(ctx)
 			// The default policy allows the lookup. Without that policy, a valid token may be denied, and so would the next one.
 			mayBeDenied := remote.IsForbidden(err) && !slices.Contains(auth.Policies, "default")
-			if !remote.IsInvalidToken(err) && (cause == wakeCheck || mayBeDenied) {
+			ignoreErrors := cause == wakeCheck || mayBeDenied
+			if ignoreErrors && !remote.IsInvalidToken(err) {
 				continue
 			}
 		}
@@ -342,11 +375,22 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 			}
 			s.logger.Warn("failed to renew the token: retrying", "error", err)
 			schedule.ScheduleRetry()
-		case next != nil:
-			schedule.Update(next.Auth.LeaseDuration, next.Auth.Renewable)
-			s.logger.Debug("token renewed", "for", time.Duration(next.Auth.LeaseDuration)*time.Second)
+		case renewed != nil:
+			schedule.Update(renewed.LeaseDuration, renewed.Renewable)
+			s.logger.Debug("token renewed", "for", time.Duration(renewed.LeaseDuration)*time.Second)
 		}
 	}
+}
+
+func renewToken(ctx context.Context, client *api.Client) (*api.SecretAuth, error) {
+	secret, err := client.Auth().Token().RenewSelfWithContext(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+	if secret == nil || secret.Auth == nil {
+		return nil, lease.ErrEmpty
+	}
+	return secret.Auth, nil
 }
 
 type wakeReason int

@@ -42,9 +42,11 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		if waiting = failed; len(waiting) == 0 {
+		if len(failed) == 0 {
 			return true
 		}
+
+		waiting = failed
 		if !timing.Sleep(ctx, backoff.Next()) {
 			return false
 		}
@@ -55,11 +57,16 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 // that a bad sink does not waste the secret ID. A sink's directory need not exist if a template will create it.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
-		created := slices.ContainsFunc(templates, func(t config.Template) bool {
+		templateCreatesDir := slices.ContainsFunc(templates, func(t config.Template) bool {
 			below, err := filepath.Rel(filepath.Dir(sink.Path), t.Destination)
 			return t.File.CreateDirs && err == nil && filepath.IsLocal(below)
 		})
-		if err := files.Writable(sink.Path); err != nil && (!created || !errors.Is(err, os.ErrNotExist)) {
+
+		err := files.Writable(sink.Path)
+		if templateCreatesDir && errors.Is(err, os.ErrNotExist) {
+			continue
+		}
+		if err != nil {
 			return fmt.Errorf("sink: %w", err)
 		}
 	}
@@ -78,11 +85,15 @@ func (s *Session) writeSink(ctx context.Context, sink config.Sink, secret *api.S
 	default:
 		content = []byte(secret.Auth.ClientToken)
 	}
-	if err == nil && sink.KeyFile != "" {
-		content, err = encrypt(content, sink)
-	}
 	if err != nil {
 		return err
+	}
+
+	if sink.KeyFile != "" {
+		content, err = encrypt(content, sink)
+		if err != nil {
+			return err
+		}
 	}
 
 	_, err = files.Replace(sink.Path, content, sink.File)
@@ -119,23 +130,35 @@ type envelope struct {
 	Payload []byte `json:"encrypted_payload"`
 }
 
-// encrypt encrypts content with AES-256-GCM for the reader whose public key is in sink.KeyFile.
-func encrypt(content []byte, sink config.Sink) ([]byte, error) {
-	text, err := os.ReadFile(sink.KeyFile)
+// readPublicKey reads the file at a sink's dh_path.
+func readPublicKey(path string) (*ecdh.PublicKey, error) {
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("dh_path: the application that reads the sink has not written its public key: %w", err)
 	}
-	var readerKey publicKey
+
+	const malformed = "dh_path: %s does not contain a public key: expected {\"curve25519_public_key\": \"BASE64\"}"
 	decoded, err := usertext.Decode(text)
-	if err == nil {
-		err = json.Unmarshal([]byte(decoded), &readerKey)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("dh_path: %s does not contain a public key: expected {\"curve25519_public_key\": \"BASE64\"}", sink.KeyFile)
+		return nil, fmt.Errorf(malformed, path)
 	}
+	var readerKey publicKey
+	if err := json.Unmarshal([]byte(decoded), &readerKey); err != nil {
+		return nil, fmt.Errorf(malformed, path)
+	}
+
 	public, err := ecdh.X25519().NewPublicKey(readerKey.Key)
 	if err != nil {
-		return nil, fmt.Errorf("dh_path: %s: %w", sink.KeyFile, err)
+		return nil, fmt.Errorf("dh_path: %s: %w", path, err)
+	}
+	return public, nil
+}
+
+// encrypt encrypts content with AES-256-GCM for the reader whose public key is in sink.KeyFile.
+func encrypt(content []byte, sink config.Sink) ([]byte, error) {
+	public, err := readPublicKey(sink.KeyFile)
+	if err != nil {
+		return nil, err
 	}
 
 	private, err := ecdh.X25519().GenerateKey(rand.Reader)
@@ -151,7 +174,8 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if sink.DeriveKey { // sort the two public keys: the first is the HKDF salt, and the second is the HKDF info
 		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
-		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {
+		shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared))
+		if err != nil {
 			return nil, err
 		}
 		defer clear(shared)
@@ -169,5 +193,10 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	if _, err := rand.Read(nonce); err != nil {
 		return nil, err
 	}
-	return json.Marshal(envelope{publicKey{private.PublicKey().Bytes()}, nonce, gcm.Seal(nil, nonce, content, []byte(sink.AAD))})
+
+	return json.Marshal(envelope{
+		publicKey: publicKey{private.PublicKey().Bytes()},
+		Nonce:     nonce,
+		Payload:   gcm.Seal(nil, nonce, content, []byte(sink.AAD)),
+	})
 }

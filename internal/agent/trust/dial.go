@@ -18,10 +18,15 @@ func detectDeadPeers(c *api.Config) {
 	if c.HttpClient == nil {
 		return
 	}
-	if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
-		transport.DialContext = (&net.Dialer{
-			Timeout: deadPeerTimeout, ControlContext: limitSilence,
-			KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: deadPeerTimeout / 3, Interval: deadPeerTimeout / 3, Count: 2},
-		}).DialContext
+	transport, ok := c.HttpClient.Transport.(*http.Transport)
+	if !ok {
+		return
 	}
+
+	dialer := &net.Dialer{
+		Timeout:         deadPeerTimeout,
+		ControlContext:  limitSilence,
+		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: deadPeerTimeout / 3, Interval: deadPeerTimeout / 3, Count: 2},
+	}
+	transport.DialContext = dialer.DialContext
 }

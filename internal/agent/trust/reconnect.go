@@ -16,7 +16,8 @@ import (
 // socket, reconnecting would reach the same server anyway.
 func Reconnect(c *api.Config) {
 	base, plain := c.HttpClient.Transport.(*http.Transport)
-	if plain && !c.OutputCurlString && !strings.HasPrefix(cmp.Or(c.AgentAddress, c.Address), "unix://") {
+	usesSocket := strings.HasPrefix(cmp.Or(c.AgentAddress, c.Address), "unix://")
+	if plain && !c.OutputCurlString && !usesSocket {
 		c.HttpClient.Transport = reconnect.New(base)
 	}
 }
