@@ -31,6 +31,7 @@ func WriteFunc(path string, perm os.FileMode, write func(*os.File) error) error 
 	if err := CheckRegular(path); err != nil {
 		return err
 	}
+
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*.tmp")
 	if err != nil {
@@ -92,6 +93,7 @@ func SyncDir(path string) error {
 		return err
 	}
 	defer dir.Close()
+
 	if err := dir.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}

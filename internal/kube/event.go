@@ -26,14 +26,29 @@ func (c *Client) Warn(ctx context.Context, about Object, component, reason, mess
 	sum := sha256.Sum256([]byte(about.Kind + about.UID + about.Name + reason + message))
 	now := time.Now().UTC().Format(time.RFC3339)
 	event := map[string]any{
-		"apiVersion": "v1", "kind": "Event", "type": "Warning", "reason": reason, "message": truncateText(message, 1024), "count": 1, "firstTimestamp": now, "lastTimestamp": now,
-		"metadata": map[string]string{"namespace": about.Namespace, "name": component + "." + hex.EncodeToString(sum[:8])}, "involvedObject": about,
-		"source": map[string]string{"component": component}, "reportingComponent": component, "reportingInstance": component,
+		"apiVersion":         "v1",
+		"kind":               "Event",
+		"type":               "Warning",
+		"reason":             reason,
+		"message":            truncateText(message, 1024),
+		"count":              1,
+		"firstTimestamp":     now,
+		"lastTimestamp":      now,
+		"metadata":           map[string]string{"namespace": about.Namespace, "name": component + "." + hex.EncodeToString(sum[:8])},
+		"involvedObject":     about,
+		"source":             map[string]string{"component": component},
+		"reportingComponent": component,
+		"reportingInstance":  component,
 	}
+
 	var discard json.RawMessage
 	err := c.ask(ctx, question{
-		method: http.MethodPost, path: "/api/v1/namespaces/" + url.PathEscape(about.Namespace) + "/events", body: event, limit: maxObject,
-		what: "create an Event in " + about.Namespace, role: "this process's service account needs a ClusterRole that allows it to create events",
+		method: http.MethodPost,
+		path:   "/api/v1/namespaces/" + url.PathEscape(about.Namespace) + "/events",
+		body:   event,
+		limit:  maxObject,
+		what:   "create an Event in " + about.Namespace,
+		role:   "this process's service account needs a ClusterRole that allows it to create events",
 	}, &discard)
 	if errors.Is(err, ErrConflict) {
 		return nil

@@ -15,8 +15,14 @@ func (c *Client) NamespaceLabels(ctx context.Context, bearer, name string) (map[
 			Labels map[string]string `json:"labels"`
 		} `json:"metadata"`
 	}
-	err := c.ask(ctx, question{method: http.MethodGet, path: "/api/v1/namespaces/" + url.PathEscape(name), bearer: bearer, limit: maxPage, what: "read namespaces",
-		role: "give this server's service account a ClusterRole with the verb get on namespaces"}, &out)
+	err := c.ask(ctx, question{
+		method: http.MethodGet,
+		path:   "/api/v1/namespaces/" + url.PathEscape(name),
+		bearer: bearer,
+		limit:  maxPage,
+		what:   "read namespaces",
+		role:   "give this server's service account a ClusterRole with the verb get on namespaces",
+	}, &out)
 	if err == nil && (out.Kind != "Namespace" || out.Metadata.Name != name) { // no labels at all would satisfy NotIn and DoesNotExist
 		err = ErrNotKube
 	}

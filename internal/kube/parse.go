@@ -22,6 +22,7 @@ func decodeStrict(text string, limit int, out any, fields string) error {
 	if json.Valid([]byte(text)) { // some encoders escape slashes, which the YAML parser refuses; no label or resource has a backslash
 		text = strings.ReplaceAll(text, `\/`, "/")
 	}
+
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
 	if decoder.Decode(out) != nil || !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF) {
@@ -42,6 +43,7 @@ func ParseSelector(text, listParam string) (labels.Selector, error) {
 	if len(in.Labels)+len(in.Expressions) == 0 {
 		return nil, fmt.Errorf(`the selector has no matchLabels or matchExpressions (to allow every namespace, set %s="*")`, listParam)
 	}
+
 	selector := metav1.LabelSelector{MatchLabels: in.Labels}
 	for _, e := range in.Expressions {
 		if e == nil {
@@ -73,6 +75,7 @@ func ParseRules(text string) ([]*Rule, error) {
 	if err := decodeStrict(text, 256<<10, &in, "a list of rules. A rule may have only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
 		return nil, err
 	}
+
 	for i, r := range in.Rules {
 		if r == nil || len(r.Verbs) == 0 {
 			return nil, fmt.Errorf("rule %d has no verbs", i+1)

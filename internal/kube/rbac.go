@@ -55,7 +55,14 @@ func (r Ref) request(method, verb string) question {
 	if method != http.MethodPost {
 		path += "/" + url.PathEscape(r.Name)
 	}
-	return question{method: method, path: path, limit: maxObject, what: verb + " the " + r.String(), role: "grant this server's service account the verb " + verb + " on " + resource}
+
+	return question{
+		method: method,
+		path:   path,
+		limit:  maxObject,
+		what:   verb + " the " + r.String(),
+		role:   "grant this server's service account the verb " + verb + " on " + resource,
+	}
 }
 
 // Metadata is the part of ObjectMeta that is used.
@@ -80,6 +87,7 @@ func (c *Client) Create(ctx context.Context, ref Ref, m Manifest) (uid string, e
 	m.Metadata.Name = ref.Name
 	q := ref.request(http.MethodPost, "create")
 	q.body, q.once, q.query = m, true, url.Values{"timeout": {Timeout.String()}}
+
 	got, err := askMetadata(ctx, c, ref, q)
 	if err != nil {
 		return "", err
@@ -100,6 +108,7 @@ func (c *Client) Get(ctx context.Context, ref Ref) (*Metadata, error) {
 func (c *Client) Delete(ctx context.Context, ref Ref, uid string) error {
 	q := ref.request(http.MethodDelete, "delete")
 	q.body = map[string]any{"preconditions": map[string]string{"uid": uid}}
+
 	var discard json.RawMessage
 	if err := c.ask(ctx, q, &discard); !hasReason(err, "NotFound") && !hasReason(err, "Conflict") {
 		return err
@@ -115,6 +124,7 @@ func askMetadata(ctx context.Context, c *Client, ref Ref, q question) (*Metadata
 	if err := c.ask(ctx, q, &out); err != nil {
 		return nil, err
 	}
+
 	if out.Kind != ref.Kind || out.Metadata.Name != ref.Name || out.Metadata.UID == "" {
 		return nil, ErrNotKube
 	}

@@ -20,11 +20,13 @@ func CheckSettings(host, ca, token, tokenParam string) error {
 	if u.User != nil {
 		return fmt.Errorf("kubernetes_host must not contain a user name or password; requests to the API server authenticate with %s", tokenParam)
 	}
+
 	if ca != "" {
 		if _, err := usertext.Certificates(ca, usertext.Servers); err != nil {
 			return fmt.Errorf("kubernetes_ca_cert: %w; provide the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
 		}
 	}
+
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return fmt.Errorf("%s contains spaces, control characters or non-ASCII characters; provide only the token, on one line", tokenParam)
 	}
@@ -36,6 +38,7 @@ func Unreachable(host string, err error) string {
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		err = ue.Err
 	}
+
 	hint := "check kubernetes_host. Also check that the network lets this server reach that address"
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
@@ -46,6 +49,7 @@ func Unreachable(host string, err error) string {
 	if unknown {
 		hint += ". If you restored a snapshot on a new Kubernetes cluster, write this mount's config again"
 	}
+
 	cause := err.Error()
 	if errors.Is(err, context.DeadlineExceeded) {
 		cause = "the request timed out"

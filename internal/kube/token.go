@@ -42,6 +42,7 @@ func (c *Client) CreateToken(ctx context.Context, pod BoundPod, audience string)
 	if audience != "" {
 		spec.Audiences = []string{audience}
 	}
+
 	out, err := c.requestToken(ctx, Account{Namespace: pod.Namespace, Name: pod.ServiceAccount}, spec)
 	return out.Status.Token, err
 }
@@ -51,7 +52,9 @@ const MinTokenTTL = 10 * time.Minute
 
 // CreateAccountToken creates a token that is valid until it expires or its service account is deleted. granted is its lifetime, which
 // the API server may have shortened. It needs the verb create on serviceaccounts/token.
-func (c *Client) CreateAccountToken(ctx context.Context, of Account, ttl time.Duration, audiences []string) (token string, granted time.Duration, err error) {
+func (c *Client) CreateAccountToken(
+	ctx context.Context, of Account, ttl time.Duration, audiences []string,
+) (token string, granted time.Duration, err error) {
 	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: int64(ttl / time.Second)})
 	if s := out.Spec.Seconds; s > 0 && s < int64(ttl/time.Second) {
 		ttl = time.Duration(s) * time.Second
@@ -62,10 +65,12 @@ func (c *Client) CreateAccountToken(ctx context.Context, of Account, ttl time.Du
 func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (tokenRequest, error) {
 	var out tokenRequest
 	err := c.ask(ctx, question{
-		method: http.MethodPost, body: tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec}, limit: maxReview,
-		path: "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
-		what: "create a token for the service account " + of.Namespace + "/" + of.Name,
-		role: "the service account that requests the token needs a ClusterRole with the verb create on serviceaccounts/token",
+		method: http.MethodPost,
+		body:   tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec},
+		limit:  maxReview,
+		path:   "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
+		what:   "create a token for the service account " + of.Namespace + "/" + of.Name,
+		role:   "the service account that requests the token needs a ClusterRole with the verb create on serviceaccounts/token",
 	}, &out)
 	if err == nil && out.Status.Token == "" {
 		err = ErrNotKube

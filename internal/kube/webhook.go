@@ -29,8 +29,11 @@ type webhook struct {
 // may return ErrNotFound. It needs the verbs get and patch on mutatingwebhookconfigurations.
 func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (changed bool, err error) {
 	q := question{
-		method: http.MethodGet, path: "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/" + url.PathEscape(name), limit: maxObject,
-		what: "read the MutatingWebhookConfiguration " + name, role: "give the injector's service account a ClusterRole with the verbs get and patch on that MutatingWebhookConfiguration",
+		method: http.MethodGet,
+		path:   "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/" + url.PathEscape(name),
+		limit:  maxObject,
+		what:   "read the MutatingWebhookConfiguration " + name,
+		role:   "give the injector's service account a ClusterRole with the verbs get and patch on that MutatingWebhookConfiguration",
 	}
 	var there webhooks
 	if err := c.ask(ctx, q, &there); err != nil {

@@ -48,11 +48,13 @@ func (t *Transport) CloseIdleConnections() { t.current.Load().CloseIdleConnectio
 func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	var used atomic.Pointer[net.Conn]
 	trace := &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) { used.Store(&info.Conn) }}
+
 	base := t.current.Load()
 	response, err := base.RoundTrip(request.WithContext(httptrace.WithClientTrace(request.Context(), trace)))
 	if err != nil || response.Close || !unavailable(request, response) {
 		return response, err
 	}
+
 	if response.ProtoMajor >= 2 {
 		t.replace(base)
 		response.Body = closeAfter{response.Body, base.CloseIdleConnections} // a busy connection closes at its idle timeout
@@ -81,6 +83,7 @@ func retire(conn net.Conn, response *http.Response) {
 		// A TLS shutdown makes the server close first. net/http would then fail the next request instead of moving it.
 		conn = secure.NetConn()
 	}
+
 	_ = conn.SetWriteDeadline(time.Unix(1, 0)) // fails only if the connection is closed
 	if response.Body != http.NoBody {
 		response.Body = closeAfter{response.Body, func() { _ = conn.Close() }}
@@ -109,6 +112,7 @@ func reportsSealed(response *http.Response) bool {
 			break // the caller's next read fails in the same way
 		}
 		read = append(read, b[0])
+
 		if b[0] <= ' ' {
 			continue
 		}
@@ -118,6 +122,7 @@ func reportsSealed(response *http.Response) bool {
 		}
 		compact = append(compact, b[0])
 	}
+
 	response.Body = struct {
 		io.Reader
 		io.Closer

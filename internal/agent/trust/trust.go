@@ -32,8 +32,13 @@ func DefaultConfig() *api.Config {
 		os.Unsetenv(api.EnvVaultClientCert)
 		os.Unsetenv(api.EnvVaultClientKey)
 	}
+
 	c := api.DefaultConfig()
-	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
+	env := api.TLSConfig{
+		CACert:      os.Getenv(api.EnvVaultCACert),
+		CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)),
+		CAPath:      os.Getenv(api.EnvVaultCAPath),
+	}
 	switch text := convertedCAs(env); {
 	case text == nil:
 	case c.Error == nil: // keep the CAs out of the environment: a variable as large as a system CA bundle makes exec fail
@@ -43,9 +48,11 @@ func DefaultConfig() *api.Config {
 		os.Unsetenv(api.EnvVaultCACert)
 		c = api.DefaultConfig()
 	}
+
 	if cert := os.Getenv(movedCert); cert != "" && c.Error == nil && os.Getenv(api.EnvVaultClientCert) == "" {
 		c.Error = ConfigureTLS(c, api.TLSConfig{ClientCert: cert, ClientKey: os.Getenv(movedKey)})
 	}
+
 	detectDeadPeers(c)
 	return c
 }
@@ -55,6 +62,7 @@ func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	if text := convertedCAs(t); text != nil {
 		t.CACert, t.CACertBytes = "", text
 	}
+
 	pair, err := convertedPair(t.ClientCert, t.ClientKey)
 	if err != nil {
 		return err
@@ -63,6 +71,7 @@ func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 		t.ClientCert, t.ClientKey = "", ""
 		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil }
 	}
+
 	return c.ConfigureTLS(&t)
 }
 
@@ -72,10 +81,12 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, nil
 	}
+
 	pair, err := usertext.KeyPair(certFile, keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("cannot load the client certificate %s with the key %s: %w", certFile, keyFile, err)
 	}
+
 	if plain, err := tls.LoadX509KeyPair(certFile, keyFile); err == nil && len(plain.Certificate) == len(pair.Certificate) {
 		return nil, nil
 	}
@@ -98,11 +109,13 @@ func convertedCAs(t api.TLSConfig) []byte {
 		}
 		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
 	}
+
 	addFile := func(path string) {
 		content, _ := os.ReadFile(path) // if the read fails, add finds no certificates and sets usable to false
 		text, _ := usertext.ReadPEM(path)
 		add(content, text)
 	}
+
 	switch {
 	case t.CACert != "":
 		addFile(t.CACert)
@@ -117,6 +130,7 @@ func convertedCAs(t api.TLSConfig) []byte {
 		})
 		usable = usable && err == nil
 	}
+
 	if !usable || !converted {
 		return nil
 	}

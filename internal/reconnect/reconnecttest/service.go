@@ -47,8 +47,10 @@ func (s *Service) start(t *testing.T, protocol string) {
 		s.Start()
 		return
 	}
+
 	s.EnableHTTP2 = protocol == "h2"
 	s.StartTLS()
+
 	s.CACert = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
 	s.CAFile = filepath.Join(t.TempDir(), "ca.crt")
 	if err := os.WriteFile(s.CAFile, []byte(s.CACert), 0o600); err != nil {
