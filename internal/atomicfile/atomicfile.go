@@ -37,34 +37,47 @@ func WriteFunc(path string, perm os.FileMode, write func(*os.File) error) error 
 	if err != nil {
 		return err
 	}
-	err = write(f)
-	if err == nil && perm != 0o600 { // CreateTemp's mode; some file systems refuse chmod
-		err = f.Chmod(perm)
+
+	if err := writeAndClose(f, perm, write); err != nil {
+		_ = os.Remove(f.Name())
+		return err
 	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
+	if err := os.Rename(f.Name(), path); err != nil {
 		_ = os.Remove(f.Name())
 		return err
 	}
 	return SyncDir(dir)
 }
 
+// writeAndClose fills a temporary file and syncs it. It closes f even after an error.
+func writeAndClose(f *os.File, perm os.FileMode, write func(*os.File) error) error {
+	defer f.Close()
+
+	if err := write(f); err != nil {
+		return err
+	}
+	if perm != 0o600 { // CreateTemp's mode; some file systems refuse chmod
+		if err := f.Chmod(perm); err != nil {
+			return err
+		}
+	}
+
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	return f.Close()
+}
+
 // CheckRegular returns an error if path leads to something other than a regular file, which must not be replaced, renamed or deleted.
 // That includes /dev/stdout, even if the output is redirected to a file. A missing file is not an error.
 func CheckRegular(path string) error {
 	info, err := os.Stat(path)
+	if err != nil {
+		return nil // the caller's own operation reports it
+	}
+
 	target, _ := os.Readlink(path)
 	switch {
-	case err != nil:
-		return nil // the caller's own operation reports it
 	case info.IsDir():
 		return fmt.Errorf("%s is a directory: specify a file in it", path)
 	case !info.Mode().IsRegular() || descriptor.MatchString(target):
@@ -78,8 +91,15 @@ var descriptor = regexp.MustCompile(`^(/proc/[^/]+/|/dev/)?fd/\d+$`)
 // IsNull reports whether path leads to the null device, under any name.
 func IsNull(path string) bool {
 	var file, null syscall.Stat_t
-	return syscall.Stat(path, &file) == nil && syscall.Stat(os.DevNull, &null) == nil &&
-		file.Mode&syscall.S_IFMT == syscall.S_IFCHR && file.Rdev == null.Rdev
+	if err := syscall.Stat(path, &file); err != nil {
+		return false
+	}
+	if err := syscall.Stat(os.DevNull, &null); err != nil {
+		return false
+	}
+
+	isCharDevice := file.Mode&syscall.S_IFMT == syscall.S_IFCHR
+	return isCharDevice && file.Rdev == null.Rdev
 }
 
 // SyncDir makes the names in a directory durable. It does nothing where that is impossible: in a directory that the user may write
@@ -94,8 +114,9 @@ func SyncDir(path string) error {
 	}
 	defer dir.Close()
 
-	if err := dir.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
-		return err
+	err = dir.Sync()
+	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		return nil
 	}
-	return nil
+	return err
 }

@@ -13,7 +13,8 @@ import (
 )
 
 // ErrBlocked is the error of every connection in trial mode.
-var ErrBlocked = errors.New("this server is in trial mode, so it does not contact external systems, run plugins or revoke leases: if you expected production, check the server's address")
+var ErrBlocked = errors.New("this server is in trial mode, so it does not contact external systems, run plugins or revoke leases: " +
+	"if you expected production, check the server's address")
 
 var blocked atomic.Bool
 

@@ -116,7 +116,8 @@ func redact(err error) error {
 		return errors.New("the monitor's host name cannot be resolved")
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return errors.New("the monitor's certificate has expired, names another host, or has an unknown CA: add a private CA to SSL_CERT_DIR")
+		return errors.New("the monitor's certificate has expired, names another host, or has an unknown CA: " +
+			"add a private CA to SSL_CERT_DIR")
 	}
 	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
 		return fmt.Errorf("the monitor did not respond within %s", requestTimeout)

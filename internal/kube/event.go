@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+	"unicode/utf8"
 )
 
 // Object is a reference to a Kubernetes object.
@@ -61,7 +62,10 @@ func truncateText(text string, n int) string {
 	if len(text) <= n {
 		return text
 	}
-	for n -= len("…"); n > 0 && text[n]&0xC0 == 0x80; n-- {
+
+	end := n - len("…")
+	for end > 0 && !utf8.RuneStart(text[end]) {
+		end--
 	}
-	return text[:n] + "…"
+	return text[:end] + "…"
 }

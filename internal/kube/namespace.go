@@ -23,8 +23,12 @@ func (c *Client) NamespaceLabels(ctx context.Context, bearer, name string) (map[
 		what:   "read namespaces",
 		role:   "give this server's service account a ClusterRole with the verb get on namespaces",
 	}, &out)
-	if err == nil && (out.Kind != "Namespace" || out.Metadata.Name != name) { // no labels at all would satisfy NotIn and DoesNotExist
-		err = ErrNotKube
+	if err != nil {
+		return out.Metadata.Labels, err
 	}
-	return out.Metadata.Labels, err
+
+	if out.Kind != "Namespace" || out.Metadata.Name != name { // no labels at all would satisfy NotIn and DoesNotExist
+		return out.Metadata.Labels, ErrNotKube
+	}
+	return out.Metadata.Labels, nil
 }

@@ -25,8 +25,13 @@ func decodeStrict(text string, limit int, out any, fields string) error {
 
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
-	if decoder.Decode(out) != nil || !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF) {
-		return errors.New("it must be one JSON or YAML object, with " + fields)
+
+	const malformed = "it must be one JSON or YAML object, with "
+	if err := decoder.Decode(out); err != nil {
+		return errors.New(malformed + fields)
+	}
+	if err := decoder.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) { // something follows the object
+		return errors.New(malformed + fields)
 	}
 	return nil
 }
@@ -72,7 +77,8 @@ func ParseRules(text string) ([]*Rule, error) {
 		Kind       string    `yaml:"kind"`
 		Metadata   yaml.Node `yaml:"metadata"`
 	}
-	if err := decodeStrict(text, 256<<10, &in, "a list of rules. A rule may have only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
+	const fields = "a list of rules. A rule may have only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"
+	if err := decodeStrict(text, 256<<10, &in, fields); err != nil {
 		return nil, err
 	}
 

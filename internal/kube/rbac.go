@@ -44,7 +44,9 @@ func (r Ref) APIVersion() string {
 
 // request builds an API request for the object. verb is the RBAC verb, for error messages.
 func (r Ref) request(method, verb string) question {
-	path, resource := "/apis/"+r.APIVersion(), strings.ToLower(r.Kind)+"s"
+	resource := strings.ToLower(r.Kind) + "s"
+
+	path := "/apis/" + r.APIVersion()
 	if r.Kind == ServiceAccount {
 		path = "/api/v1"
 	}
@@ -86,7 +88,9 @@ type Manifest struct {
 func (c *Client) Create(ctx context.Context, ref Ref, m Manifest) (uid string, err error) {
 	m.Metadata.Name = ref.Name
 	q := ref.request(http.MethodPost, "create")
-	q.body, q.once, q.query = m, true, url.Values{"timeout": {Timeout.String()}}
+	q.body = m
+	q.once = true
+	q.query = url.Values{"timeout": {Timeout.String()}}
 
 	got, err := askMetadata(ctx, c, ref, q)
 	if err != nil {
@@ -110,10 +114,11 @@ func (c *Client) Delete(ctx context.Context, ref Ref, uid string) error {
 	q.body = map[string]any{"preconditions": map[string]string{"uid": uid}}
 
 	var discard json.RawMessage
-	if err := c.ask(ctx, q, &discard); !hasReason(err, "NotFound") && !hasReason(err, "Conflict") {
-		return err
+	err := c.ask(ctx, q, &discard)
+	if hasReason(err, "NotFound") || hasReason(err, "Conflict") {
+		return nil
 	}
-	return nil
+	return err
 }
 
 func askMetadata(ctx context.Context, c *Client, ref Ref, q question) (*Metadata, error) {

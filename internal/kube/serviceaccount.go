@@ -25,8 +25,12 @@ func ServiceAccountAnnotations(
 		what:   "read service accounts",
 		role:   "give that token's service account a ClusterRole with the verb get on serviceaccounts",
 	}, &out)
-	if err == nil && out.Kind != "ServiceAccount" {
-		err = ErrNotKube
+	if err != nil {
+		return out.Metadata.UID, out.Metadata.Annotations, err
 	}
-	return out.Metadata.UID, out.Metadata.Annotations, err
+
+	if out.Kind != "ServiceAccount" {
+		return out.Metadata.UID, out.Metadata.Annotations, ErrNotKube
+	}
+	return out.Metadata.UID, out.Metadata.Annotations, nil
 }

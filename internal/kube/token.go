@@ -72,8 +72,12 @@ func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (
 		what:   "create a token for the service account " + of.Namespace + "/" + of.Name,
 		role:   "the service account that requests the token needs a ClusterRole with the verb create on serviceaccounts/token",
 	}, &out)
-	if err == nil && out.Status.Token == "" {
-		err = ErrNotKube
+	if err != nil {
+		return out, err
 	}
-	return out, err
+
+	if out.Status.Token == "" {
+		return out, ErrNotKube
+	}
+	return out, nil
 }

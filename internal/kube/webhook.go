@@ -35,18 +35,23 @@ func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (
 		what:   "read the MutatingWebhookConfiguration " + name,
 		role:   "give the injector's service account a ClusterRole with the verbs get and patch on that MutatingWebhookConfiguration",
 	}
-	var there webhooks
-	if err := c.ask(ctx, q, &there); err != nil {
+	var config webhooks
+	if err := c.ask(ctx, q, &config); err != nil {
 		return false, err
 	}
-	for i, hook := range there.Webhooks {
+
+	for i, hook := range config.Webhooks {
 		changed = changed || !bytes.Equal(hook.ClientConfig.CABundle, bundle)
-		there.Webhooks[i].ClientConfig.CABundle = bundle
+		config.Webhooks[i].ClientConfig.CABundle = bundle
 	}
 	if !changed {
 		return false, nil
 	}
-	q.method, q.body, q.kind, q.what = http.MethodPatch, there, strategicMerge, "patch the MutatingWebhookConfiguration "+name
+
+	q.method = http.MethodPatch
+	q.body = config
+	q.kind = strategicMerge
+	q.what = "patch the MutatingWebhookConfiguration " + name
 	var discard json.RawMessage
 	return true, c.ask(ctx, q, &discard)
 }
@@ -54,14 +59,20 @@ func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (
 // Version returns the API server's version, such as 1 and 33.
 func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 	var v struct{ Major, Minor string }
-	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "read the Kubernetes version", role: "allow the injector's service account to read /version"}, &v); err != nil {
+	err = c.ask(ctx, question{
+		method: http.MethodGet,
+		path:   "/version",
+		limit:  maxObject,
+		what:   "read the Kubernetes version",
+		role:   "allow the injector's service account to read /version",
+	}, &v)
+	if err != nil {
 		return 0, 0, err
 	}
-	major, err = strconv.Atoi(v.Major)
-	if err == nil {
-		minor, err = strconv.Atoi(strings.TrimRight(v.Minor, "+")) // some providers append "+"
-	}
-	if err != nil {
+
+	major, majorErr := strconv.Atoi(v.Major)
+	minor, minorErr := strconv.Atoi(strings.TrimRight(v.Minor, "+")) // some providers append "+"
+	if majorErr != nil || minorErr != nil {
 		return 0, 0, fmt.Errorf("%w: the reported version is %q.%q", ErrNotKube, v.Major, v.Minor)
 	}
 	return major, minor, nil

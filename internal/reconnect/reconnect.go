@@ -51,8 +51,11 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 
 	base := t.current.Load()
 	response, err := base.RoundTrip(request.WithContext(httptrace.WithClientTrace(request.Context(), trace)))
-	if err != nil || response.Close || !unavailable(request, response) {
+	if err != nil {
 		return response, err
+	}
+	if response.Close || !unavailable(request, response) {
+		return response, nil
 	}
 
 	if response.ProtoMajor >= 2 {
@@ -68,7 +71,8 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 // take it out of the pool without interrupting them.
 func (t *Transport) replace(old *http.Transport) {
 	next := old.Clone()
-	next.TLSNextProto, next.ForceAttemptHTTP2 = nil, true // the cloned map would lead back to the old pool
+	next.TLSNextProto = nil // the cloned map would lead back to the old pool
+	next.ForceAttemptHTTP2 = true
 	t.current.CompareAndSwap(old, next)
 }
 
@@ -105,9 +109,11 @@ func unavailable(request *http.Request, response *http.Response) bool {
 // because it must stop before the end of the body: see retire.
 func reportsSealed(response *http.Response) bool {
 	body := response.Body
-	var read, compact []byte
+	var read, compact []byte // compact is read without white space
 	sealed := false
-	for b := make([]byte, 1); len(read) < maxStatus; {
+
+	b := make([]byte, 1)
+	for len(read) < maxStatus {
 		if _, err := io.ReadFull(body, b); err != nil {
 			break // the caller's next read fails in the same way
 		}

@@ -38,13 +38,20 @@ func notify(logger hclog.Logger, state string) {
 	if path == "" {
 		return
 	}
-	conn, err := net.Dial("unixgram", path)
-	if err == nil {
-		defer conn.Close()
-		_ = conn.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails only after Close
-		_, err = conn.Write([]byte(state))
-	}
-	if err != nil {
+
+	if err := send(path, state); err != nil {
 		logger.Warn("cannot notify systemd: check NOTIFY_SOCKET", "state", state, "error", err)
 	}
+}
+
+func send(path, state string) error {
+	conn, err := net.Dial("unixgram", path)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+
+	_ = conn.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails only after Close
+	_, err = conn.Write([]byte(state))
+	return err
 }

@@ -26,7 +26,9 @@ const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 // those variables again and fail on the same file.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
-	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
+	pair, err := convertedPair(cert, key)
+	libraryCanLoad := pair == nil && err == nil
+	if !libraryCanLoad {
 		os.Setenv(movedCert, cert)
 		os.Setenv(movedKey, key)
 		os.Unsetenv(api.EnvVaultClientCert)
@@ -40,7 +42,7 @@ func DefaultConfig() *api.Config {
 		CAPath:      os.Getenv(api.EnvVaultCAPath),
 	}
 	switch text := convertedCAs(env); {
-	case text == nil:
+	case text == nil: // nothing to convert
 	case c.Error == nil: // keep the CAs out of the environment: a variable as large as a system CA bundle makes exec fail
 		c.Error = c.ConfigureTLS(&api.TLSConfig{CACertBytes: text})
 	default:
@@ -98,7 +100,8 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 // is CACert, CACertBytes, CAPath.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
-	usable, converted := true, false
+	usable := true     // every source has a certificate
+	converted := false // the library would read some source differently
 	add := func(content, text []byte) {
 		certs, _ := usertext.Certificates(string(text), usertext.Servers)
 		plain, ours := x509.NewCertPool(), x509.NewCertPool()
@@ -107,7 +110,9 @@ func convertedCAs(t api.TLSConfig) []byte {
 			ours.AddCert(c)
 			all = append(all, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
 		}
-		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
+
+		usable = usable && len(certs) > 0
+		converted = converted || !plain.Equal(ours)
 	}
 
 	addFile := func(path string) {
@@ -123,12 +128,17 @@ func convertedCAs(t api.TLSConfig) []byte {
 		add(t.CACertBytes, t.CACertBytes)
 	case t.CAPath != "":
 		err := filepath.WalkDir(t.CAPath, func(path string, entry fs.DirEntry, err error) error {
-			if err == nil && !entry.IsDir() {
+			if err != nil {
+				return err
+			}
+			if !entry.IsDir() {
 				addFile(path)
 			}
-			return err
+			return nil
 		})
-		usable = usable && err == nil
+		if err != nil {
+			return nil
+		}
 	}
 
 	if !usable || !converted {

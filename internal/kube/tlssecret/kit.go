@@ -29,7 +29,8 @@ const (
 	KitOutdated KitState = "outdated"
 )
 
-// CompareKit takes KitKey from the kit's Secret and from NAME-ca, and HistoryKey.
+// CompareKit compares the kit's CAs with those in use. kit and current are the values of KitKey in the kit's Secret and in NAME-ca.
+// history is the value of HistoryKey.
 func CompareKit(kit, current, history string, now time.Time) KitState {
 	inUse, _ := decodeKit(current)
 	if len(inUse) == 0 {
@@ -58,6 +59,7 @@ func (a *authority) id() string {
 	return hex.EncodeToString(hash[:16])
 }
 
+// restorable returns the saved CAs that have not expired, and that this installation has never had.
 func restorable(saved []*authority, history string, now time.Time) []*authority {
 	return slices.DeleteFunc(slices.Clone(saved), func(a *authority) bool {
 		return strings.Contains(history, a.id()) || !now.Before(a.cert.NotAfter)
