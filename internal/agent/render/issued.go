@@ -31,7 +31,7 @@ func (s *Store) Inherit(previous *Store) {
 
 // takeInherited returns the value that was issued for src before a reload, and removes it from s.issued. It reports false if the
 // value is due for replacement or belongs to a different token.
-func (s *sourceSet) takeInherited(src *source, token string) (issuedValue, bool) {
+func (s *Store) takeInherited(src *source, token string) (issuedValue, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -45,7 +45,7 @@ func (s *sourceSet) takeInherited(src *source, token string) (issuedValue, bool)
 	return inherited, sameToken && time.Now().Before(inherited.due)
 }
 
-func (s *sourceSet) publishIssued(src *source, created issuedValue) {
+func (s *Store) publishIssued(src *source, created issuedValue) {
 	s.mu.Lock()
 	src.issued = created
 	s.mu.Unlock()

@@ -3,7 +3,7 @@ package render
 import "maps"
 
 // snapshot makes the latest values visible to templates, until the next snapshot. It returns the readers of the values that changed.
-func (s *sourceSet) snapshot() map[*reader]bool {
+func (s *Store) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -19,7 +19,7 @@ func (s *sourceSet) snapshot() map[*reader]bool {
 }
 
 // unsettled reports whether a read is in flight, or has returned a value that is newer than the snapshot.
-func (s *sourceSet) unsettled() bool {
+func (s *Store) unsettled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -34,7 +34,7 @@ func (s *sourceSet) unsettled() bool {
 // release unsubscribes r from the sources whose keys are not in "used". If the template did not run to completion, it may
 // still need those sources, and dropping one could cause a new secret to be issued. So if complete is false, release drops only
 // failing sources that have no lease.
-func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
+func (s *Store) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -45,11 +45,6 @@ type Store struct {
 	diskCache    *diskcache.File // may be nil
 	running      sync.WaitGroup
 
-	sourceSet
-}
-
-// sourceSet holds the current value and the readers of every query.
-type sourceSet struct {
 	updated chan struct{} // notified after each attempt to read a source
 
 	mu      sync.Mutex
@@ -57,7 +52,7 @@ type sourceSet struct {
 	issued  map[string]issuedValue // values inherited from the previous store after a reload
 }
 
-// source is one query with its latest response. sourceSet.mu guards the second group of fields, from value to readers.
+// source is one query with its latest response. Store.mu guards the second group of fields, from value to readers.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
@@ -112,7 +107,8 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 		logger:       logger,
 		ctx:          ctx,
 		fatal:        fatal,
-		sourceSet:    sourceSet{sources: map[string]*source{}, updated: make(chan struct{}, 1)},
+		sources:      map[string]*source{},
+		updated:      make(chan struct{}, 1),
 	}
 	s.mounts.reset()
 	return s, nil
@@ -143,7 +139,7 @@ func (s *Store) get(q query, r *reader) any {
 
 // publish stores a response. Templates are rendered again only if the response has changed. Without this check, a template
 // that prints the current time would change its file, and run its command, after every read.
-func (s *sourceSet) publish(src *source, value any, eventPath string) {
+func (s *Store) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -163,7 +159,7 @@ func (s *sourceSet) publish(src *source, value any, eventPath string) {
 }
 
 // recordAttempt records the outcome of an attempt and wakes the readers. The caller must hold s.mu.
-func (s *sourceSet) recordAttempt(src *source, lastErr error) {
+func (s *Store) recordAttempt(src *source, lastErr error) {
 	src.lastErr = lastErr
 	src.fetching = false
 	src.attempts++
@@ -176,7 +172,7 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 
 // recordFailure records a failed attempt, and reports whether it triggered a reread of all lists. It does so when a secret has just been
 // deleted, so that templates that range over a list stop requesting that secret.
-func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
+func (s *Store) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
