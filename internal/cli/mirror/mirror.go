@@ -261,13 +261,6 @@ func stateOf(value any) syncState {
 	return syncState{sum: sha256.Sum256(encoded)}
 }
 
-// updateState saves the current state of a path. It reports whether the state has changed, and returns the previous state.
-func (r *namespaceCopy) updateState(apiPath string, current syncState) (changed bool, previous syncState) {
-	previous = r.lastState(apiPath)
-	r.saveState(apiPath, current)
-	return previous.sum != current.sum, previous
-}
-
 // lastState returns the state that the last sync saved for a path, or the zero value.
 func (r *namespaceCopy) lastState(apiPath string) syncState {
 	r.mu.Lock()

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/vault/api"
+
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
@@ -132,38 +134,39 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	current := stateOf(srcData)
 	current.created = asString(srcData["created_time"])
 	current.version = asInt(srcData["current_version"])
-	changed, previous := m.updateState(apiPath, current)
-	if !changed {
+	previous := m.lastState(apiPath)
+	if previous.sum == current.sum {
 		return nil
 	}
 
 	dstData, err := read(ctx, m.to, apiPath)
 	if isFatal(err) {
-		m.clearState(apiPath)
 		return err
 	}
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
-	if dstData != nil {
-		copied := previous.created != ""
-		baseline := current
-		if copied {
-			baseline = previous
-		}
-		if m.modifiedSinceCopy(dstData, baseline) {
-			m.saveState(apiPath, previous)
-			m.reportLoss(apiPath, "not copied, because the secret was modified on the new server; "+
-				"to get the old server's data, delete the secret on the new server")
-			return nil
-		}
+	copied := previous.created != ""
+	baseline := current
+	if copied {
+		baseline = previous
+	}
+	if dstData != nil && m.modifiedSinceCopy(dstData, baseline) {
+		m.reportLoss(apiPath, "not copied, because the secret was modified on the new server; "+
+			"to get the old server's data, delete the secret on the new server")
+		return nil
+	}
 
-		historyChanged := previous.created != current.created || s.wasUndeleted()
-		if copied && historyChanged {
-			if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
-				m.clearState(apiPath)
-				return fmt.Errorf("copy %s again: %w", apiPath, err)
-			}
-			s.dstData = nil
+	historyChanged := previous.created != current.created || s.wasUndeleted()
+	replace := dstData != nil && copied && historyChanged
+	if replace {
+		s.dstData = nil
+	}
+	if complete, err := s.readMissingVersions(ctx); !complete {
+		return err
+	}
+	if replace {
+		if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
+			return fmt.Errorf("copy %s again: %w", apiPath, err)
 		}
 	}
 
@@ -173,7 +176,9 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 			return err
 		}
 		m.reportLoss(apiPath, "the new server rejected it: "+summarizeError(err))
+		return nil
 	}
+	m.saveState(apiPath, current)
 	return nil
 }
 
@@ -203,6 +208,43 @@ type versionedSecret struct {
 	*mount
 	name             string
 	srcData, dstData map[string]any
+	pending          map[int64]map[string]any // the data of the live versions that the new server lacks
+}
+
+// readMissingVersions fills s.pending, or reports the first unreadable version. Call it before any write, because a version cannot be
+// corrected later.
+func (s *versionedSecret) readMissingVersions(ctx context.Context) (complete bool, err error) {
+	s.pending = map[int64]map[string]any{}
+	for n := asInt(s.dstData["current_version"]) + 1; n <= asInt(s.srcData["current_version"]); n++ {
+		if !isLive(versionMetadata(s.srcData, n)) {
+			continue
+		}
+
+		data, err := s.readVersion(ctx, s.from, n)
+		if isFatal(err) {
+			return false, err
+		}
+		if data == nil {
+			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n),
+				"cannot read its data on the old server, so the secret is not synced")
+			return false, nil
+		}
+		s.pending[n] = data
+	}
+	return true, nil
+}
+
+// readVersion returns the data of version n, or nil if the server returns none.
+func (s *versionedSecret) readVersion(ctx context.Context, client *api.Client, n int64) (map[string]any, error) {
+	query := map[string][]string{"version": {strconv.FormatInt(n, 10)}}
+	secret, err := client.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, query)
+	if err != nil {
+		return nil, err
+	}
+	if secret == nil {
+		return nil, nil
+	}
+	return asMap(secret.Data["data"]), nil
 }
 
 // secretSettings are the metadata fields that are copied with a secret.
@@ -243,22 +285,12 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 	return s.copyDeletions(ctx)
 }
 
-// copyVersion copies version n. If the version's data cannot be read, copyVersion writes an empty version, so that later versions
-// keep their numbers.
+// copyVersion copies version n. If the version is not live, copyVersion writes an empty placeholder, so that later versions keep
+// their numbers.
 func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
-	data := map[string]any{}
-	v := asMap(asMap(s.srcData["versions"])[strconv.FormatInt(n, 10)])
-	if v != nil && !asBool(v["destroyed"]) && !isDeleted(v) {
-		query := map[string][]string{"version": {strconv.FormatInt(n, 10)}}
-		secret, err := s.from.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, query)
-		if isFatal(err) {
-			return err
-		}
-		if err != nil || secret == nil || secret.Data["data"] == nil {
-			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%d", s.path, s.name, n), "cannot read its data on the old server")
-		} else {
-			data = asMap(secret.Data["data"])
-		}
+	data := s.pending[n]
+	if data == nil {
+		data = map[string]any{}
 	}
 
 	body := map[string]any{"data": data, "options": map[string]any{"cas": n - 1}}
@@ -309,6 +341,16 @@ func (s *versionedSecret) wasUndeleted() bool {
 		}
 	}
 	return false
+}
+
+// versionMetadata returns the entry for version n in a secret's metadata, or nil.
+func versionMetadata(metadata map[string]any, n int64) map[string]any {
+	return asMap(asMap(metadata["versions"])[strconv.FormatInt(n, 10)])
+}
+
+// isLive reports whether a version exists, and is neither deleted nor destroyed.
+func isLive(v map[string]any) bool {
+	return v != nil && !asBool(v["destroyed"]) && !isDeleted(v)
 }
 
 // isDeleted reports whether a version's deletion time has passed.

@@ -1,0 +1,113 @@
+//go:build integration
+
+package compat
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/mirror"
+)
+
+// limitedMirror is one process that syncs repeatedly, with tokens that the test can restrict.
+type limitedMirror struct {
+	mirrored
+	process *mirror.Mirror
+}
+
+func startLimitedMirror(t *testing.T) *limitedMirror {
+	m := &limitedMirror{mirrored: startMirrored(t)}
+	limited := func(root *api.Client) *api.Client {
+		m.unrestrict(root)
+		c := must[*api.Client](t)(root.Clone())
+		c.SetToken(must[*api.Secret](t)(root.Auth().Token().Create(&api.TokenCreateRequest{Policies: []string{m.policyName(root)}})).Auth.ClientToken)
+		return c
+	}
+	m.process = mirror.New(mirror.Config{From: limited(m.from), To: limited(m.to)})
+	return m
+}
+
+// policyName differs between the servers, because a sync copies policies.
+func (m *limitedMirror) policyName(c *api.Client) string {
+	if c == m.from {
+		return "from"
+	}
+	return "to"
+}
+
+// restrict gives the mirror's token one capability at these paths, and all capabilities elsewhere.
+func (m *limitedMirror) restrict(c *api.Client, capability string, paths ...string) {
+	policy := `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`
+	for _, path := range paths {
+		policy += fmt.Sprintf("\npath %q { capabilities = [%q] }", path, capability)
+	}
+	m.write(c, "sys/policies/acl/"+m.policyName(c), "policy="+policy)
+}
+
+func (m *limitedMirror) unrestrict(c *api.Client) { m.restrict(c, "") }
+
+func (m *limitedMirror) restart() { m.process = mirror.New(m.process.Config) }
+
+// syncTwice checks whether each of two syncs reports the paths as lost.
+func (m *limitedMirror) syncTwice(wantLost bool, paths ...string) {
+	m.Helper()
+	for pass := range 2 {
+		report := must[*takeover.Report](m.T)(m.process.Run(m.Context()))
+		for _, path := range paths {
+			if lost := slices.ContainsFunc(report.Lost, func(l takeover.Loss) bool { return l.Path == path }); lost != wantLost {
+				m.Errorf("sync %d: %s is reported: %t, want %t", pass+1, path, lost, wantLost)
+			}
+		}
+	}
+}
+
+func (m *limitedMirror) put(c *api.Client, name string, values ...string) {
+	m.Helper()
+	for _, v := range values {
+		must[*api.KVSecret](m.T)(c.KVv2("secret").Put(m.Context(), name, map[string]any{"v": v}))
+	}
+}
+
+// wantVersion checks a version on the new server. If want is empty, the version must not be readable.
+func (m *limitedMirror) wantVersion(name string, version int, want string) {
+	m.Helper()
+	secret := must[*api.Secret](m.T)(m.to.Logical().ReadWithData("secret/data/"+name, map[string][]string{"version": {fmt.Sprint(version)}}))
+	got := ""
+	if secret != nil && secret.Data["data"] != nil {
+		got = fmt.Sprint(secret.Data["data"].(map[string]any)["v"])
+	}
+	if got != want {
+		m.Errorf("version %d of %s is %q, want %q", version, name, got, want)
+	}
+}
+
+func TestMirrorRetriesUnreadableVersions(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	const lost = "secret/data/a?version=1"
+	m.put(m.from, "a", "one")
+	m.restrict(m.from, "deny", "secret/data/a")
+	m.syncTwice(true, lost)
+	m.restart()
+	m.syncTwice(true, lost)
+	m.wantVersion("a", 1, "")
+
+	m.unrestrict(m.from)
+	m.syncTwice(false, lost)
+	m.wantVersion("a", 1, "one")
+
+	// The copy of a recreated secret is kept until its replacement can be read.
+	must[*api.Secret](t)(m.from.Logical().Delete("secret/metadata/a"))
+	m.put(m.from, "a", "recreated")
+	m.restrict(m.from, "deny", "secret/data/a")
+	m.syncTwice(true, lost)
+	m.wantVersion("a", 1, "one")
+
+	m.unrestrict(m.from)
+	m.syncTwice(false, lost)
+	m.wantVersion("a", 1, "recreated")
+}
