@@ -136,6 +136,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	current.version = asInt(srcData["current_version"])
 	previous := m.lastState(apiPath)
 	if previous.sum == current.sum {
+		m.reportOmissions(name, srcData)
 		return nil
 	}
 
@@ -179,7 +180,22 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		return nil
 	}
 	m.saveState(apiPath, current)
+	m.reportOmissions(name, srcData)
 	return nil
+}
+
+// reportOmissions reports what the copy of a KV v2 secret lacks.
+func (m *mount) reportOmissions(name string, metadata map[string]any) {
+	if asBool(metadata["metadata_cas_required"]) {
+		m.reportLoss(m.path+"metadata/"+name, "copied without metadata_cas_required, which the new server does not support")
+	}
+
+	for n, v := range asMap(metadata["versions"]) {
+		if v := asMap(v); isDeleted(v) && !asBool(v["destroyed"]) {
+			m.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", m.path, name, n),
+				"the version is deleted, so its data cannot be read; to copy it, undelete it on the old server")
+		}
+	}
 }
 
 // raiseMaxVersions sets max_versions in a secret's metadata to the number of versions that Vault keeps.
@@ -253,10 +269,6 @@ var secretSettings = []string{"cas_required", "custom_metadata", "delete_version
 // copy updates the secret on the new server. It writes the settings and any missing versions, and then deletes or destroys
 // versions to match the old server.
 func (s *versionedSecret) copy(ctx context.Context) error {
-	if asBool(s.srcData["metadata_cas_required"]) {
-		s.reportLoss(s.path+"metadata/"+s.name, "copied without metadata_cas_required, which the new server does not support")
-	}
-
 	want := map[string]any{}
 	for _, name := range secretSettings {
 		if v := s.srcData[name]; v != nil {
@@ -309,12 +321,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 		switch v := asMap(v); {
 		case asBool(v["destroyed"]) && !asBool(other["destroyed"]):
 			destroyed = append(destroyed, n)
-		case !asBool(v["destroyed"]) && isDeleted(v):
-			s.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", s.path, s.name, n),
-				"the version is deleted, so its data cannot be read; to copy it, undelete it on the old server")
-			if !isDeleted(other) {
-				deleted = append(deleted, n)
-			}
+		case !asBool(v["destroyed"]) && isDeleted(v) && !isDeleted(other):
+			deleted = append(deleted, n)
 		}
 	}
 

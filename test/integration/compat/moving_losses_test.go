@@ -111,3 +111,15 @@ func TestMirrorRetriesUnreadableVersions(t *testing.T) {
 	m.syncTwice(false, lost)
 	m.wantVersion("a", 1, "recreated")
 }
+
+func TestMirrorKeepsReportingDeletedVersions(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.put(m.from, "a", "one")
+	m.write(m.from, "secret/delete/a", "versions=1")
+	m.syncTwice(true, "secret/data/a?version=1")
+
+	m.write(m.from, "secret/undelete/a", "versions=1")
+	m.syncTwice(false, "secret/data/a?version=1")
+	m.wantVersion("a", 1, "one")
+}
