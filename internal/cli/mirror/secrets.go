@@ -326,15 +326,22 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 		}
 	}
 
+	// The new server may keep the placeholders of versions that the old server has pruned.
+	for n := asInt(s.dstData["current_version"]) + 1; n <= asInt(s.srcData["current_version"]); n++ {
+		if versionMetadata(s.srcData, n) == nil {
+			destroyed = append(destroyed, strconv.FormatInt(n, 10))
+		}
+	}
+
+	const batchSize = 1000 // servers limit the length of a JSON array
 	for action, numbers := range map[string][]string{"delete": deleted, "destroy": destroyed} {
-		if len(numbers) == 0 {
-			continue
-		}
 		slices.Sort(numbers)
-		if _, err := s.to.Logical().WriteWithContext(ctx, s.path+action+"/"+s.name, map[string]any{"versions": numbers}); err != nil {
-			return err
+		for batch := range slices.Chunk(numbers, batchSize) {
+			if _, err := s.to.Logical().WriteWithContext(ctx, s.path+action+"/"+s.name, map[string]any{"versions": batch}); err != nil {
+				return err
+			}
+			s.countWrite()
 		}
-		s.countWrite()
 	}
 	return nil
 }

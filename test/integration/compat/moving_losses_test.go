@@ -123,3 +123,14 @@ func TestMirrorKeepsReportingDeletedVersions(t *testing.T) {
 	m.syncTwice(false, "secret/data/a?version=1")
 	m.wantVersion("a", 1, "one")
 }
+
+func TestMirrorDestroysPlaceholdersOfPrunedVersions(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "secret/metadata/a", "max_versions=1")
+	m.put(m.from, "a", "one", "two", "three")
+	m.write(m.from, "secret/metadata/a", "max_versions=2")
+	m.syncTwice(false, "secret/metadata/a")
+	m.wantVersion("a", 2, "")
+	m.wantVersion("a", 3, "three")
+}
