@@ -107,7 +107,10 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 
 	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
 		dstData, err := read(ctx, m.to, m.path+name)
-		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
+		if err != nil {
+			return m.reportFailedComparison(m.path+name, err)
+		}
+		if dstData != nil && m.modifiedSinceCopy(dstData, copied) {
 			m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server; "+
 				"to get the old server's data, delete the secret on the new server")
 			return nil
@@ -116,6 +119,12 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 
 	m.writeOrReport(ctx, m.path+name, data)
 	return nil
+}
+
+// reportFailedComparison reports a secret that is skipped because it may have been modified. It returns err if it is fatal.
+func (m *mount) reportFailedComparison(apiPath string, err error) error {
+	m.reportLoss(apiPath, "not copied, because checking for changes on the new server failed: "+summarizeError(err))
+	return fatalOnly(err)
 }
 
 // copySecretV2 copies a KV v2 secret if it has changed.
@@ -141,8 +150,8 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	dstData, err := read(ctx, m.to, apiPath)
-	if isFatal(err) {
-		return err
+	if err != nil {
+		return m.reportFailedComparison(apiPath, err)
 	}
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}

@@ -134,3 +134,26 @@ func TestMirrorDestroysPlaceholdersOfPrunedVersions(t *testing.T) {
 	m.wantVersion("a", 2, "")
 	m.wantVersion("a", 3, "three")
 }
+
+func TestMirrorKeepsUnreadableCopies(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "sys/mounts/kv", "type=kv")
+	m.write(m.from, "kv/a", "v=one")
+	m.put(m.from, "a", "one")
+	m.syncTwice(false, "kv/a", "secret/metadata/a")
+
+	m.write(m.to, "kv/a", "v=mine")
+	m.put(m.to, "a", "mine")
+	m.write(m.from, "kv/a", "v=two")
+	m.put(m.from, "a", "two", "three")
+	m.restrict(m.to, "update", "kv/a", "secret/metadata/a")
+	m.syncTwice(true, "kv/a", "secret/metadata/a")
+	m.unrestrict(m.to)
+	m.syncTwice(true, "kv/a", "secret/metadata/a")
+
+	m.wantVersion("a", 0, "mine")
+	if got := must[*api.Secret](t)(m.to.Logical().Read("kv/a")).Data; got["v"] != "mine" {
+		t.Errorf("kv/a is %v", got)
+	}
+}
