@@ -166,6 +166,18 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		return nil
 	}
 
+	if !copied {
+		isCopy, err := s.isEarlierCopy(ctx)
+		if err != nil {
+			return m.reportFailedComparison(apiPath, err)
+		}
+		if !isCopy {
+			m.reportLoss(apiPath, "not copied, because the secret's versions differ between the servers; "+
+				"to get the old server's data, delete the secret's metadata on the new server")
+			return nil
+		}
+	}
+
 	historyChanged := previous.created != current.created || s.wasUndeleted()
 	replace := dstData != nil && copied && historyChanged
 	if replace {
@@ -234,6 +246,35 @@ type versionedSecret struct {
 	name             string
 	srcData, dstData map[string]any
 	pending          map[int64]map[string]any // the data of the live versions that the new server lacks
+}
+
+// isEarlierCopy reports whether a secret that this process has not synced is safe to update. The new server's latest live version
+// must equal the old server's version with that number.
+func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
+	if s.wasUndeleted() { // the deleted version may be a placeholder, or data that was written on the new server
+		return false, nil
+	}
+
+	for n := asInt(s.dstData["current_version"]); n > 0; n-- {
+		if !isLive(versionMetadata(s.dstData, n)) {
+			continue
+		}
+
+		dst, err := s.readVersion(ctx, s.to, n)
+		if err != nil {
+			return false, err
+		}
+		if !isLive(versionMetadata(s.srcData, n)) {
+			return len(dst) == 0, nil // an interrupted copy can leave a placeholder
+		}
+
+		src, err := s.readVersion(ctx, s.from, n)
+		if err != nil {
+			return false, err
+		}
+		return equalJSON(src, dst), nil
+	}
+	return true, nil
 }
 
 // readMissingVersions fills s.pending, or reports the first unreadable version. Call it before any write, because a version cannot be
@@ -360,7 +401,7 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
 		original := asMap(asMap(s.srcData["versions"])[n])
-		if original != nil && isDeleted(asMap(v)) && !isDeleted(original) {
+		if isDeleted(asMap(v)) && isLive(original) {
 			return true
 		}
 	}

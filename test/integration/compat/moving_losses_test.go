@@ -157,3 +157,30 @@ func TestMirrorKeepsUnreadableCopies(t *testing.T) {
 		t.Errorf("kv/a is %v", got)
 	}
 }
+
+// After a restart, equal version numbers do not prove that a secret is a copy.
+func TestMirrorComparesSecretsAfterRestart(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	for _, name := range []string{"behind", "forked", "destroyed", "undeleted"} {
+		m.put(m.from, name, "one")
+	}
+	m.write(m.from, "secret/delete/undeleted", "versions=1")
+	m.copyOnce()
+
+	m.put(m.to, "forked", "mine")
+	m.put(m.to, "destroyed", "mine")
+	for _, name := range []string{"behind", "forked", "destroyed"} {
+		m.put(m.from, name, "two", "three")
+	}
+	m.write(m.from, "secret/destroy/destroyed", "versions=2")
+	m.write(m.from, "secret/undelete/undeleted", "versions=1")
+	m.syncTwice(true, "secret/metadata/forked", "secret/metadata/destroyed", "secret/metadata/undeleted")
+	m.wantVersion("behind", 0, "three")
+	m.wantVersion("forked", 0, "mine")
+	m.wantVersion("destroyed", 2, "mine")
+
+	must[*api.Secret](t)(m.to.Logical().Delete("secret/metadata/undeleted"))
+	m.syncTwice(false, "secret/metadata/undeleted", "secret/metadata/behind")
+	m.wantVersion("undeleted", 1, "one")
+}
