@@ -82,7 +82,7 @@ func (r *namespaceCopy) eachIdentity(ctx context.Context, kind string, fn func(i
 // names cannot be used in a URL path.
 func (r *namespaceCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
-	for apiPath := range r.takeDeleted(prefix, names) {
+	for apiPath, copied := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
 		onlyCaseChanged := slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
 		if onlyCaseChanged {
@@ -90,9 +90,12 @@ func (r *namespaceCopy) pruneIdentities(ctx context.Context, kind string, names 
 		}
 
 		if dstData, err := r.lookupIdentity(ctx, kind, name); err != nil {
+			r.saveState(apiPath, copied)
 			r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
 		} else if dstData != nil {
-			r.remove(ctx, "identity/"+kind+"/id/"+asString(dstData["id"]))
+			if gone := r.remove(ctx, "identity/"+kind+"/id/"+asString(dstData["id"])); !gone {
+				r.saveState(apiPath, copied)
+			}
 		}
 	}
 }

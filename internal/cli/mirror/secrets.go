@@ -51,7 +51,9 @@ func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncSta
 		m.reportLoss(apiPath, "deleted on the old server, but kept on the new server because the copy was modified")
 		return
 	}
-	m.remove(ctx, apiPath)
+	if gone := m.remove(ctx, apiPath); !gone {
+		m.saveState(apiPath, copied)
+	}
 }
 
 // modifiedSinceCopy reports whether a secret was written on the new server after it was copied.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, readSource
@@ -73,18 +74,31 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 	if !listedAll {
 		return
 	}
-	for apiPath := range r.takeDeleted(prefix, names) {
-		r.remove(ctx, apiPath)
+
+	deleted := r.takeDeleted(prefix, names)
+	for apiPath, copied := range deleted {
+		role, isRoleID := strings.CutSuffix(apiPath, "/role-id")
+		if isRoleID && deleted[role] != (syncState{}) { // deleting an AppRole also deletes its role ID
+			continue
+		}
+		if gone := r.remove(ctx, apiPath); !gone {
+			r.saveState(apiPath, copied)
+		}
 	}
 }
 
-// remove deletes the copy of an object that was deleted on the old server.
-func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
+// remove deletes the copy of an object that was deleted on the old server. If that fails, the caller must keep the object's state, so
+// that the next sync retries.
+func (r *namespaceCopy) remove(ctx context.Context, apiPath string) (gone bool) {
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
+		if dstData, readErr := read(ctx, r.to, apiPath); readErr == nil && dstData == nil {
+			return true
+		}
 		r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
-		return
+		return false
 	}
 	r.countWrite()
+	return true
 }
 
 func (r *namespaceCopy) reportMFAMethods(ctx context.Context) error {
@@ -125,8 +139,9 @@ func (r *namespaceCopy) copyClusterSettings(ctx context.Context) error {
 	if asBool(cors["enabled"]) {
 		r.writeOrReport(ctx, "sys/config/cors", withoutNils(cors))
 	} else if cors != nil && r.lastState("sys/config/cors") != (syncState{}) {
-		r.clearState("sys/config/cors")
-		r.remove(ctx, "sys/config/cors")
+		if gone := r.remove(ctx, "sys/config/cors"); gone {
+			r.clearState("sys/config/cors")
+		}
 	}
 
 	err = r.reportAll(ctx, "sys/config/ui/headers", "not copied; set custom_response_headers in the listener's configuration")

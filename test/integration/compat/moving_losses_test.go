@@ -184,3 +184,25 @@ func TestMirrorComparesSecretsAfterRestart(t *testing.T) {
 	m.syncTwice(false, "secret/metadata/undeleted", "secret/metadata/behind")
 	m.wantVersion("undeleted", 1, "one")
 }
+
+func TestMirrorRetriesDeletions(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.put(m.from, "a", "one")
+	m.write(m.from, "sys/auth/approle", "type=approle")
+	m.write(m.from, "auth/approle/role/a", "token_ttl=1h")
+	m.write(m.from, "identity/entity/name/a")
+	m.write(m.from, "sys/config/cors", "allowed_origins=*")
+	paths := []string{"secret/metadata/a", "auth/approle/role/a", "identity/entity/name/a", "sys/config/cors"}
+	m.syncTwice(false, paths...)
+
+	for _, path := range paths {
+		must[*api.Secret](t)(m.from.Logical().Delete(path))
+	}
+	m.restrict(m.to, "read", append(paths, "identity/entity/id/*")...)
+	m.syncTwice(true, paths...)
+
+	m.unrestrict(m.to)
+	m.syncTwice(false, append(paths, "auth/approle/role/a/role-id")...)
+	m.wantVersion("a", 1, "")
+}
