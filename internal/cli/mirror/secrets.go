@@ -117,6 +117,15 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 				"to get the old server's data, delete the secret on the new server")
 			return nil
 		}
+
+		// writeOrReport would skip a change that only removes keys.
+		if _, err := m.to.Logical().WriteWithContext(ctx, m.path+name, data); err != nil {
+			m.reportLoss(m.path+name, "the new server rejected it: "+summarizeError(err))
+			return nil
+		}
+		m.countWrite()
+		m.saveState(m.path+name, stateOf(data))
+		return nil
 	}
 
 	m.writeOrReport(ctx, m.path+name, data)

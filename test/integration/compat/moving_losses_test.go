@@ -206,3 +206,17 @@ func TestMirrorRetriesDeletions(t *testing.T) {
 	m.syncTwice(false, append(paths, "auth/approle/role/a/role-id")...)
 	m.wantVersion("a", 1, "")
 }
+
+func TestMirrorCopiesRemovedKeys(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "sys/mounts/kv", "type=kv")
+	m.write(m.from, "kv/a", "kept=1", "removed=1")
+	m.syncTwice(false, "kv/a")
+
+	m.write(m.from, "kv/a", "kept=1")
+	m.syncTwice(false, "kv/a")
+	if got := must[*api.Secret](t)(m.to.Logical().Read("kv/a")).Data; len(got) != 1 {
+		t.Errorf("kv/a is %v", got)
+	}
+}
