@@ -225,8 +225,11 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	defer resp.Body.Close()
 
 	var imported struct{ Data *takeover.Report }
-	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
+	if err := resp.DecodeJSON(&imported); err != nil {
 		return nil, fmt.Errorf("cannot decode the server's response (run 'vault secrets list' to check what was imported): %w", err)
+	}
+	if imported.Data == nil {
+		return nil, errors.New("the server's response has no report (run 'vault secrets list' to check what was imported)")
 	}
 	return imported.Data, nil
 }

@@ -50,3 +50,13 @@ func TestCopyKeepsTheVersionsThatTheOldServerKeeps(t *testing.T) {
 		}
 	}
 }
+
+func TestImportResponseWithoutReport(t *testing.T) {
+	term := newTerminal(t, serve(t, map[string]answer{
+		"GET sys/seal-status": ok(`{"strongroom_version":"1"}`), "POST sys/storage/raft/snapshot-import": ok(`{}`),
+	}))
+	term.stdin = "{}"
+	if got := term.run("operator", "import", "-"); got.code == 0 || !strings.Contains(got.stderr, "has no report") {
+		t.Errorf("%+v", got)
+	}
+}
