@@ -178,6 +178,9 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	if err != nil {
 		return apiError("Error getting a one-time password from "+path, err)
 	}
+	if secret == nil {
+		return answerf("%s returned no data: check that -mount-point is an SSH engine", path)
+	}
 	if s.noExec {
 		return c.printSecret(secret)
 	}

@@ -33,6 +33,9 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if err != nil {
 		return apiError("Error signing "+s.publicKeyPath+" with "+s.mount+"/sign/"+s.role, err)
 	}
+	if secret == nil {
+		return answerf("%s/sign/%s returned no data: check that -mount-point is an SSH engine", s.mount, s.role)
+	}
 	if s.noExec {
 		return c.printSecret(secret)
 	}

@@ -2,6 +2,10 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
 	"testing"
 )
 
@@ -24,5 +28,27 @@ func TestSSHPath(t *testing.T) {
 		if got := quoteSSHPath(path); got != want {
 			t.Errorf("%s is %s", path, got)
 		}
+	}
+}
+
+// A KV v1 mount, for example, responds to any write without a body.
+func TestSSHEmptyResponse(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the fake ssh is a shell script")
+	}
+	script := filepath.Join(t.TempDir(), "ssh") // also passed as the key, which only the server parses
+	if err := os.WriteFile(script, []byte("#!/bin/sh\necho user ann\necho hostname 127.0.0.1\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, mode := range []string{"otp", "ca"} {
+		t.Run(mode, func(t *testing.T) {
+			term := newTerminal(t, serve(t, map[string]answer{"PUT ssh/creds/web": noContent, "PUT ssh/sign/web": noContent}))
+			got := term.run("ssh", "-mode="+mode, "-role=web", "-no-exec", "-ssh-executable="+script,
+				"-public-key-path="+script, "-private-key-path="+script, "127.0.0.1")
+			if got.code == 0 || !strings.Contains(got.stderr, "returned no data") {
+				t.Errorf("%+v", got)
+			}
+		})
 	}
 }
