@@ -167,7 +167,10 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 
 	// These methods allow logins even without roles or users, and their configuration cannot be deleted.
 	if m.mountType == "ldap" || m.mountType == "github" {
-		dstData, _ := read(ctx, m.to, m.path+"config")
+		dstData, err := read(ctx, m.to, m.path+"config")
+		if err != nil && !isNotConfigured(err) {
+			m.alert(m.path+"config", "cannot check whether the new server's configuration allows logins: "+summarizeError(err))
+		}
 		allowsLogins := !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"])
 		if allowsLogins {
 			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; "+

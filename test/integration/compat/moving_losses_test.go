@@ -220,3 +220,14 @@ func TestMirrorCopiesRemovedKeys(t *testing.T) {
 		t.Errorf("kv/a is %v", got)
 	}
 }
+
+func TestMirrorReportsUnreadableLoginConfig(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "sys/auth/ldap", "type=ldap")
+	m.restrict(m.from, "deny", "auth/ldap/groups*")
+	m.syncTwice(false, "auth/ldap/config")
+
+	m.restrict(m.to, "deny", "auth/ldap/config")
+	m.syncTwice(true, "auth/ldap/config")
+}
