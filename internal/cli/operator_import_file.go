@@ -32,7 +32,7 @@ type importFile struct {
 
 // openImport opens the named file or data directory, or stdin if name is "-". An encrypted input is decrypted with the age keys
 // in the file named by identity.
-func (c *call) openImport(name, identity string) (*importFile, error) {
+func (c *call) openImport(name, identity string) (_ *importFile, err error) {
 	f := &importFile{}
 	if name == "-" {
 		buffered := bufio.NewReader(c.Stdin)
@@ -53,6 +53,11 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 	if err != nil {
 		return nil, usagef("Error opening the file: %w", err)
 	}
+	defer func() {
+		if err != nil {
+			_ = file.Close()
+		}
+	}()
 	f.ReadSeeker = file
 	f.closer = file
 

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -58,5 +60,22 @@ func TestImportResponseWithoutReport(t *testing.T) {
 	term.stdin = "{}"
 	if got := term.run("operator", "import", "-"); got.code == 0 || !strings.Contains(got.stderr, "has no report") {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestOpenImportClosesRejectedFile(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "export")
+	if err := os.WriteFile(name, []byte(pgpArmorHeader), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := new(call).openImport(name, ""); err == nil {
+		t.Fatal("a PGP file is accepted")
+	}
+
+	descriptors, _ := filepath.Glob("/proc/self/fd/*") // empty except on Linux
+	for _, fd := range descriptors {
+		if target, _ := os.Readlink(fd); target == name {
+			t.Error("the file is still open")
+		}
 	}
 }
