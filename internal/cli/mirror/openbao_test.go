@@ -46,7 +46,7 @@ func TestOpenBaoRestrictions(t *testing.T) {
 	} {
 		r := copyOf(t, c.data)
 		copied, err := true, error(nil)
-		switch m := (&mount{namespaceCopy: r}); c.path {
+		switch m := (&mount{namespaceCopy: r, v2: c.path == secret}); c.path {
 		case policy:
 			copied, err = r.copyPolicy(t.Context(), c.path)
 		case role:
