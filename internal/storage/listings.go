@@ -65,6 +65,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 	for _, move := range changes.Moves {
 		present[f.name(move.Key)] = !move.Gone
 	}
+
 	asked := false
 	for name, there := range present {
 		if there || f.Deep || !strings.HasSuffix(name, "/") {
@@ -79,6 +80,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 	if !asked {
 		return present, true, nil
 	}
+
 	now, err := tx.FolderChanges(ctx, f.Path, 0)
 	return present, now.Version == changes.Version, err
 }
@@ -87,6 +89,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 func (l *Listings) find(f Folder) cachedListing {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	found, ok := l.young[f]
 	if !ok {
 		if found, ok = l.old[f]; ok {
@@ -102,6 +105,7 @@ func (l *Listings) put(f Folder, made cachedListing) {
 		return // not worth a copy
 	}
 	made.names = made.names.trimmed()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.add(f, made)
@@ -116,12 +120,14 @@ func (l *Listings) add(f Folder, made cachedListing) {
 	if size(made) > l.limit {
 		return
 	}
+
 	if before, ok := l.young[f]; ok {
 		l.size -= size(before)
 	}
 	if l.size+size(made) > l.limit {
 		l.old, l.young, l.size = l.young, map[Folder]cachedListing{}, 0
 	}
+
 	delete(l.old, f)
 	l.young[f] = made
 	l.size += size(made)

@@ -56,9 +56,11 @@ func (m *Mem) Merge(ctx context.Context, merge Merge) error {
 		}
 		batch.Writes = append(batch.Writes, Write{Key: w.Key, Value: slices.Clone(w.Value)})
 	}
+
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("storage: merge: %w", err)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, prefix := range merge.Empty {

@@ -88,6 +88,7 @@ func (n Names) withChanges(present map[string]bool) Names {
 	for name := range present {
 		room += len(name) + len(`"",]}`)
 	}
+
 	out, next := beginNames(room, n.Len()+len(present)), 0
 	for _, name := range slices.Sorted(maps.Keys(present)) {
 		i, found := sort.Find(n.Len(), func(i int) int { return strings.Compare(name, n.at(i)) })
@@ -99,6 +100,7 @@ func (n Names) withChanges(present map[string]bool) Names {
 			out.add(name)
 		}
 	}
+
 	out.copy(n, next, n.Len())
 	return out.finish()
 }
@@ -117,6 +119,7 @@ func (w *namesWriter) add(name string) {
 	if len(name)+4 > cap(w.text)-len(w.text) { // append grows long slices only by a quarter
 		w.text = slices.Grow(w.text, len(w.text)+len(name))
 	}
+
 	if needsEscapes(name) {
 		quoted, _ := json.Marshal(name) // a string always encodes
 		w.text, w.lossy = append(append(w.text, quoted...), ','), w.lossy || !utf8.ValidString(name)
@@ -131,6 +134,7 @@ func (w *namesWriter) copy(n Names, from, to int) {
 	if from == to {
 		return
 	}
+
 	here := uint32(len(w.text))
 	w.text = append(append(w.text, n.text[n.starts[from]:n.starts[to]-1]...), ',')
 	for _, start := range n.starts[from+1 : to+1] {

@@ -31,6 +31,7 @@ func (b *Barrier) Decrypt(key string, box []byte) ([]byte, error) {
 		if err == nil {
 			return plain, nil
 		}
+
 		next, failed := b.refresh(context.Background()) // reads only local state
 		if failed != nil {
 			return nil, failed

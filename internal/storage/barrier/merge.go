@@ -15,6 +15,7 @@ func (b *Barrier) Merge(ctx context.Context, m storage.Merge) error {
 	if err != nil {
 		return err
 	}
+
 	plain := m.Puts
 	m.Checks = r.sealBatch(storage.Batch{Checks: m.Checks}).Checks
 	m.Puts = func(yield func(storage.Write, error) bool) {
@@ -30,5 +31,6 @@ func (b *Barrier) Merge(ctx context.Context, m storage.Merge) error {
 			}
 		}
 	}
+
 	return storage.ApplyMerge(ctx, b.store, m)
 }

@@ -16,11 +16,13 @@ func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, va
 		return nil, err
 	}
 	defer clear(root)
+
 	k, err := openKeyring(root, keyringBox)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s", ErrCorrupt, KeyringPath)
 	}
 	defer k.zero()
+
 	theirs, err := k.open(0, nil)
 	if err != nil {
 		return nil, err
@@ -29,6 +31,7 @@ func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, va
 	if ours == nil {
 		return nil, ErrSealed
 	}
+
 	missing := map[uint32]bool{}
 	for term := range theirs.aeads {
 		if _, err := ours.open("", theirs.sealUnder(term, "", nil)); err != nil {
@@ -38,6 +41,7 @@ func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, va
 	if len(missing) == 0 {
 		return nil, nil
 	}
+
 	return func(key string, value []byte) []byte {
 		if len(value) < header || !missing[binary.BigEndian.Uint32(value[1:])] {
 			return value

@@ -32,12 +32,14 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	if r != nil || err != nil {
 		return r, err
 	}
+
 	select {
 	case b.turn <- struct{}{}:
 		defer func() { <-b.turn }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+
 	for {
 		if r, err = b.current(ctx); r != nil || err != nil {
 			return r, err
@@ -45,6 +47,7 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 		if r = b.ring.Load(); r == nil {
 			return nil, ErrSealed
 		}
+
 		tx := storage.Begin(b.store)
 		next, k, root, err := b.read(ctx, tx, r)
 		if k != nil {
@@ -72,6 +75,7 @@ func (b *Barrier) current(ctx context.Context) (*ring, error) {
 	if r == nil {
 		return nil, ErrSealed
 	}
+
 	version, err := b.store.Version(ctx, KeyringPath)
 	if err != nil {
 		return nil, fmt.Errorf("barrier: read keyring: %w", err)
@@ -92,6 +96,7 @@ func (b *Barrier) read(ctx context.Context, tx *storage.Tx, r *ring) (*ring, *ke
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("barrier: read keyring: %w", err)
 	}
+
 	root, err := r.open(RootKeyPath, rootBox.Value)
 	if err != nil || len(root) != secret.KeySize {
 		return nil, nil, nil, ErrReplaced
@@ -101,6 +106,7 @@ func (b *Barrier) read(ctx context.Context, tx *storage.Tx, r *ring) (*ring, *ke
 		clear(root)
 		return nil, nil, nil, ErrReplaced
 	}
+
 	next, err := k.open(e.Version, r)
 	if err != nil {
 		clear(root)

@@ -34,11 +34,13 @@ func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 	}
 	defer root.Zero()
 	defer k.zero()
+
 	k.add()
 	box, err := k.box(root)
 	if err != nil {
 		return 0, err
 	}
+
 	tx.Put(KeyringPath, box)
 	if err := tx.Commit(ctx); err != nil {
 		return 0, fmt.Errorf("barrier: rotate: %w", err)
@@ -55,6 +57,7 @@ func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Byte
 	}
 	defer root.Zero()
 	defer k.zero()
+
 	box, err := k.box(newRoot)
 	if err != nil {
 		return err
@@ -63,6 +66,7 @@ func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Byte
 	if err != nil {
 		return err
 	}
+
 	tx.Put(KeyringPath, box)
 	tx.Put(RootKeyPath, r.sealUnder(r.first, RootKeyPath, newRoot))
 	return nil
@@ -74,6 +78,7 @@ func readStoredKeys(ctx context.Context, b *Barrier, tx *storage.Tx) (*keyring, 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	ring, k, root, err := b.read(ctx, tx, r)
 	switch {
 	case err != nil:

@@ -39,12 +39,17 @@ func Open(c Config) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b := &Bucket{config: c, endpoint: endpoint, credentials: &credentialChain{config: c}}
 	if b.transport, err = newTransport(c); err != nil {
 		return nil, err
 	}
+
 	options := &minio.Options{
-		Creds: credentials.New(b.credentials), Secure: endpoint.Scheme == "https", Transport: b.transport, Region: c.Region,
+		Creds:      credentials.New(b.credentials),
+		Secure:     endpoint.Scheme == "https",
+		Transport:  b.transport,
+		Region:     c.Region,
 		MaxRetries: 1, // the library would also retry what cannot succeed, such as a bad certificate
 	}
 	if c.ForcePathStyle {
@@ -54,6 +59,7 @@ func Open(c Config) (*Bucket, error) {
 		return nil, fmt.Errorf("the endpoint is invalid: %w", err)
 	}
 	b.client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+
 	switch {
 	case c.EnableKMS:
 		b.encryption, err = encrypt.NewSSEKMS(c.KMSKey, nil)
@@ -82,6 +88,7 @@ func (b *Bucket) retry(ctx context.Context, verb, key string, request func() err
 		if err == nil {
 			return nil
 		}
+
 		err = b.explain(ctx, verb, key, err)
 		if attempt == attempts || !errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
 			return err

@@ -69,10 +69,12 @@ func trim(s string) string { return strings.TrimSpace(strings.TrimPrefix(s, "\uf
 // It does not copy credentials: a [Bucket] finds those itself.
 func FromEnv(c Config) (Config, error) {
 	c.Endpoint = cmp.Or(trim(c.Endpoint), c.env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINTS", "AWS_S3_ENDPOINT"))
+
 	// R2 has one region, so a region in the environment is meant for another service.
 	if u, err := c.endpoint(); trim(c.Region) == "" && (err != nil || !isR2(u)) {
 		c.Region = c.env("AWS_REGION", "AWS_DEFAULT_REGION")
 	}
+
 	if file := c.env("AWS_CA_BUNDLE"); c.CACert == "" && file != "" {
 		pem, err := usertext.ReadPEM(file)
 		if err != nil {
@@ -90,6 +92,7 @@ func ParseURL(s string) (Config, error) {
 	if !strings.EqualFold(scheme, "s3") {
 		return Config{}, errors.New("the URL must have the form s3://BUCKET/PREFIX; the endpoint is a separate setting")
 	}
+
 	name, prefix, _ := strings.Cut(rest, "/")
 	if err := checkBucketName(name); err != nil {
 		return Config{}, err
@@ -117,6 +120,7 @@ func cleanPrefix(prefix string) (string, error) {
 			return "", errors.New(`the prefix must not contain the segments "." or ".."`)
 		}
 	}
+
 	prefix = strings.Join(segments, "/")
 	if len(prefix) > 700 || !utf8.ValidString(prefix) || strings.ContainsFunc(prefix, unicode.IsControl) || prefix != trim(prefix) {
 		return "", errors.New("the prefix must be at most 700 bytes of UTF-8, without control characters or surrounding spaces")
@@ -128,6 +132,7 @@ func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
 	for _, field := range []*string{&c.Bucket, &c.Region, &c.AccessKeyID, &c.SecretAccessKey, &c.SessionToken, &c.KMSKey} {
 		*field = trim(*field)
 	}
+
 	if err := checkBucketName(c.Bucket); err != nil {
 		return c, nil, err
 	}
@@ -160,14 +165,17 @@ func (c Config) endpoint() (*url.URL, error) {
 			raw = "http" + strings.TrimPrefix(raw, "https")
 		}
 	}
+
 	u, err := url.Parse(raw)
 	if err != nil || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, errors.New("the endpoint must have the form https://HOST or https://HOST:PORT")
 	}
+
 	// R2's dashboard shows the endpoint with the bucket appended.
 	if path := strings.Trim(u.Path, "/"); path != "" && path != trim(c.Bucket) {
 		return nil, fmt.Errorf("the endpoint's path must be empty or the bucket's name: use %s://%s", u.Scheme, u.Host)
 	}
+
 	u = &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host)}
 	// Backblaze's and Amazon's consoles show it with the bucket in front.
 	if host, ok := strings.CutPrefix(u.Host, trim(c.Bucket)+"."); ok && strings.HasPrefix(host, "s3.") &&

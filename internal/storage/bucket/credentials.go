@@ -44,13 +44,23 @@ func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (cre
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+
 	reader, err := awsauth.New(ctx, awsauth.Config{
-		Getenv: c.getenv, Timeout: timeout, Bucket: true, Profile: c.getenv("AWS_PROFILE"), Region: cmp.Or(c.config.env("AWS_REGION", "AWS_DEFAULT_REGION"), "aws-global"),
-		Key: aws.Credentials{AccessKeyID: c.config.AccessKeyID, SecretAccessKey: c.config.SecretAccessKey, SessionToken: c.config.SessionToken},
+		Getenv:  c.getenv,
+		Timeout: timeout,
+		Bucket:  true,
+		Profile: c.getenv("AWS_PROFILE"),
+		Region:  cmp.Or(c.config.env("AWS_REGION", "AWS_DEFAULT_REGION"), "aws-global"),
+		Key: aws.Credentials{
+			AccessKeyID:     c.config.AccessKeyID,
+			SecretAccessKey: c.config.SecretAccessKey,
+			SessionToken:    c.config.SessionToken,
+		},
 	})
 	if err != nil {
 		return credentials.Value{}, &causeError{ErrCredentials, c.sanitize(err.Error())}
 	}
+
 	found, err := reader.Retrieve(ctx)
 	if err == nil && strings.ContainsFunc(found.AccessKeyID+found.SessionToken, func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII }) {
 		err = errors.New("the access key ID or session token contains a space or an invalid character; copy it again")
@@ -62,11 +72,17 @@ func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (cre
 	case err != nil:
 		return credentials.Value{}, &causeError{ErrCredentials, fmt.Sprintf("cannot use the credentials from %s: %s", reader.Source, c.sanitize(reader.Redact(credentialsCause(err))))}
 	}
+
 	lifetime := time.Minute // files may be rotated
 	if !found.Expires.IsZero() {
 		lifetime = time.Until(found.Expires) / 2
 	}
-	value := credentials.Value{AccessKeyID: found.AccessKeyID, SecretAccessKey: found.SecretAccessKey, SessionToken: found.SessionToken, SignerType: credentials.SignatureV4}
+	value := credentials.Value{
+		AccessKeyID:     found.AccessKeyID,
+		SecretAccessKey: found.SecretAccessKey,
+		SessionToken:    found.SessionToken,
+		SignerType:      credentials.SignatureV4,
+	}
 	c.last.Store(&foundCredentials{value, reader.Source, time.Now().Add(lifetime)})
 	return value, nil
 }

@@ -66,6 +66,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	mentions := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.ToLower(r.Message), word) })
 	}
+
 	detail := fmt.Sprintf("HTTP %d", r.StatusCode)
 	if !is(codeNotS3) {
 		detail = b.credentials.sanitize(strings.TrimSuffix(r.Code+": "+r.Message, ": "))
@@ -81,10 +82,12 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 
 	switch {
 	case r.StatusCode >= 500 && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusInsufficientStorage,
-		r.StatusCode == http.StatusTooManyRequests, r.StatusCode == http.StatusRequestTimeout, is("RequestTimeout", "InternalError", "SlowDown", "BadDigest"):
+		r.StatusCode == http.StatusTooManyRequests, r.StatusCode == http.StatusRequestTimeout,
+		is("RequestTimeout", "InternalError", "SlowDown", "BadDigest"):
 		return fail(ErrUnavailable, "the server at %s is failing or overloaded; try again later", b.endpoint.Host)
 	case is("PermanentRedirect", "TemporaryRedirect", "InvalidRegion", "InvalidRegionName", "IllegalLocationConstraintException"),
-		is("AuthorizationHeaderMalformed") && mentions("region", "scope"), r.StatusCode == http.StatusMovedPermanently && r.Region != "":
+		is("AuthorizationHeaderMalformed") && mentions("region", "scope"),
+		r.StatusCode == http.StatusMovedPermanently && r.Region != "":
 		if r.Region != "" && r.Region != b.config.Region {
 			return fail(ErrRegion, "the region %q is wrong; set it to %q", b.config.Region, b.credentials.sanitize(r.Region))
 		}
@@ -94,11 +97,14 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
 		return fail(ErrClock, "this machine's clock differs from the object store's clock by %v; synchronize the clocks", skew.Abs())
 	case is("SignatureDoesNotMatch"), mentions("invalid signature"):
-		return fail(ErrCredentials, "the secret access key from %s does not match the access key ID; copy both again", b.credentials.source())
+		return fail(ErrCredentials, "the secret access key from %s does not match the access key ID; copy both again",
+			b.credentials.source())
 	case is("ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"):
 		return fail(ErrCredentials, "the session token from %s is invalid or has expired; renew it", b.credentials.source())
-	case is("InvalidAccessKeyId", "Unauthorized"), r.StatusCode == http.StatusUnauthorized, !is("NoSuchKey") && mentions("no such key", "access key"):
-		return fail(ErrCredentials, "%s does not accept the access key that came from %s; check the key and the endpoint", b.endpoint.Host, b.credentials.source())
+	case is("InvalidAccessKeyId", "Unauthorized"), r.StatusCode == http.StatusUnauthorized,
+		!is("NoSuchKey") && mentions("no such key", "access key"):
+		return fail(ErrCredentials, "%s does not accept the access key that came from %s; check the key and the endpoint",
+			b.endpoint.Host, b.credentials.source())
 	case is("NoSuchBucket"):
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
 	case is("NoSuchUpload"):
@@ -114,7 +120,8 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case mentions("cap exceeded", "quota"):
 		return fail(ErrUsageCap, "the account has reached a usage cap; raise the cap at the provider, or wait until it resets")
 	case r.StatusCode == http.StatusForbidden:
-		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
+		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name",
+			strings.Fields(verb)[0])
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
 		return fail(ErrRefused, "the object store refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}
@@ -126,6 +133,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		err = wrapper.Err
 	}
 	host, detail := b.endpoint.Host, b.credentials.sanitize(err.Error())
+
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		remedy := "configure the issuing CA's certificate"
 		if _, ok := errors.AsType[x509.HostnameError](failure.Err); ok {
@@ -135,11 +143,13 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		}
 		return &causeError{ErrCertificate, fmt.Sprintf("the TLS certificate of %s is not trusted; %s (%s)", host, remedy, detail)}
 	}
+
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not use TLS; check the port, or use http:// in the endpoint", host)}
 	}
 	if strings.HasSuffix(detail, "tls: handshake failure") {
-		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, including the account ID if you use R2", host)}
+		return &causeError{ErrEndpoint,
+			fmt.Sprintf("%s refused the TLS handshake; check the host name, including the account ID if you use R2", host)}
 	}
 	if strings.Contains(detail, "malformed HTTP") {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}
@@ -147,6 +157,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	if op, ok := errors.AsType[*net.OpError](err); ok && (op.Op == "dial" || op.Op == "proxyconnect") {
 		return &causeError{ErrUnavailable, fmt.Sprintf("cannot connect to %s; check the endpoint's address, and make sure that firewalls and network policies allow the connection (%s)", host, detail)}
 	}
+
 	if strings.HasPrefix(detail, "Connection closed by foreign host") {
 		detail = "closed by the server"
 	}
@@ -164,6 +175,7 @@ func sanitize(text string, secrets ...string) string {
 			text = strings.NewReplacer(secret, "[redacted]", url.QueryEscape(secret), "[redacted]").Replace(text)
 		}
 	}
+
 	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
 	if len(text) > 200 {
 		text = strings.ToValidUTF8(text[:200], "") + "..."

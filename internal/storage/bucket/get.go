@@ -73,6 +73,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 		if r.offset += int64(n); n > 0 {
 			r.failures = 0
 		}
+
 		switch {
 		case err == nil:
 			return n, nil

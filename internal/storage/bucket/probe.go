@@ -17,11 +17,13 @@ func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, &causeError{ErrUnavailable,
 		fmt.Sprintf("no response from %s within %v; check the endpoint's address, and make sure that firewalls and network policies allow the connection", b.endpoint.Host, probeTimeout)})
 	defer cancel()
+
 	content := rand.Text()
 	key := b.Prefix() + "strongroom-probe-" + content[:10]
 	if err := b.Put(ctx, key, strings.NewReader(content), int64(len(content))); err != nil {
 		return nil, err
 	}
+
 	err = b.findProbe(ctx, key, content)
 	if deleteErr := b.Delete(ctx, key); err == nil && deleteErr != nil {
 		warnings = append(warnings, fmt.Sprintf("A test object could not be deleted from the bucket, so old snapshots may accumulate unless a lifecycle rule expires them: %v", deleteErr))
@@ -37,6 +39,7 @@ func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 	if err != nil {
 		return err
 	}
+
 	// A policy may allow listing only the exact prefix, so send the same request as a catalog.
 	for object, err := range b.List(ctx, b.Prefix()) {
 		if err != nil || object.Key == key {

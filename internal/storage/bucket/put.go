@@ -28,6 +28,7 @@ func (b *Bucket) Put(ctx context.Context, key string, content io.ReaderAt, size 
 			return err
 		})
 	}
+
 	var id string
 	err := b.retry(ctx, "write", key, func() (err error) {
 		id, err = b.client.NewMultipartUpload(ctx, b.config.Bucket, key, options)
@@ -36,6 +37,7 @@ func (b *Bucket) Put(ctx context.Context, key string, content io.ReaderAt, size 
 	if err != nil {
 		return err
 	}
+
 	if err = b.putParts(ctx, key, id, content, size); err != nil {
 		ctx, cancel := CleanupContext(ctx)
 		defer cancel()
@@ -67,6 +69,7 @@ func (b *Bucket) putParts(ctx context.Context, key, id string, content io.Reader
 			return err
 		}
 	}
+
 	return b.retry(ctx, "write", key, func() error {
 		_, err := b.client.CompleteMultipartUpload(ctx, b.config.Bucket, key, id, parts, minio.PutObjectOptions{})
 		return err
@@ -75,11 +78,14 @@ func (b *Bucket) putParts(ctx context.Context, key, id string, content io.Reader
 
 // send hashes section first, so that the request needs no chunked signature, trailer or x-amz-checksum header.
 // Buckets with Object Lock require Content-MD5.
-func (b *Bucket) send(ctx context.Context, key string, section *io.SectionReader, request func(body io.Reader, md5, sha256 string) error) error {
+func (b *Bucket) send(
+	ctx context.Context, key string, section *io.SectionReader, request func(body io.Reader, md5, sha256 string) error,
+) error {
 	md5Hash, sha256Hash := md5.New(), sha256.New()
 	if _, err := io.CopyN(io.MultiWriter(md5Hash, sha256Hash), section, section.Size()); err != nil {
 		return fmt.Errorf("read the content for %s: %w", b.URL(key), err)
 	}
+
 	return b.retry(ctx, "write", key, func() error {
 		body := io.NewSectionReader(section, 0, section.Size()) // the previous attempt may still be using its reader
 		return request(body, base64.StdEncoding.EncodeToString(md5Hash.Sum(nil)), hex.EncodeToString(sha256Hash.Sum(nil)))
@@ -87,7 +93,9 @@ func (b *Bucket) send(ctx context.Context, key string, section *io.SectionReader
 }
 
 func (b *Bucket) abort(ctx context.Context, key, id string) error {
-	err := b.retry(ctx, "abort the upload of", key, func() error { return b.client.AbortMultipartUpload(ctx, b.config.Bucket, key, id) })
+	err := b.retry(ctx, "abort the upload of", key, func() error {
+		return b.client.AbortMultipartUpload(ctx, b.config.Bucket, key, id)
+	})
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}

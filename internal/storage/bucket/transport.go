@@ -41,6 +41,7 @@ func newTransport(c Config) (*transport, error) {
 			return nil, fmt.Errorf("the CA certificate for the bucket's endpoint: %w", err)
 		}
 	}
+
 	return &transport{timeout: c.StallTimeout, observe: c.ObservePeer, base: &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
@@ -66,9 +67,11 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.WithContext(ctx)
 	host := req.URL.Host // the timer runs in another goroutine, so it must not read req
 	timer := time.AfterFunc(timeout, func() {
-		cancel(&causeError{ErrUnavailable, fmt.Sprintf("the connection to %s stalled for %v; check the endpoint's address and the network", host, timeout)})
+		cancel(&causeError{ErrUnavailable,
+			fmt.Sprintf("the connection to %s stalled for %v; check the endpoint's address and the network", host, timeout)})
 	})
 	defer timer.Stop()
+
 	var responded atomic.Bool
 	if req.Body != nil {
 		req.Body = &requestBody{req.Body, func() {
@@ -77,6 +80,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 		}}
 	}
+
 	resp, peer, err := t.send(req)
 	responded.Store(true)
 	if err != nil {
@@ -84,11 +88,13 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	timer.Stop()
+
 	var skew time.Duration
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		skew = time.Since(date)
 	}
 	t.skew.Store(int64(skew))
+
 	resp.Body = &responseBody{resp.Body, timer, timeout, cancel}
 	if err := checkResponse(req, resp); err != nil {
 		return nil, err
@@ -111,6 +117,7 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	if !failed && object && resp.Header.Get("Last-Modified") != "" {
 		return nil
 	}
+
 	limit := int64(maxDocumentBody)
 	if failed {
 		limit = maxErrorBody
@@ -129,6 +136,7 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	case !failed && req.Method == http.MethodDelete && !strings.Contains(resp.Header.Get("Content-Type"), "html"):
 		resp.StatusCode = http.StatusNoContent // some servers respond with 200
 	}
+
 	resp.Body = io.NopCloser(bytes.NewReader(body))
 	return nil
 }

@@ -37,6 +37,7 @@ func (b *Bucket) listDeleted(ctx context.Context, options minio.ListObjectsOptio
 				if info.IsDeleteMarker || seen[info.Key] {
 					continue
 				}
+
 				seen[info.Key] = true
 				if !info.IsLatest && !yield(Object{Key: info.Key, Version: info.VersionID, Size: info.Size, Modified: info.LastModified}, nil) {
 					return nil

@@ -28,6 +28,7 @@ func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 	case len(ageKeys)+len(pgpKeys) > maxRecipients:
 		return r, fmt.Errorf("too many recipients: got %d, but the limit is %d", len(ageKeys)+len(pgpKeys), maxRecipients)
 	}
+
 	for i, text := range ageKeys {
 		recipient, err := parseAge(text)
 		if err != nil {
@@ -35,6 +36,7 @@ func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 		}
 		r.age = append(r.age, recipient)
 	}
+
 	for i, text := range pgpKeys {
 		key, err := seal.ParsePGPKey(text)
 		if err != nil {

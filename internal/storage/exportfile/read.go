@@ -33,6 +33,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if head, _ := in.in.Peek(1); string(head) != "{" {
 		return nil, damaged("it does not begin with a line of JSON; if the file is encrypted, decrypt it first")
 	}
+
 	if err := in.readLine(); err != nil {
 		return nil, err
 	}
@@ -42,6 +43,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if in.Header.Version != Version {
 		return nil, damaged("it has version %d, but this release supports only version %d", in.Header.Version, Version)
 	}
+
 	in.sum.Write(in.line)
 	return in, nil
 }
@@ -69,10 +71,12 @@ func (r *Reader) Next() (*Record, error) {
 	if r.done {
 		return nil, io.EOF
 	}
+
 	if err := r.readLine(); err != nil {
 		return nil, err
 	}
 	defer clear(r.line)
+
 	var line struct {
 		Record
 		footer
@@ -83,6 +87,7 @@ func (r *Reader) Next() (*Record, error) {
 	if line.Records != nil {
 		return nil, r.checkFooter(*line.Records, line.Sum)
 	}
+
 	r.sum.Write(r.line)
 	r.count++
 	if line.Key <= r.lastKey {
@@ -103,11 +108,13 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 	if sum != "" && sum != hex.EncodeToString(r.sum.Sum(nil)) {
 		return damaged("the checksum is wrong; if you edited the file on purpose, remove \"sha256\" from the last line")
 	}
+
 	if _, err := r.in.ReadByte(); err == nil {
 		return damaged("there is unexpected data after its final line")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
+
 	r.done = true
 	return io.EOF
 }
@@ -122,6 +129,7 @@ func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]by
 			encodings++
 		}
 	}
+
 	switch {
 	case encodings != 1:
 		return nil, damaged("the record %q needs exactly one of the fields \"record\", \"json\", \"text\" and \"base64\"", r.Key)

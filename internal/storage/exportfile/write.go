@@ -55,6 +55,7 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 		w.appendField(`,"mount":`, mountPath)
 		w.appendField(`,"type":`, mountType)
 	}
+
 	switch {
 	case record != nil:
 		w.line = append(append(w.line, `,"record":`...), record...)
@@ -66,6 +67,7 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 		w.line = base64.StdEncoding.AppendEncode(append(w.line, `,"base64":"`...), value)
 		w.line = append(w.line, '"')
 	}
+
 	w.line = append(w.line, '}')
 	w.count++
 	return w.writeLine()
@@ -98,6 +100,7 @@ func (w *Writer) Close() error {
 	if err != nil {
 		return fmt.Errorf("plain: encode: %w", err)
 	}
+
 	if _, err = w.out.Write(append(text, '\n')); err == nil {
 		err = w.out.Flush()
 	}

@@ -29,6 +29,7 @@ func Open(c bucket.Config) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	catalog := &Catalog{store: bucketStore{b}, bucket: b, prefix: b.Prefix(), limit: maxEntries}
 	if key := strings.TrimSuffix(b.Prefix(), "/"); strings.HasSuffix(key, snapshotSuffix) {
 		catalog.prefix, catalog.exact = key, true

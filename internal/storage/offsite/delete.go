@@ -25,6 +25,7 @@ func (c *Catalog) Clean(ctx context.Context, w Writer, l Listing) error {
 	if len(own) == 0 {
 		return nil
 	}
+
 	stale := func(s Snapshot) bool {
 		return w.Owns(s) && !s.Deleted() && s.Created.Before(own[0].Created) && compareIndex(s, own[0]) < 0
 	}
@@ -33,6 +34,7 @@ func (c *Catalog) Clean(ctx context.Context, w Writer, l Listing) error {
 			return err
 		}
 	}
+
 	if c.bucket == nil || !slices.ContainsFunc(own, func(s Snapshot) bool { return s.Size > bucket.PartSize }) {
 		return nil // providers charge for each listing, and small snapshots have no parts
 	}

@@ -63,6 +63,7 @@ func (d directory) List(context.Context, string) iter.Seq2[bucket.Object, error]
 			yield(bucket.Object{}, err)
 			return
 		}
+
 		for _, entry := range entries {
 			key := keyOfFile(entry.Name())
 			info, err := entry.Info()
@@ -100,6 +101,7 @@ func (d directory) openFile(key string) (io.ReadCloser, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
+
 	file, err := os.OpenInRoot(string(d), key)
 	if err != nil {
 		return nil, 0, err

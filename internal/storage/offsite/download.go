@@ -24,6 +24,7 @@ func (c *Catalog) Download(ctx context.Context, s Snapshot, w io.Writer, progres
 			return err
 		}
 	}
+
 	r, err := openVerified(ctx, c.store, s, progress)
 	if err != nil {
 		return err
@@ -64,6 +65,7 @@ func (c *Catalog) find(ctx context.Context, key string) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	r.Close()
+
 	s.URL, s.Size = c.store.URL(key), size
 	s.Receipt, err = c.optionalReceipt(ctx, s)
 	return s, err
@@ -112,6 +114,7 @@ func (r *verifyingReader) Read(p []byte) (int, error) {
 	if r.progress != nil && n > 0 {
 		r.progress(r.done, r.size)
 	}
+
 	switch want := r.snapshot.Receipt; {
 	case want == nil:
 	case r.done > want.Size, err == io.EOF && r.done < want.Size:

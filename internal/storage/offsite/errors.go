@@ -44,5 +44,6 @@ func damagedError(s Snapshot, problem string) error {
 
 func tooManyObjectsError(url string, limit int) error {
 	return refusalError(errTooManyObjects,
-		"%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
+		"%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot",
+		url, limit)
 }

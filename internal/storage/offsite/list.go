@@ -95,6 +95,7 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
 		s, ours := parseKey(key)
 		s.URL, s.stored = c.store.URL(key), object.Modified
+
 		switch {
 		case ours && isReceipt:
 			s.receiptVersion = object.Version
@@ -106,6 +107,7 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 			l.directories = true
 		}
 	}
+
 	for key, s := range objects {
 		if receipt, ok := receipts[key]; ok {
 			s.receiptVersion = receipt.receiptVersion
@@ -117,6 +119,7 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 		}
 		delete(receipts, key)
 	}
+
 	// A receipt behind a delete marker does not imply a loss: a lifecycle rule may remove the snapshot's version first.
 	lost := filter(slices.Collect(maps.Values(receipts)), isLive)
 	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
@@ -143,6 +146,7 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 // newestFirst sorts by time. Clocks can be wrong, so it then reorders each installation's snapshots among themselves by index.
 func newestFirst(snapshots []Snapshot) []Snapshot {
 	slices.SortFunc(snapshots, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
+
 	groups := groupByInstallation(snapshots)
 	for i, s := range snapshots {
 		id := s.Installation()

@@ -20,7 +20,8 @@ const (
 )
 
 var namePattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:.*/)?([^/]*)-(\d{8}T\d{6}\.\d{3}Z)_([A-Za-z0-9-]{1,64})_([A-Za-z0-9-]{1,64})_([0-9a-f]{8})_(0|[1-9]\d{0,19})\.snap$`)
+	return regexp.MustCompile(
+		`^(?:.*/)?([^/]*)-(\d{8}T\d{6}\.\d{3}Z)_([A-Za-z0-9-]{1,64})_([A-Za-z0-9-]{1,64})_([0-9a-f]{8})_(0|[1-9]\d{0,19})\.snap$`)
 })
 
 // Writer identifies one schedule of one cluster, between two restores.
@@ -112,7 +113,8 @@ func (s Snapshot) OfSchedule(name string) bool { return s.schedule == scheduleTa
 func (s Snapshot) Deleted() bool { return s.version != "" || s.receiptVersion != "" }
 
 func formatName(w Writer, filePrefix string, created time.Time, index uint64) string {
-	return fmt.Sprintf("%s-%s_%s_%s_%s_%d%s", filePrefix, created.UTC().Format(timeLayout), w.ClusterID, w.ID, scheduleTag(w.Schedule), index, snapshotSuffix)
+	return fmt.Sprintf("%s-%s_%s_%s_%s_%d%s",
+		filePrefix, created.UTC().Format(timeLayout), w.ClusterID, w.ID, scheduleTag(w.Schedule), index, snapshotSuffix)
 }
 
 // parseKey parses a name from formatName, and reports false for any other.
@@ -121,6 +123,7 @@ func parseKey(key string) (Snapshot, bool) {
 	if m == nil {
 		return Snapshot{Key: key}, false
 	}
+
 	created, timeErr := time.Parse(timeLayout, m[2])
 	index, indexErr := strconv.ParseUint(m[6], 10, 64)
 	if timeErr != nil || indexErr != nil {

@@ -64,8 +64,10 @@ func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
 	var r Receipt
 	err := json.Unmarshal(content, &r)
 	if r.Version > receiptVersion {
-		return nil, damagedError(s, fmt.Sprintf("its upload receipt (a .json file) has version %d, which needs a newer Strongroom", r.Version))
+		return nil, damagedError(s,
+			fmt.Sprintf("its upload receipt (a .json file) has version %d, which needs a newer Strongroom", r.Version))
 	}
+
 	sum, sumErr := hex.DecodeString(r.SHA256)
 	if err != nil || sumErr != nil || len(sum) != 32 || r.Version != receiptVersion || r.Size < 0 {
 		return nil, damagedError(s, "its upload receipt (a .json file) is invalid")

@@ -33,6 +33,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if c.exact {
 		return c.selectExact(ctx, c.prefix, q)
 	}
+
 	l, err := c.ListFor(ctx, q)
 	if err != nil {
 		return Snapshot{}, err
@@ -41,10 +42,12 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if !s.Deleted() || !errors.Is(err, bucket.ErrPermission) {
 		return s, err
 	}
+
 	// The credentials may list versions, but not read them.
 	if l.Snapshots = filter(l.Snapshots, isLive); !slices.ContainsFunc(l.Snapshots, q.matches) {
 		return Snapshot{}, refusalError(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
 	}
+
 	live, err := l.choose(ctx, c, q)
 	live.Skipped = s.URL
 	return live, err
@@ -66,6 +69,7 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 	if err != nil {
 		return Snapshot{}, err
 	}
+
 	s.Previous, s.Skipped = fallbackURL(s, filter(l.Snapshots, q.matches)), skippedURL(s, filter(all, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
 		return Snapshot{}, damagedError(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
@@ -95,6 +99,7 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 	for _, s := range filter(known, isLive) {
 		hasLive[s.ClusterID] = true
 	}
+
 	matching := prefer(filter(known, q.matches), func(s Snapshot) bool { return hasLive[s.ClusterID] })
 	switch {
 	case len(matching) == 0:
@@ -141,6 +146,7 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 	if len(contenders) == 1 {
 		return matching[contenders[0].Installation()][0], nil
 	}
+
 	var choices []string
 	for _, s := range contenders {
 		choice := matching[s.Installation()][0].URL
@@ -179,13 +185,15 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 	if len(unverified) > 0 {
 		return refusalError(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
+
 	if l.directories {
 		below, err := c.deeperPrefixes(ctx)
 		if err != nil {
 			return err
 		}
 		if len(below) > 0 {
-			return refusalError(ErrNoMatch, "%s does not directly contain snapshots; use a prefix that does: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
+			return refusalError(ErrNoMatch, "%s does not directly contain snapshots; use a prefix that does: %s",
+				c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
 		}
 	}
 	return refusalError(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())
@@ -197,9 +205,11 @@ func describeClusters(snapshots []Snapshot) string {
 	for len(snapshots) > 0 && len(parts) < 5 {
 		id := snapshots[0].ClusterID
 		own := filter(snapshots, func(s Snapshot) bool { return s.ClusterID == id })
-		parts = append(parts, fmt.Sprintf("%s (%d taken between %s and %s)", id, len(own), own[len(own)-1].Created.Format(time.RFC3339), own[0].Created.Format(time.RFC3339)))
+		parts = append(parts, fmt.Sprintf("%s (%d taken between %s and %s)",
+			id, len(own), own[len(own)-1].Created.Format(time.RFC3339), own[0].Created.Format(time.RFC3339)))
 		snapshots = filter(snapshots, func(s Snapshot) bool { return s.ClusterID != id })
 	}
+
 	if len(snapshots) > 0 {
 		parts = append(parts, "and more")
 	}

@@ -50,17 +50,32 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		return Snapshot{}, errors.New("cannot build the snapshot's object name: the file prefix contains a slash, or the cluster ID or writer ID is invalid")
 	}
 	s.URL, s.Size = c.store.URL(s.Key), u.Size
+
 	hash := sha256.New()
 	if _, err := io.CopyN(hash, io.NewSectionReader(u.File, 0, u.Size), u.Size); err != nil {
 		return Snapshot{}, fmt.Errorf("read the snapshot's file: %w", err)
 	}
 	s.Receipt = &Receipt{
-		Version: receiptVersion, Size: u.Size, SHA256: hex.EncodeToString(hash.Sum(nil)), Created: s.Created, Index: u.Index,
-		ClusterID: s.ClusterID, ClusterName: u.ClusterName, ServerVersion: u.ServerVersion,
-		Writer: s.WriterID, Schedule: u.Writer.Schedule, Origin: u.Writer.Origin,
-		Term: u.Term, Supersedes: u.Writer.Supersedes, Copy: u.Writer.Copy,
-		Revision: u.Revision, Unchanged: u.Unchanged, Cloned: u.Writer.Cloned, Terms: u.Terms,
+		Version:       receiptVersion,
+		Size:          u.Size,
+		SHA256:        hex.EncodeToString(hash.Sum(nil)),
+		Created:       s.Created,
+		Index:         u.Index,
+		ClusterID:     s.ClusterID,
+		ClusterName:   u.ClusterName,
+		ServerVersion: u.ServerVersion,
+		Writer:        s.WriterID,
+		Schedule:      u.Writer.Schedule,
+		Origin:        u.Writer.Origin,
+		Term:          u.Term,
+		Supersedes:    u.Writer.Supersedes,
+		Copy:          u.Writer.Copy,
+		Revision:      u.Revision,
+		Unchanged:     u.Unchanged,
+		Cloned:        u.Writer.Cloned,
+		Terms:         u.Terms,
 	}
+
 	if d, ok := c.store.(directory); ok {
 		d.removeTemporary(u.Writer)
 	}
@@ -74,6 +89,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		_ = c.store.Delete(ctx, s.Key) // without a receipt it is harmless
 		return Snapshot{}, err
 	}
+
 	if err := c.writeReceipt(ctx, s); err != nil {
 		return Snapshot{}, err
 	}
@@ -86,10 +102,12 @@ func readBack(ctx context.Context, from store, s Snapshot, check func(io.Reader)
 		return err
 	}
 	defer r.Close()
+
 	var checkErr error
 	if check != nil {
 		checkErr = check(r)
 	}
+
 	// A transfer error takes precedence, because it would also fail the check.
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return err
@@ -108,6 +126,7 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 		return err
 	}
 	content = append(content, '\n')
+
 	if err = c.store.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
 		var stored []byte
 		stored, err = readReceipt(ctx, c.store, s)
