@@ -33,10 +33,15 @@ func MarkExternal(ctx context.Context) {
 
 // countCommit records the result of a transaction that had writes.
 func countCommit(ctx context.Context, err error) {
-	switch e, ok := ctx.Value(effectsKey{}).(*Effects); {
-	case ok && err == nil:
+	e, ok := ctx.Value(effectsKey{}).(*Effects)
+	if !ok {
+		return
+	}
+
+	switch {
+	case err == nil:
 		e.Committed.Add(1)
-	case ok && errors.Is(err, ErrUnknownOutcome):
+	case errors.Is(err, ErrUnknownOutcome):
 		e.Unknown.Add(1)
 	}
 }

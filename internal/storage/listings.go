@@ -29,19 +29,23 @@ func NewListings(limit int) *Listings {
 // Get returns all names of f, as v.Names does.
 func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 	f.Path = v.prefix + f.Path
-	kept := l.find(f) // before FolderChanges, so that the changes are at least as new as the listing
-	changes, err := v.tx.FolderChanges(ctx, f.Path, kept.version)
+	cached := l.find(f) // before FolderChanges, so that the changes are at least as new as the listing
+	changes, err := v.tx.FolderChanges(ctx, f.Path, cached.version)
 	if err != nil {
 		return Names{}, err
 	}
-	if changes.Version != 0 && changes.Version == kept.version {
-		return kept.names, nil
+	if changes.Version != 0 && changes.Version == cached.version {
+		return cached.names, nil
 	}
-	names, err := refreshListing(ctx, v.tx, f, kept.names, changes)
-	if err == nil && changes.Version != 0 {
+
+	names, err := refreshListing(ctx, v.tx, f, cached.names, changes)
+	if err != nil {
+		return Names{}, err
+	}
+	if changes.Version != 0 {
 		l.put(f, cachedListing{changes.Version, names})
 	}
-	return names, err
+	return names, nil
 }
 
 // refreshListing applies changes to old. If they do not determine the result, it lists the folder again.
@@ -75,7 +79,8 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 		if err != nil {
 			return nil, false, err
 		}
-		present[name], asked = len(rest) > 0, true
+		present[name] = len(rest) > 0
+		asked = true
 	}
 	if !asked {
 		return present, true, nil
@@ -90,11 +95,12 @@ func (l *Listings) find(f Folder) cachedListing {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	found, ok := l.young[f]
-	if !ok {
-		if found, ok = l.old[f]; ok {
-			l.add(f, found)
-		}
+	if found, ok := l.young[f]; ok {
+		return found
+	}
+	found, ok := l.old[f]
+	if ok {
+		l.add(f, found)
 	}
 	return found
 }
@@ -125,7 +131,9 @@ func (l *Listings) add(f Folder, made cachedListing) {
 		l.size -= size(before)
 	}
 	if l.size+size(made) > l.limit {
-		l.old, l.young, l.size = l.young, map[Folder]cachedListing{}, 0
+		l.old = l.young
+		l.young = map[Folder]cachedListing{}
+		l.size = 0
 	}
 
 	delete(l.old, f)

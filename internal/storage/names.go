@@ -42,7 +42,8 @@ func (v View) Names(ctx context.Context, f Folder, after string, limit int) (Nam
 		if err != nil {
 			return Names{}, err
 		}
-		if n.add(name); n.Len() == limit {
+		n.add(name)
+		if n.Len() == limit {
 			break
 		}
 	}
@@ -89,11 +90,13 @@ func (n Names) withChanges(present map[string]bool) Names {
 		room += len(name) + len(`"",]}`)
 	}
 
-	out, next := beginNames(room, n.Len()+len(present)), 0
+	out := beginNames(room, n.Len()+len(present))
+	next := 0 // the first name of n that is not yet copied or dropped
 	for _, name := range slices.Sorted(maps.Keys(present)) {
 		i, found := sort.Find(n.Len(), func(i int) int { return strings.Compare(name, n.at(i)) })
 		out.copy(n, next, i)
-		if next = i; found {
+		next = i
+		if found {
 			next++
 		}
 		if present[name] {
@@ -105,7 +108,7 @@ func (n Names) withChanges(present map[string]bool) Names {
 	return out.finish()
 }
 
-// namesWriter builds Names. Until end, a comma follows each name.
+// namesWriter builds Names. Until finish, a comma follows each name.
 type namesWriter struct{ Names }
 
 func beginNames(bytes, count int) namesWriter {
@@ -122,7 +125,8 @@ func (w *namesWriter) add(name string) {
 
 	if needsEscapes(name) {
 		quoted, _ := json.Marshal(name) // a string always encodes
-		w.text, w.lossy = append(append(w.text, quoted...), ','), w.lossy || !utf8.ValidString(name)
+		w.text = append(append(w.text, quoted...), ',')
+		w.lossy = w.lossy || !utf8.ValidString(name)
 	} else {
 		w.text = append(append(append(w.text, '"'), name...), '"', ',')
 	}

@@ -32,9 +32,9 @@ func (b *Barrier) Decrypt(key string, box []byte) ([]byte, error) {
 			return plain, nil
 		}
 
-		next, failed := b.refresh(context.Background()) // reads only local state
-		if failed != nil {
-			return nil, failed
+		next, refreshErr := b.refresh(context.Background()) // reads only local state
+		if refreshErr != nil {
+			return nil, refreshErr
 		}
 		if next == r {
 			return nil, err

@@ -20,13 +20,17 @@ func (b *Barrier) Merge(ctx context.Context, m storage.Merge) error {
 	m.Checks = r.sealBatch(storage.Batch{Checks: m.Checks}).Checks
 	m.Puts = func(yield func(storage.Write, error) bool) {
 		for w, err := range plain {
-			if err == nil && b.Sealed() {
-				err = ErrSealed
+			if err != nil {
+				yield(w, err)
+				return
 			}
-			if err == nil {
-				w.Value = r.seal(w.Key, w.Value)
+			if b.Sealed() {
+				yield(w, ErrSealed)
+				return
 			}
-			if !yield(w, err) || err != nil {
+
+			w.Value = r.seal(w.Key, w.Value)
+			if !yield(w, nil) {
 				return
 			}
 		}

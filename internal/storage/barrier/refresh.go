@@ -29,8 +29,11 @@ func (b *Barrier) Invalidate() {
 // refresh is like Refresh, but also returns the ring, which is nil only with an error.
 func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	r, err := b.current(ctx)
-	if r != nil || err != nil {
-		return r, err
+	if err != nil {
+		return nil, err
+	}
+	if r != nil {
+		return r, nil
 	}
 
 	select {
@@ -41,31 +44,42 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	}
 
 	for {
-		if r, err = b.current(ctx); r != nil || err != nil {
-			return r, err
+		r, err = b.current(ctx)
+		if err != nil {
+			return nil, err
 		}
-		if r = b.ring.Load(); r == nil {
+		if r != nil {
+			return r, nil
+		}
+
+		r = b.ring.Load()
+		if r == nil {
 			return nil, ErrSealed
 		}
 
 		tx := storage.Begin(b.store)
-		next, k, root, err := b.read(ctx, tx, r)
+		next, k, root, readErr := b.read(ctx, tx, r)
 		if k != nil {
 			k.zero()
 			root.Zero()
 		}
-		switch verr := tx.Commit(ctx); { // writes nothing, but checks that both reads are still current
-		case errors.Is(verr, storage.ErrConflict):
-		case verr != nil:
-			return nil, verr
-		case err == nil:
-			b.ring.CompareAndSwap(r, next) // fails after a concurrent seal or unseal
-		case errors.Is(err, ErrReplaced):
-			b.ring.CompareAndSwap(r, nil)
-			return nil, err
-		default:
+
+		// The commit writes nothing, but checks that both reads are still current. Only then is readErr meaningful.
+		err = tx.Commit(ctx)
+		if errors.Is(err, storage.ErrConflict) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
+
+		if errors.Is(readErr, ErrReplaced) {
+			b.ring.CompareAndSwap(r, nil)
+		}
+		if readErr != nil {
+			return nil, readErr
+		}
+		b.ring.CompareAndSwap(r, next) // fails after a concurrent seal or unseal
 	}
 }
 

@@ -80,10 +80,10 @@ func readStoredKeys(ctx context.Context, b *Barrier, tx *storage.Tx) (*keyring, 
 	}
 
 	ring, k, root, err := b.read(ctx, tx, r)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, nil, err
-	case ring.version != r.version:
+	}
+	if ring.version != r.version {
 		k.zero()
 		root.Zero()
 		return nil, nil, storage.ErrConflict

@@ -41,7 +41,8 @@ func Open(c Config) (*Bucket, error) {
 	}
 
 	b := &Bucket{config: c, endpoint: endpoint, credentials: &credentialChain{config: c}}
-	if b.transport, err = newTransport(c); err != nil {
+	b.transport, err = newTransport(c)
+	if err != nil {
 		return nil, err
 	}
 
@@ -55,7 +56,8 @@ func Open(c Config) (*Bucket, error) {
 	if c.ForcePathStyle {
 		options.BucketLookup = minio.BucketLookupPath
 	}
-	if b.client, err = minio.NewCore(endpoint.Host, options); err != nil {
+	b.client, err = minio.NewCore(endpoint.Host, options)
+	if err != nil {
 		return nil, fmt.Errorf("the endpoint is invalid: %w", err)
 	}
 	b.client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))

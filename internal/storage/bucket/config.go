@@ -71,7 +71,9 @@ func FromEnv(c Config) (Config, error) {
 	c.Endpoint = cmp.Or(trim(c.Endpoint), c.env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINTS", "AWS_S3_ENDPOINT"))
 
 	// R2 has one region, so a region in the environment is meant for another service.
-	if u, err := c.endpoint(); trim(c.Region) == "" && (err != nil || !isR2(u)) {
+	u, err := c.endpoint()
+	usesR2 := err == nil && isR2(u)
+	if trim(c.Region) == "" && !usesR2 {
 		c.Region = c.env("AWS_REGION", "AWS_DEFAULT_REGION")
 	}
 
@@ -136,18 +138,23 @@ func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
 	if err := checkBucketName(c.Bucket); err != nil {
 		return c, nil, err
 	}
-	if c.Prefix, err = cleanPrefix(c.Prefix); err != nil {
+	c.Prefix, err = cleanPrefix(c.Prefix)
+	if err != nil {
 		return c, nil, err
 	}
-	if endpoint, err = c.endpoint(); err != nil {
+	endpoint, err = c.endpoint()
+	if err != nil {
 		return c, nil, err
 	}
 	c.Region = cmp.Or(c.Region, defaultRegion(endpoint))
 	c.StallTimeout = cmp.Or(c.StallTimeout, 30*time.Second)
+
+	hasHalfOfKey := (c.AccessKeyID == "") != (c.SecretAccessKey == "")
+	hasTokenWithoutKey := c.SessionToken != "" && c.AccessKeyID == ""
 	switch {
 	case !regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`).MatchString(c.Region):
 		err = errors.New("the region is invalid: use a name such as us-east-1, or auto for R2")
-	case (c.AccessKeyID == "") != (c.SecretAccessKey == ""), c.SessionToken != "" && c.AccessKeyID == "":
+	case hasHalfOfKey, hasTokenWithoutKey:
 		err = errors.New("the credentials are incomplete: set both the access key ID and the secret access key, or neither")
 	case c.EnableKMS && c.ServerSideEncryption:
 		err = errors.New("aws_s3_enable_kms and aws_s3_server_side_encryption cannot both be set")
@@ -161,13 +168,15 @@ func (c Config) normalize() (_ Config, endpoint *url.URL, err error) {
 func (c Config) endpoint() (*url.URL, error) {
 	raw := cmp.Or(trim(c.Endpoint), "s3.amazonaws.com")
 	if !strings.Contains(raw, "://") {
-		if raw = "https://" + raw; c.DisableTLS {
-			raw = "http" + strings.TrimPrefix(raw, "https")
+		if c.DisableTLS {
+			raw = "http://" + raw
+		} else {
+			raw = "https://" + raw
 		}
 	}
 
 	u, err := url.Parse(raw)
-	if err != nil || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || !isPlainHTTPURL(u) {
 		return nil, errors.New("the endpoint must have the form https://HOST or https://HOST:PORT")
 	}
 
@@ -178,11 +187,18 @@ func (c Config) endpoint() (*url.URL, error) {
 
 	u = &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host)}
 	// Backblaze's and Amazon's consoles show it with the bucket in front.
-	if host, ok := strings.CutPrefix(u.Host, trim(c.Bucket)+"."); ok && strings.HasPrefix(host, "s3.") &&
-		(strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".backblazeb2.com")) {
+	host, startsWithBucket := strings.CutPrefix(u.Host, trim(c.Bucket)+".")
+	isAmazonOrBackblaze := strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".backblazeb2.com")
+	if startsWithBucket && strings.HasPrefix(host, "s3.") && isAmazonOrBackblaze {
 		u.Host = host
 	}
 	return u, nil
+}
+
+// isPlainHTTPURL reports whether u is an HTTP or HTTPS URL with a host, and without credentials, query or fragment.
+func isPlainHTTPURL(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	return isHTTP && u.Hostname() != "" && u.User == nil && u.RawQuery == "" && u.Fragment == ""
 }
 
 func isR2(endpoint *url.URL) bool {

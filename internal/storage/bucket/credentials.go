@@ -62,15 +62,17 @@ func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (cre
 	}
 
 	found, err := reader.Retrieve(ctx)
-	if err == nil && strings.ContainsFunc(found.AccessKeyID+found.SessionToken, func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII }) {
+	isInvalid := func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII }
+	if err == nil && strings.ContainsFunc(found.AccessKeyID+found.SessionToken, isInvalid) {
 		err = errors.New("the access key ID or session token contains a space or an invalid character; copy it again")
 	}
-	switch {
-	case err != nil && reader.Source == awsauth.SourceInstance: // most machines have no metadata service
-		return credentials.Value{}, &causeError{ErrCredentials,
-			"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod an IAM role"}
-	case err != nil:
-		return credentials.Value{}, &causeError{ErrCredentials, fmt.Sprintf("cannot use the credentials from %s: %s", reader.Source, c.sanitize(reader.Redact(credentialsCause(err))))}
+	if err != nil {
+		if reader.Source == awsauth.SourceInstance { // most machines have no metadata service
+			return credentials.Value{}, &causeError{ErrCredentials,
+				"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod an IAM role"}
+		}
+		cause := c.sanitize(reader.Redact(credentialsCause(err)))
+		return credentials.Value{}, &causeError{ErrCredentials, fmt.Sprintf("cannot use the credentials from %s: %s", reader.Source, cause)}
 	}
 
 	lifetime := time.Minute // files may be rotated
@@ -116,11 +118,17 @@ func credentialsCause(err error) string {
 }
 
 func (c *credentialChain) source() string {
-	return cmp.Or(c.last.Load(), &foundCredentials{source: "the configuration"}).source
+	if last := c.last.Load(); last != nil {
+		return last.source
+	}
+	return "the configuration"
 }
 
 // sanitize redacts the current credentials from untrusted text, and shortens it.
 func (c *credentialChain) sanitize(text string) string {
-	v := cmp.Or(c.last.Load(), &foundCredentials{}).value
+	var v credentials.Value
+	if last := c.last.Load(); last != nil {
+		v = last.value
+	}
 	return sanitize(text, v.SessionToken, v.SecretAccessKey, v.AccessKeyID)
 }

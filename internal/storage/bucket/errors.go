@@ -132,7 +132,8 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	if wrapper, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapper.Err
 	}
-	host, detail := b.endpoint.Host, b.credentials.sanitize(err.Error())
+	host := b.endpoint.Host
+	detail := b.credentials.sanitize(err.Error())
 
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		remedy := "configure the issuing CA's certificate"
@@ -155,7 +156,8 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && (op.Op == "dial" || op.Op == "proxyconnect") {
-		return &causeError{ErrUnavailable, fmt.Sprintf("cannot connect to %s; check the endpoint's address, and make sure that firewalls and network policies allow the connection (%s)", host, detail)}
+		return &causeError{ErrUnavailable, fmt.Sprintf("cannot connect to %s; "+
+			"check the endpoint's address, and make sure that firewalls and network policies allow the connection (%s)", host, detail)}
 	}
 
 	if strings.HasPrefix(detail, "Connection closed by foreign host") {

@@ -49,9 +49,11 @@ func (r *Reader) open() error {
 			options.Set("Range", fmt.Sprintf("bytes=%d-", r.offset))
 		}
 		body, info, header, err := r.bucket.client.GetObject(r.ctx, r.bucket.config.Bucket, r.key, options)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+
+		switch {
 		case r.offset == 0:
 			r.Size, r.etag = info.Size, info.ETag
 		case info.ETag != r.etag:
@@ -70,7 +72,8 @@ func (r *Reader) open() error {
 func (r *Reader) Read(p []byte) (int, error) {
 	for r.err == nil {
 		n, err := r.body.Read(p)
-		if r.offset += int64(n); n > 0 {
+		r.offset += int64(n)
+		if n > 0 {
 			r.failures = 0
 		}
 
@@ -93,7 +96,10 @@ func (r *Reader) resume(cause error) error {
 	r.body.Close()
 	r.failures++
 	r.resumes++
-	if err := r.bucket.explain(r.ctx, "read", r.key, cause); r.failures == attempts || r.resumes > maxResumes || !errors.Is(err, ErrUnavailable) {
+
+	err := r.bucket.explain(r.ctx, "read", r.key, cause)
+	exhausted := r.failures == attempts || r.resumes > maxResumes
+	if exhausted || !errors.Is(err, ErrUnavailable) {
 		return err
 	}
 	return r.open()

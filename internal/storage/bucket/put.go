@@ -38,12 +38,13 @@ func (b *Bucket) Put(ctx context.Context, key string, content io.ReaderAt, size 
 		return err
 	}
 
-	if err = b.putParts(ctx, key, id, content, size); err != nil {
+	if err := b.putParts(ctx, key, id, content, size); err != nil {
 		ctx, cancel := CleanupContext(ctx)
 		defer cancel()
 		_ = b.abort(ctx, key, id) // AbortUploads removes it later
+		return err
 	}
-	return err
+	return nil
 }
 
 // CleanupContext returns a context for undoing a failed write. It outlives ctx, but too briefly to delay a shutdown much.
@@ -60,10 +61,11 @@ func (b *Bucket) putParts(ctx context.Context, key, id string, content io.Reader
 		err := b.send(ctx, key, section, func(body io.Reader, md5, sha256 string) error {
 			part, err := b.client.PutObjectPart(ctx, b.config.Bucket, key, id, len(parts)+1, body, section.Size(),
 				minio.PutObjectPartOptions{Md5Base64: md5, Sha256Hex: sha256, DisableContentSha256: true})
-			if err == nil {
-				parts = append(parts, minio.CompletePart{PartNumber: len(parts) + 1, ETag: part.ETag})
+			if err != nil {
+				return err
 			}
-			return err
+			parts = append(parts, minio.CompletePart{PartNumber: len(parts) + 1, ETag: part.ETag})
+			return nil
 		})
 		if err != nil {
 			return err
@@ -109,10 +111,17 @@ func (b *Bucket) AbortUploads(ctx context.Context, match func(key string) bool) 
 		found, err = b.client.ListMultipartUploads(ctx, b.config.Bucket, b.Prefix(), "", "", "", 1000)
 		return err
 	})
+	if err != nil {
+		return err
+	}
+
 	for _, upload := range found.Uploads {
-		if err == nil && match(upload.Key) {
-			err = b.abort(ctx, upload.Key, upload.UploadID)
+		if !match(upload.Key) {
+			continue
+		}
+		if err := b.abort(ctx, upload.Key, upload.UploadID); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -37,7 +37,8 @@ func newTransport(c Config) (*transport, error) {
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12}
 	if trim(c.CACert) != "" {
 		var err error
-		if tlsConfig.RootCAs, err = usertext.CertPool(c.CACert, usertext.AnyPurpose); err != nil {
+		tlsConfig.RootCAs, err = usertext.CertPool(c.CACert, usertext.AnyPurpose)
+		if err != nil {
 			return nil, fmt.Errorf("the CA certificate for the bucket's endpoint: %w", err)
 		}
 	}
@@ -124,14 +125,18 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, limit))
 	resp.Body.Close()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case resp.StatusCode == http.StatusBadRequest && req.URL.Scheme == "http" && bytes.Contains(body, []byte(" HTTPS ")):
 		return &causeError{ErrEndpoint, req.URL.Host + " requires TLS; use https:// in the endpoint"}
 	case failed && !bytes.Contains(body, []byte("<Code>")):
 		body = []byte("<Error><Code>" + codeNotS3 + "</Code></Error>")
-	case !failed && (listing && !bytes.Contains(body, []byte("<ListBucketResult")) || object):
+	case !failed && object: // it has no Last-Modified header
+		return notS3(req.URL.Host, resp.StatusCode)
+	case !failed && listing && !bytes.Contains(body, []byte("<ListBucketResult")):
 		return notS3(req.URL.Host, resp.StatusCode)
 	case !failed && req.Method == http.MethodDelete && !strings.Contains(resp.Header.Get("Content-Type"), "html"):
 		resp.StatusCode = http.StatusNoContent // some servers respond with 200

@@ -39,13 +39,18 @@ func (b *Bucket) listDeleted(ctx context.Context, options minio.ListObjectsOptio
 				}
 
 				seen[info.Key] = true
-				if !info.IsLatest && !yield(Object{Key: info.Key, Version: info.VersionID, Size: info.Size, Modified: info.LastModified}, nil) {
+				if info.IsLatest {
+					continue
+				}
+				if !yield(Object{Key: info.Key, Version: info.VersionID, Size: info.Size, Modified: info.LastModified}, nil) {
 					return nil
 				}
 			}
 			return ctx.Err() // the library ends a canceled listing without an error
 		})
-		if err != nil && !errors.Is(err, ErrPermission) && !errors.Is(err, ErrRefused) && !errors.Is(err, ErrNotFound) {
+
+		cannotListVersions := errors.Is(err, ErrPermission) || errors.Is(err, ErrRefused) || errors.Is(err, ErrNotFound)
+		if err != nil && !cannotListVersions {
 			yield(Object{}, err)
 		}
 	}

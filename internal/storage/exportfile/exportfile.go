@@ -67,7 +67,10 @@ const SchedulePrefix = "core/snapshot-auto/config/"
 // IncludesKey reports whether an export includes the record at key. An export omits the records that describe the
 // cluster itself: its members, seal, keys and audit devices.
 func IncludesKey(key string) bool {
-	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", SchedulePrefix, "lease/", "mount/"} {
+	included := []string{
+		"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", SchedulePrefix, "lease/", "mount/",
+	}
+	for _, prefix := range included {
 		if strings.HasPrefix(key, prefix) {
 			return true
 		}

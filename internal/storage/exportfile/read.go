@@ -37,7 +37,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if err := in.readLine(); err != nil {
 		return nil, err
 	}
-	if json.Unmarshal(in.line, &in.Header) != nil || in.Header.Format != Format {
+	if err := json.Unmarshal(in.line, &in.Header); err != nil || in.Header.Format != Format {
 		return nil, damaged("its first line does not specify the format %q", Format)
 	}
 	if in.Header.Version != Version {
@@ -109,9 +109,11 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 		return damaged("the checksum is wrong; if you edited the file on purpose, remove \"sha256\" from the last line")
 	}
 
-	if _, err := r.in.ReadByte(); err == nil {
+	_, err := r.in.ReadByte()
+	if err == nil {
 		return damaged("there is unexpected data after its final line")
-	} else if !errors.Is(err, io.EOF) {
+	}
+	if !errors.Is(err, io.EOF) {
 		return err
 	}
 

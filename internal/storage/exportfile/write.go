@@ -84,13 +84,21 @@ func (w *Writer) appendField(prefix, text string) {
 
 // isSingleLineJSON reports whether value is JSON that can be copied unchanged into a line of the output.
 func isSingleLineJSON(value []byte) bool {
-	return len(value) > 0 && (value[0] == '{' || value[0] == '[') && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
+	if len(value) == 0 {
+		return false
+	}
+
+	isObjectOrArray := value[0] == '{' || value[0] == '['
+	return isObjectOrArray && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
 }
 
 // isPrintable reports whether value is text that JSON encoding preserves exactly.
 func isPrintable(value []byte) bool {
 	return utf8.Valid(value) && !strings.ContainsFunc(string(value), func(r rune) bool {
-		return r == utf8.RuneError || !unicode.IsPrint(r) && r != '\n' && r != '\t' && r != '\r'
+		if r == '\n' || r == '\t' || r == '\r' {
+			return false
+		}
+		return r == utf8.RuneError || !unicode.IsPrint(r)
 	})
 }
 
@@ -101,10 +109,10 @@ func (w *Writer) Close() error {
 		return fmt.Errorf("plain: encode: %w", err)
 	}
 
-	if _, err = w.out.Write(append(text, '\n')); err == nil {
-		err = w.out.Flush()
+	if _, err := w.out.Write(append(text, '\n')); err != nil {
+		return fmt.Errorf("plain: write: %w", err)
 	}
-	if err != nil {
+	if err := w.out.Flush(); err != nil {
 		return fmt.Errorf("plain: write: %w", err)
 	}
 	return nil

@@ -32,7 +32,8 @@ func Open(c bucket.Config) (*Catalog, error) {
 
 	catalog := &Catalog{store: bucketStore{b}, bucket: b, prefix: b.Prefix(), limit: maxEntries}
 	if key := strings.TrimSuffix(b.Prefix(), "/"); strings.HasSuffix(key, snapshotSuffix) {
-		catalog.prefix, catalog.exact = key, true
+		catalog.prefix = key
+		catalog.exact = true
 	}
 	return catalog, nil
 }

@@ -71,12 +71,18 @@ func (d directory) List(context.Context, string) iter.Seq2[bucket.Object, error]
 				info, err = os.Lstat(d.path(key)) // a receipt may have been renamed meanwhile
 			}
 
-			switch {
-			case errors.Is(err, fs.ErrNotExist): // deleted meanwhile
-			case err != nil:
+			if errors.Is(err, fs.ErrNotExist) {
+				continue // deleted meanwhile
+			}
+			if err != nil {
 				yield(bucket.Object{}, err)
 				return
-			case info.Mode().IsRegular() && !yield(bucket.Object{Key: key, Size: info.Size()}, nil):
+			}
+
+			if !info.Mode().IsRegular() {
+				continue
+			}
+			if !yield(bucket.Object{Key: key, Size: info.Size()}, nil) {
 				return
 			}
 		}
@@ -95,7 +101,9 @@ func (d directory) Open(_ context.Context, key, _ string) (io.ReadCloser, int64,
 // openFile follows neither ".." nor a symbolic link out of the directory.
 func (d directory) openFile(key string) (io.ReadCloser, int64, error) {
 	info, err := os.Lstat(d.path(key))
-	if errors.Is(err, fs.ErrNotExist) || filepath.Base(key) != key || err == nil && !info.Mode().IsRegular() {
+	isPlainName := filepath.Base(key) == key
+	isSpecialFile := err == nil && !info.Mode().IsRegular()
+	if errors.Is(err, fs.ErrNotExist) || !isPlainName || isSpecialFile {
 		return nil, 0, fmt.Errorf("read %s: %w", d.URL(key), bucket.ErrNotFound)
 	}
 	if err != nil {

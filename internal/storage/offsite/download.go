@@ -20,7 +20,8 @@ import (
 func (c *Catalog) Download(ctx context.Context, s Snapshot, w io.Writer, progress func(done, total int64)) error {
 	if s.Receipt == nil {
 		var err error
-		if s.Receipt, err = c.optionalReceipt(ctx, s); err != nil {
+		s.Receipt, err = c.optionalReceipt(ctx, s)
+		if err != nil {
 			return err
 		}
 	}
@@ -57,16 +58,19 @@ func (c *Catalog) find(ctx context.Context, key string) (Snapshot, error) {
 	s, _ := parseKey(key)
 	r, size, err := c.store.Open(ctx, key, "")
 	if errors.Is(err, bucket.ErrNotFound) && c.bucket != nil {
-		if s, err = findDeleted(ctx, c.bucket, s); err == nil {
-			r, size, err = c.store.Open(ctx, key, s.version)
+		s, err = findDeleted(ctx, c.bucket, s)
+		if err != nil {
+			return Snapshot{}, err
 		}
+		r, size, err = c.store.Open(ctx, key, s.version)
 	}
 	if err != nil {
 		return Snapshot{}, err
 	}
 	r.Close()
 
-	s.URL, s.Size = c.store.URL(key), size
+	s.URL = c.store.URL(key)
+	s.Size = size
 	s.Receipt, err = c.optionalReceipt(ctx, s)
 	return s, err
 }
@@ -74,12 +78,14 @@ func (c *Catalog) find(ctx context.Context, key string) (Snapshot, error) {
 // findDeleted returns s with the versions of its objects, if they are behind delete markers.
 func findDeleted(ctx context.Context, b *bucket.Bucket, s Snapshot) (Snapshot, error) {
 	for object, err := range b.ListDeleted(ctx, s.Key) {
-		switch {
-		case err != nil:
+		if err != nil {
 			return s, err
-		case object.Key == s.Key:
+		}
+
+		switch object.Key {
+		case s.Key:
 			s.version = object.Version
-		case object.Key == s.Key+receiptSuffix:
+		case s.Key + receiptSuffix:
 			s.receiptVersion = object.Version
 		}
 	}
@@ -115,11 +121,16 @@ func (r *verifyingReader) Read(p []byte) (int, error) {
 		r.progress(r.done, r.size)
 	}
 
-	switch want := r.snapshot.Receipt; {
-	case want == nil:
-	case r.done > want.Size, err == io.EOF && r.done < want.Size:
+	want := r.snapshot.Receipt
+	if want == nil {
+		return n, err
+	}
+
+	isTruncated := err == io.EOF && r.done < want.Size
+	if r.done > want.Size || isTruncated {
 		return 0, damagedError(r.snapshot, fmt.Sprintf("its size differs from the size recorded at upload (%d bytes)", want.Size))
-	case err == io.EOF && hex.EncodeToString(r.hash.Sum(nil)) != want.SHA256:
+	}
+	if err == io.EOF && hex.EncodeToString(r.hash.Sum(nil)) != want.SHA256 {
 		return 0, damagedError(r.snapshot, "its SHA-256 differs from the one recorded at upload")
 	}
 	return n, err

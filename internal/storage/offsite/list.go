@@ -42,7 +42,8 @@ func (l Listing) SplitExpired() (current, expired []Snapshot) {
 		if s.Deleted() && replaced[owner] {
 			expired = append(expired, s)
 		} else {
-			current, replaced[owner] = append(current, s), !s.Deleted()
+			current = append(current, s)
+			replaced[owner] = !s.Deleted()
 		}
 	}
 	return current, expired
@@ -94,7 +95,8 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 	for _, object := range entries {
 		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
 		s, ours := parseKey(key)
-		s.URL, s.stored = c.store.URL(key), object.Modified
+		s.URL = c.store.URL(key)
+		s.stored = object.Modified
 
 		switch {
 		case ours && isReceipt:
@@ -122,7 +124,9 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 
 	// A receipt behind a delete marker does not imply a loss: a lifecycle rule may remove the snapshot's version first.
 	lost := filter(slices.Collect(maps.Values(receipts)), isLive)
-	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
+	l.Snapshots = newestFirst(l.Snapshots)
+	l.Unverified = newestFirst(l.Unverified)
+	l.Lost = newestFirst(lost)
 	return l
 }
 
@@ -132,10 +136,15 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 		entries := 0
 		for _, listing := range listings {
 			for object, err := range listing {
-				if entries++; entries > limit {
+				entries++
+				if entries > limit {
 					err = tooManyObjectsError(url, limit)
 				}
-				if !yield(object, err) || err != nil {
+				if err != nil {
+					yield(object, err)
+					return
+				}
+				if !yield(object, nil) {
 					return
 				}
 			}
@@ -150,7 +159,8 @@ func newestFirst(snapshots []Snapshot) []Snapshot {
 	groups := groupByInstallation(snapshots)
 	for i, s := range snapshots {
 		id := s.Installation()
-		snapshots[i], groups[id] = groups[id][0], groups[id][1:]
+		snapshots[i] = groups[id][0]
+		groups[id] = groups[id][1:]
 	}
 	return snapshots
 }
@@ -171,12 +181,16 @@ func groupByInstallation(snapshots []Snapshot) map[string][]Snapshot {
 func (c *Catalog) deeperPrefixes(ctx context.Context) ([]string, error) {
 	var found []string
 	for object, err := range concat(c.URL(), c.limit, c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
-		if len(found) == 5 || err != nil && len(found) > 0 {
-			break
-		}
 		if err != nil {
+			if len(found) > 0 {
+				break // some prefixes are enough for a hint
+			}
 			return nil, err
 		}
+		if len(found) == 5 {
+			break
+		}
+
 		directory, name := path.Split(strings.TrimSuffix(object.Key, receiptSuffix))
 		if url := c.bucket.URL(directory); strings.HasSuffix(name, snapshotSuffix) && url != c.URL() && !slices.Contains(found, url) {
 			found = append(found, url)

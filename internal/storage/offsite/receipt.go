@@ -72,7 +72,9 @@ func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
 	if err != nil || sumErr != nil || len(sum) != 32 || r.Version != receiptVersion || r.Size < 0 {
 		return nil, damagedError(s, "its upload receipt (a .json file) is invalid")
 	}
-	if s.WriterID != "" && (r.Writer != s.WriterID || r.ClusterID != s.ClusterID || r.Index != s.Index) {
+
+	matchesName := r.Writer == s.WriterID && r.ClusterID == s.ClusterID && r.Index == s.Index
+	if s.WriterID != "" && !matchesName {
 		return nil, damagedError(s, "its upload receipt (a .json file) belongs to another snapshot")
 	}
 	return &r, nil

@@ -23,7 +23,8 @@ func (q Query) matchesCluster(s Snapshot) bool {
 }
 
 func (q Query) matches(s Snapshot) bool {
-	return q.matchesCluster(s) && (q.At.IsZero() || !s.Created.After(q.At))
+	isTooLate := !q.At.IsZero() && s.Created.After(q.At)
+	return q.matchesCluster(s) && !isTooLate
 }
 
 // Select returns the snapshot to restore, with its receipt. It never guesses, and never skips a damaged snapshot:
@@ -39,13 +40,16 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	s, err := l.choose(ctx, c, q)
-	if !s.Deleted() || !errors.Is(err, bucket.ErrPermission) {
+	isForbiddenVersion := s.Deleted() && errors.Is(err, bucket.ErrPermission)
+	if !isForbiddenVersion {
 		return s, err
 	}
 
 	// The credentials may list versions, but not read them.
-	if l.Snapshots = filter(l.Snapshots, isLive); !slices.ContainsFunc(l.Snapshots, q.matches) {
-		return Snapshot{}, refusalError(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
+	l.Snapshots = filter(l.Snapshots, isLive)
+	if !slices.ContainsFunc(l.Snapshots, q.matches) {
+		return Snapshot{}, refusalError(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; "+
+			"grant s3:GetObjectVersion, or remove the delete markers", s.URL)
 	}
 
 	live, err := l.choose(ctx, c, q)
@@ -70,7 +74,8 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 		return Snapshot{}, err
 	}
 
-	s.Previous, s.Skipped = fallbackURL(s, filter(l.Snapshots, q.matches)), skippedURL(s, filter(all, q.matches))
+	s.Previous = fallbackURL(s, filter(l.Snapshots, q.matches))
+	s.Skipped = skippedURL(s, filter(all, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
 		return Snapshot{}, damagedError(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
@@ -103,12 +108,15 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 	matching := prefer(filter(known, q.matches), func(s Snapshot) bool { return hasLive[s.ClusterID] })
 	switch {
 	case len(matching) == 0:
-		return nil, refusalError(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", url, describeClusters(known))
+		return nil, refusalError(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; "+
+			"that location has snapshots of these clusters: %s", url, describeClusters(known))
 	case slices.ContainsFunc(matching, func(s Snapshot) bool { return s.ClusterID != matching[0].ClusterID }):
-		return nil, refusalError(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
+		return nil, refusalError(ErrAmbiguous, "%s has snapshots of several clusters: %s; "+
+			"choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
 			url, describeClusters(matching))
 	case matching[0].WriterID == "":
-		return nil, refusalError(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; specify one by name, such as %q", matching[0].URL)
+		return nil, refusalError(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; "+
+			"specify one by name, such as %q", matching[0].URL)
 	}
 	return filter(matching, func(s Snapshot) bool { return s.WriterID != "" }), nil
 }
@@ -116,7 +124,12 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 // skippedURL returns the URL of the newest deleted snapshot that is from another cluster, or is later and from another installation.
 func skippedURL(chosen Snapshot, matching []Snapshot) string {
 	for _, s := range matching {
-		if s.Deleted() && (s.ClusterID != chosen.ClusterID || s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)) {
+		if !s.Deleted() {
+			continue
+		}
+
+		isLaterCopy := s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)
+		if s.ClusterID != chosen.ClusterID || isLaterCopy {
 			return s.URL
 		}
 	}
@@ -156,16 +169,23 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 		}
 		choices = append(choices, choice)
 	}
-	return Snapshot{}, refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
+	return Snapshot{}, refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, "+
+		"and each may have data that the others lack; specify the snapshot to use: %s",
 		c.URL(), strings.Join(choices, " or "))
 }
 
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
-	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
-		return Snapshot{}, refusalError(ErrNoMatch, "the name of the snapshot %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
+	if err != nil {
+		return s, err
 	}
-	return s, err
+
+	cannotCheckTime := !q.At.IsZero() && s.Created.IsZero()
+	if !q.matches(s) || cannotCheckTime {
+		return Snapshot{}, refusalError(ErrNoMatch, "the name of the snapshot %s does not match the requested time or cluster ID; "+
+			"omit the time and cluster ID when you name a snapshot", s.URL)
+	}
+	return s, nil
 }
 
 // fallbackURL returns the URL of a fallback for s, preferably from the same installation.
@@ -174,7 +194,13 @@ func fallbackURL(s Snapshot, valid []Snapshot) string {
 	if len(others) == 0 {
 		return ""
 	}
-	return others[max(0, slices.IndexFunc(others, func(other Snapshot) bool { return other.Installation() == s.Installation() }))].URL
+
+	for _, other := range others {
+		if other.Installation() == s.Installation() {
+			return other.URL
+		}
+	}
+	return others[0].URL
 }
 
 // explainNone returns the error for a listing without receipts.
@@ -183,7 +209,8 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 	unverified := slices.Concat(l.Unverified[:min(1, len(l.Unverified))], c.describeForeign(ctx, l.Foreign))
 	slices.SortFunc(unverified, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
 	if len(unverified) > 0 {
-		return refusalError(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
+		return refusalError(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; "+
+			"to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
 
 	if l.directories {

@@ -47,9 +47,11 @@ func (u Upload) key(prefix string) string {
 func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 	s, ok := parseKey(u.key(c.prefix))
 	if !ok || !u.Writer.Owns(s) || strings.Contains(u.FilePrefix, "/") {
-		return Snapshot{}, errors.New("cannot build the snapshot's object name: the file prefix contains a slash, or the cluster ID or writer ID is invalid")
+		return Snapshot{}, errors.New("cannot build the snapshot's object name: " +
+			"the file prefix contains a slash, or the cluster ID or writer ID is invalid")
 	}
-	s.URL, s.Size = c.store.URL(s.Key), u.Size
+	s.URL = c.store.URL(s.Key)
+	s.Size = u.Size
 
 	hash := sha256.New()
 	if _, err := io.CopyN(hash, io.NewSectionReader(u.File, 0, u.Size), u.Size); err != nil {
@@ -79,11 +81,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 	if d, ok := c.store.(directory); ok {
 		d.removeTemporary(u.Writer)
 	}
-	err := c.store.Put(ctx, s.Key, u.File, u.Size)
-	if err == nil {
-		err = readBack(ctx, c.store, s, u.Check)
-	}
-	if err != nil {
+	if err := c.putAndCheckSnapshot(ctx, s, u); err != nil {
 		ctx, cancel := bucket.CleanupContext(ctx)
 		defer cancel()
 		_ = c.store.Delete(ctx, s.Key) // without a receipt it is harmless
@@ -94,6 +92,13 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	return s, nil
+}
+
+func (c *Catalog) putAndCheckSnapshot(ctx context.Context, s Snapshot, u Upload) error {
+	if err := c.store.Put(ctx, s.Key, u.File, u.Size); err != nil {
+		return err
+	}
+	return readBack(ctx, c.store, s, u.Check)
 }
 
 func readBack(ctx context.Context, from store, s Snapshot, check func(io.Reader) error) error {
@@ -127,17 +132,29 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 	}
 	content = append(content, '\n')
 
-	if err = c.store.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
-		var stored []byte
-		stored, err = readReceipt(ctx, c.store, s)
-		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
-			err = damagedError(s, "its upload receipt (a .json file) was missing or different when it was read back")
-		}
+	err = c.putAndCheckReceipt(ctx, s, content)
+	if err == nil {
+		return nil
 	}
-	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {
+
+	isOutcomeUnknown := ctx.Err() != nil || errors.Is(err, bucket.ErrUnavailable)
+	if !isOutcomeUnknown {
 		ctx, cancel := bucket.CleanupContext(ctx)
 		defer cancel()
 		_ = c.Delete(ctx, s)
+	}
+	return err
+}
+
+func (c *Catalog) putAndCheckReceipt(ctx context.Context, s Snapshot, content []byte) error {
+	if err := c.store.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err != nil {
+		return err
+	}
+
+	stored, err := readReceipt(ctx, c.store, s)
+	differs := err == nil && !bytes.Equal(stored, content)
+	if errors.Is(err, bucket.ErrNotFound) || differs {
+		return damagedError(s, "its upload receipt (a .json file) was missing or different when it was read back")
 	}
 	return err
 }
