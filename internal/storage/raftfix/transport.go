@@ -82,7 +82,9 @@ func (t *transport) check(term uint64) (timeline, error) {
 	return own, t.unfit()
 }
 
-func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *transport) AppendEntries(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	own, err := t.check(req.Term)
 	if err != nil {
 		return err
@@ -113,7 +115,9 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	return t.sendEntries(id, addr, req, resp)
 }
 
-func (t *transport) sendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *transport) sendEntries(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	if err := t.Transport.AppendEntries(id, addr, req, resp); err != nil {
 		return err
 	}
@@ -148,7 +152,9 @@ func pastOverlap(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesRespons
 }
 
 // InstallSnapshot sends the present timeline, because the state may have entries beyond the recorded snapshot.
-func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *transport) InstallSnapshot(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+) error {
 	own, err := t.check(req.Term)
 	if err != nil {
 		return err
@@ -171,7 +177,9 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (t *transport) RequestPreVote(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
+) error {
 	if err := t.unfit(); err != nil {
 		return err
 	}
@@ -198,7 +206,9 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 }
 
 // RequestVote claims a transfer only for the term after the one whose leader handed over. See inbox.timeoutNow.
-func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *transport) RequestVote(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
 	own := *req // Raft shares req between goroutines
 	own.LeadershipTransfer = req.LeadershipTransfer && req.Term == t.inbox.transferTerm.Load()+1
 	*candidateField(&own) = t.history().forElection().encode()

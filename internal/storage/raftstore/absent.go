@@ -24,6 +24,7 @@ func (a *absence) version(s *state, key string) (uint64, error) {
 			}
 			a.it = it
 		}
+
 		a.key = s.place.Load().append(a.key[:0], key)
 		if !a.it.SeekPrefixGE(a.key) { // the prefix is the whole key
 			return 0, a.it.Error()

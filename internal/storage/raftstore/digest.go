@@ -99,6 +99,7 @@ func (h *home) beginDigest(s *state, index uint64, marker string) error {
 func (h *hasher) enqueue(job *hashJob, logger hclog.Logger) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.next != nil {
 		_ = h.next.stream.Close() // nothing was read from it
 	}
@@ -130,6 +131,7 @@ func (h *hasher) run(logger hclog.Logger) {
 func (h *hasher) take() *hashJob {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	job := h.next
 	h.next = nil
 	h.running = job != nil

@@ -29,6 +29,7 @@ func (f *folders) begin(applied uint64) { f.m, f.last = map[string]uint64{}, app
 func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if c.Version = f.version(folder); c.Version != 0 {
 		c.Moves, c.Complete = f.journals.since(folder, since, c.Version)
 	}
@@ -41,9 +42,11 @@ func (f *folders) version(folder string) uint64 {
 	if ok || f.last == 0 {
 		return version
 	}
+
 	if len(f.m) >= folderLimit {
 		clear(f.m) // change restores the folders in f.open after its commit
 	}
+
 	if f.busy {
 		f.open = append(f.open, folder)
 	} else {
@@ -59,10 +62,12 @@ func (f *folders) change(moves []storage.Move, index uint64, commit func() error
 	if len(moves) == 0 {
 		return commit()
 	}
+
 	f.mark(moves, index)
 	if err := commit(); err != nil {
 		return err // the state machine has stopped, so the versions stay unknown
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, folder := range f.open {
@@ -76,10 +81,12 @@ func (f *folders) change(moves []storage.Move, index uint64, commit func() error
 func (f *folders) mark(moves []storage.Move, index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.busy = true
 	if len(f.m) == 0 {
 		return
 	}
+
 	for _, move := range moves {
 		key := move.Key
 		for end := len(key); end >= 0; end-- {
@@ -99,6 +106,7 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 func (f *folders) replace(index uint64, swap func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	swap()
 	clear(f.m)
 	f.last, f.journals = index, journals{}

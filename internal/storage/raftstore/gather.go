@@ -38,6 +38,7 @@ func (g *batchDelay) shouldWait(committed, queued int) bool {
 	default:
 		g.backOff()
 	}
+
 	g.wanted = 0
 	if g.pause > 0 {
 		g.pause--

@@ -30,15 +30,18 @@ type groups struct {
 func (g *groups) enqueue(one *proposal) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if len(g.queue) == 0 {
 		brief, finish := context.WithTimeout(context.Background(), briefWait)
 		g.brief, g.finish = brief.Done(), finish
 	}
+
 	g.queue = append(g.queue, one)
 	if g.full != nil && len(g.queue) >= g.gather.wanted {
 		close(g.full)
 		g.full = nil
 	}
+
 	if !g.running {
 		g.running = true
 		go g.commitQueued() // exits when the queue is empty, unless Raft shuts down with one of its entries queued
@@ -54,6 +57,7 @@ func (g *groups) commitQueued() {
 		if len(group) == 0 {
 			return
 		}
+
 		began := time.Now()
 		g.commit(group)
 		full := g.expectWriters(len(group))
@@ -68,6 +72,7 @@ func (g *groups) commitQueued() {
 func (g *groups) dequeue() ([]*proposal, context.CancelFunc) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	group := g.queue
 	g.queue, g.full, g.running = nil, nil, len(group) > 0
 	return group, g.finish
@@ -90,6 +95,7 @@ func (g *groups) await(full <-chan struct{}, limit time.Duration) {
 	case <-full:
 	case <-time.After(limit):
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(began) >= limit { // full may have won, because short timers fire late

@@ -40,6 +40,7 @@ func (j *journals) since(folder string, then, now uint64) (moves []storage.Move,
 		j.m[folder] = one
 		j.charge(folder, one, len(folder))
 	}
+
 	if then < one.from || then > now {
 		return nil, false
 	}
@@ -59,6 +60,7 @@ func (j *journals) record(folder string, move storage.Move, version uint64) {
 func (j *journals) charge(folder string, one *journal, bytes int) {
 	one.size += journalOverhead + bytes
 	j.size += journalOverhead + bytes
+
 	switch {
 	case one.size > journalLimit:
 		delete(j.m, folder)

@@ -33,6 +33,7 @@ func (l *leadership) watch() {
 			if l.peer.raft.State() == raft.Leader && l.current.Load() == l.peer.raft.CurrentTerm() {
 				continue
 			}
+
 			if l.current.Load() != 0 {
 				l.announce(0)
 			}

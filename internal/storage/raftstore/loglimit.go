@@ -25,6 +25,7 @@ func (l *logLimit) enforce() error {
 	if err != nil {
 		return err
 	}
+
 	now := l.peer.raft.ReloadableConfig()
 	keep := l.trailing
 	if size > l.most {
@@ -56,6 +57,7 @@ func (l *logLimit) enforce() error {
 	case err != nil:
 		return err
 	}
+
 	l.bounded = applied
 	return nil
 }

@@ -25,10 +25,12 @@ func (s *Store) Bootstrap(addr string) error {
 	if addr == "" {
 		address = s.addr
 	}
+
 	f := s.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: s.id, Address: address}}})
 	if err := s.await(context.Background(), f.Error); err != nil {
 		return fmt.Errorf("raftstore: bootstrap a cluster: %w", err)
 	}
+
 	s.electIfAlone()
 	return nil
 }
@@ -76,6 +78,7 @@ func (s *Store) change(ctx context.Context, what string, do func(time.Duration) 
 	if err := s.writable(); err != nil {
 		return err
 	}
+
 	timeout := 10 * time.Second
 	if d, ok := ctx.Deadline(); ok {
 		timeout = max(time.Until(d), time.Millisecond)

@@ -22,6 +22,7 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 	if err := m.Batch().Validate(); err != nil {
 		return err
 	}
+
 	r := s.restorer
 	if err := r.proposals.peer.writable(); err != nil {
 		return err
@@ -30,6 +31,7 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 		return fmt.Errorf("%w: a restore or another import is in progress", storage.ErrConflict)
 	}
 	defer r.running.Unlock()
+
 	return r.staged(ctx, func(id uint64) error {
 		count, err := r.sendPuts(ctx, id, m)
 		if err != nil {
@@ -55,6 +57,7 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 		if err := (storage.Batch{Writes: []storage.Write{w}}).Validate(); err != nil {
 			return 0, err
 		}
+
 		last = w.Key
 		if err := to.add(ctx, []byte(w.Key), w.Value); err != nil {
 			return 0, err
@@ -70,6 +73,7 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 // some of its own copies. Unlike staged pairs, they have nonzero versions.
 func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	defer f.absent.reset()
+
 	if err := f.check(s, e.batch.Checks); errors.Is(err, storage.ErrConflict) {
 		return err, nil
 	} else if err != nil {
@@ -82,6 +86,7 @@ func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 			return fmt.Errorf("%w: keys already exist under the prefix %s", storage.ErrConflict, prefix), nil
 		}
 	}
+
 	checked := make(map[string]bool, len(e.batch.Checks))
 	for _, c := range e.batch.Checks {
 		checked[c.Key] = true
@@ -97,6 +102,7 @@ func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	return nil, s.copyExisting(e.batch.Writes)
 }
 
@@ -116,12 +122,14 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 		return err
 	}
 	defer func() { err = errors.Join(err, existing.Close()) }()
+
 	other := s.place.Load().other()
 	staging, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{other}, UpperBound: []byte{other + 1}})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, staging.Close()) }()
+
 	var wanted []byte
 	for ok := existing.First(); ok; ok = existing.Next() {
 		key := existing.Key()[1:]
@@ -134,6 +142,7 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 		if len(stored) < versionSize {
 			return fmt.Errorf("a stored value is too short (%d bytes): %w", len(stored), errCorrupt)
 		}
+
 		if err := visit(key, stored, staged); err != nil {
 			return err
 		}
@@ -147,13 +156,16 @@ func (s *state) copyExisting(deletes []storage.Write) error {
 	for _, w := range deletes {
 		deleted[w.Key] = true
 	}
+
 	at, batch := *s.place.Load(), s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // only frees memory
+
 	var version [versionSize]byte
 	err := s.eachExisting(func(key, stored []byte, staged bool) error {
 		if staged || deleted[string(key)] {
 			return nil
 		}
+
 		binary.BigEndian.PutUint64(version[:], at.version(binary.BigEndian.Uint64(stored)))
 		if err := setDeferred(batch, at.other(), string(key), version[:], stored[versionSize:]); err != nil || batch.Len() < restorePiece {
 			return err

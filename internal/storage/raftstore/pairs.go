@@ -44,9 +44,11 @@ func (s *StreamWriter) Put(key string, value []byte) error {
 	s.head = binary.AppendUvarint(append(s.head[:0], recordPair), uint64(len(key)))
 	s.head = binary.AppendUvarint(append(s.head, key...), uint64(versionSize+len(value)))
 	s.head = binary.BigEndian.AppendUint64(s.head, 1)
+
 	s.write(s.head)
 	s.write(value)
 	s.count++
+
 	if _, err := s.to.Write(nil); err != nil { // returns any earlier write error
 		return fmt.Errorf("raftstore: write the state: %w", err)
 	}

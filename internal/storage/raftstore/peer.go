@@ -52,6 +52,7 @@ func (p *peer) writable() error {
 func (p *peer) await(ctx context.Context, wait func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- wait() }()
+
 	select {
 	case err := <-done:
 		return err
@@ -90,6 +91,7 @@ func (p *peer) electIfAlone() {
 	if members := p.members(); len(members) != 1 || members[0].ID != p.id {
 		return
 	}
+
 	usual := p.raft.ReloadableConfig()
 	shorter := usual
 	shorter.HeartbeatTimeout--

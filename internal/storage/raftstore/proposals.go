@@ -68,14 +68,17 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	if p.inflight.TryAcquire(weight) {
 		return nil
 	}
+
 	defer p.waiters.Add(-1)
 	defer p.waiting.Add(-size)
 	if n, sum := p.waiters.Add(1), p.waiting.Add(size); n > maxWaiters || sum > maxWaiting {
 		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, n-1, (sum-size)>>20)
 	}
+
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.ending, cancel)() // Close acquires all of inflight and never releases it
+
 	if err := p.inflight.Acquire(wait, weight); err != nil {
 		if ctx.Err() == nil {
 			return storage.ErrClosed
@@ -90,6 +93,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 		p.inflight.Release(weight)
 		return 0, err
 	}
+
 	one := &proposal{entry: entry, weight: weight, applied: applied, done: make(chan error, 1)}
 	if brief := p.groups.enqueue(one); ctx.Err() == nil {
 		<-brief

@@ -66,6 +66,7 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 	if d.byte() != restoreVersion {
 		d.fail("no restore")
 	}
+
 	switch e.kind = d.byte(); e.kind {
 	case restoreBegin:
 	case restorePairs:
@@ -91,6 +92,7 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 	default:
 		d.fail("unknown restore step")
 	}
+
 	if d.err == nil && len(d.buf) > 0 {
 		d.fail("trailing bytes")
 	}

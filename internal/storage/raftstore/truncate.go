@@ -22,6 +22,7 @@ func (c checkedLog) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return err
 	}
+
 	if last > 0 {
 		// Only StoreLogs waits for the rotation. It then rejects this duplicate index and writes nothing.
 		if c.WAL.StoreLogs([]*raft.Log{{Index: last}}) == nil {
@@ -49,6 +50,7 @@ func (m *sealingMeta) CommitState(state types.PersistentState) error {
 		if s.SealTime.IsZero() || s.IndexStart != 0 {
 			continue
 		}
+
 		start, ok := m.indexStarts[s.ID]
 		if !ok {
 			var err error
@@ -58,6 +60,7 @@ func (m *sealingMeta) CommitState(state types.PersistentState) error {
 		}
 		state.Segments[i].IndexStart, indexStarts[s.ID] = start, start
 	}
+
 	if err := m.MetaStore.CommitState(state); err != nil {
 		return err
 	}
@@ -72,6 +75,7 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	b, _, err := readSparse(f)
 	if err != nil {
 		return 0, err
@@ -83,6 +87,7 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 	if tail.index != 0 { // synced by the append that filled the file; after a failed write, repairTail has run instead
 		return tail.index, nil
 	}
+
 	if _, err := f.WriteAt(indexBatch(tail.offsets), int64(tail.end)); err != nil {
 		return 0, err
 	}
@@ -97,6 +102,7 @@ func indexBatch(offsets []uint32) []byte {
 		b = order.AppendUint32(b, offset)
 	}
 	b = append(b, make([]byte, len(b)%walFrame)...) // four bytes of padding after an odd number of offsets
+
 	sum := crc32.Checksum(b, castagnoli)
 	return order.AppendUint32(order.AppendUint32(b, frameCommit), sum)
 }

@@ -41,6 +41,7 @@ func (s *state) read(key string) (e storage.Entry, err error) {
 			return storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}, nil
 		}
 	}
+
 	err = s.get(key, func(version uint64, value []byte) {
 		if !again {
 			s.known.offer(key, version, seq)
