@@ -69,7 +69,8 @@ func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (cre
 	if err != nil {
 		if reader.Source == awsauth.SourceInstance { // most machines have no metadata service
 			return credentials.Value{}, &causeError{ErrCredentials,
-				"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod an IAM role"}
+				"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
+					"or give the pod an IAM role"}
 		}
 		cause := c.sanitize(reader.Redact(credentialsCause(err)))
 		return credentials.Value{}, &causeError{ErrCredentials, fmt.Sprintf("cannot use the credentials from %s: %s", reader.Source, cause)}

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// This file has all rules for whose snapshot counts. They read no bucket, store or clock. verdict_test.go has the table of cases.
+// This file has all rules for which installation's snapshot takes precedence. They read no bucket, store or clock.
+// verdict_test.go has the table of cases.
 
 // abandonedAfter is how long an installation must outlast another to make it obsolete.
 // Nothing deletes the snapshots of a copy, so without a limit a forgotten one would block every later restore.
@@ -42,7 +43,7 @@ const (
 	ForkUnknown
 )
 
-// Verdict says whose snapshots count.
+// Verdict says which installations' snapshots a restore may choose.
 type Verdict struct {
 	// Contenders has the newest snapshot of each installation that is not obsolete, newest first. A restore needs exactly one.
 	Contenders []Snapshot
@@ -150,7 +151,10 @@ func (s Snapshot) supersedes(other Snapshot) bool {
 
 	// Earlier releases recorded only the time of a restore.
 	origin := s.Receipt.Origin
-	return origin != nil && origin.Index == 0 && other.Created.Before(origin.Restored) && !other.stored.After(s.stored)
+	if origin == nil || origin.Index != 0 {
+		return false
+	}
+	return other.Created.Before(origin.Restored) && !other.stored.After(s.stored)
 }
 
 // displaces reports whether other is an unchanged copy of data that s continues. A restore then acts as if that copy had never started.

@@ -55,8 +55,11 @@ func (in *inbox) rewind(snapshot raft.InstallSnapshotRequest) error {
 			Entries:           []*raft.Log{{Index: snapshot.LastLogIndex, Term: snapshot.LastLogTerm, Type: raft.LogNoop}},
 			LeaderCommitIndex: math.MaxUint64,
 		}})
-		if err != nil || resp.Success {
+		if err != nil {
 			return err
+		}
+		if resp.Success {
+			return nil
 		}
 	}
 }
@@ -65,9 +68,13 @@ func (in *inbox) rewind(snapshot raft.InstallSnapshotRequest) error {
 // and the log's terms may match by chance. Call it before anything reads the log.
 func DropAbandonedLog(log Log, snapshots raft.SnapshotStore) error {
 	wanted, err := log.GetUint64([]byte(abandonedKey))
-	if err != nil || wanted == 0 {
+	if err != nil {
 		return err
 	}
+	if wanted == 0 {
+		return nil
+	}
+
 	snapshot, err := latestMeta(snapshots)
 	if err != nil {
 		return err

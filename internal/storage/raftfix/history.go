@@ -52,7 +52,8 @@ func readTimeline(log Log, snapshots raft.SnapshotStore) (timeline, error) {
 
 	// An earlier release recorded no timeline, but the log may still have the start of the snapshot's term.
 	if len(snapshot.Peers) == 0 && first > 0 && first <= snapshot.Index {
-		if earlier, err := (timeline{last: first - 1}).readUpTo(log, snapshot.Index); err == nil { // a start does not need these entries
+		earlier, err := timeline{last: first - 1}.readUpTo(log, snapshot.Index)
+		if err == nil { // the node can start without these entries
 			t = earlier
 		}
 	}
@@ -180,7 +181,7 @@ func (h *history) beginSnapshot(index uint64) timeline {
 	return h.timeline.upTo(h.timeline.committed)
 }
 
-// expect announces the timeline of a received snapshot, and nil the end of its installation.
+// expect sets the timeline of the snapshot that is being installed. Call it with nil afterwards.
 func (h *history) expect(t *timeline) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -22,7 +22,8 @@ type logStore struct {
 
 	voteTerm uint64 // not stored yet; only Raft's main loop uses it
 
-	// phantom is an index beyond the log that Raft may still count as stored. It is 0, except while Raft handles the first entries after a snapshot.
+	// phantom is an index beyond the log that Raft may still count as stored.
+	// It is 0, except while Raft handles the first entries after a snapshot.
 	phantom atomic.Uint64
 	// rewinding is set while Raft handles the entry of inbox.rewind.
 	rewinding atomic.Bool
@@ -41,7 +42,7 @@ func (l *logStore) SetUint64(key []byte, value uint64) error {
 }
 
 // Set stores a vote's candidate before its term. In Raft's order, a crash gives the previous candidate a vote in the new term,
-// without a look at its log. In this order, a crash changes only the vote of an earlier term, in which Raft grants no more votes.
+// without a check of its log. In this order, a crash changes only the vote of an earlier term, in which Raft grants no more votes.
 func (l *logStore) Set(key, value []byte) error {
 	if err := l.Log.Set(key, value); err != nil {
 		return err
@@ -138,8 +139,11 @@ func DropStaleLog(log Log, snapshots raft.SnapshotStore) error {
 	}
 
 	term, err := termAt(log, snapshot.index)
-	if err != nil || term == snapshot.term {
+	if err != nil {
 		return err
+	}
+	if term == snapshot.term {
+		return nil
 	}
 
 	if err := log.DeleteRange(first, last); err != nil {

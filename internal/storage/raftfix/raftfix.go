@@ -169,8 +169,11 @@ func latestSnapshot(snapshots raft.SnapshotStore) (position, error) {
 
 func latestMeta(snapshots raft.SnapshotStore) (raft.SnapshotMeta, error) {
 	list, err := snapshots.List()
-	if err != nil || len(list) == 0 {
+	if err != nil {
 		return raft.SnapshotMeta{}, err
+	}
+	if len(list) == 0 {
+		return raft.SnapshotMeta{}, nil
 	}
 	return *list[0], nil
 }

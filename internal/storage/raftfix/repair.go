@@ -72,11 +72,13 @@ func (t *transport) appliedIndex() uint64 {
 	snapshot, _ := latestSnapshot(in.snapshots) // a lower index is still true
 	index := max(in.state.Applied(), snapshot.index)
 
-	for committed := in.raft.CommitIndex(); index < committed; index++ {
+	committed := in.raft.CommitIndex()
+	for index < committed {
 		var next raft.Log
 		if err := in.log.Log.GetLog(index+1, &next); err != nil || next.Type == raft.LogCommand {
 			break
 		}
+		index++
 	}
 	return index
 }
@@ -88,7 +90,8 @@ func (t *transport) describeState() (raft.SnapshotMeta, error) {
 		return meta, err
 	}
 
-	for applied := max(t.appliedIndex(), 1); meta.Index < applied; { // the first entry creates the cluster, and has no data
+	applied := max(t.appliedIndex(), 1) // the first entry creates the cluster, and has no data
+	for meta.Index < applied {
 		var entry raft.Log
 		if err := t.inbox.log.Log.GetLog(meta.Index+1, &entry); err != nil {
 			return meta, fmt.Errorf("read log entry %d: %w", meta.Index+1, err)
@@ -96,7 +99,8 @@ func (t *transport) describeState() (raft.SnapshotMeta, error) {
 
 		meta.Index, meta.Term = entry.Index, entry.Term
 		if entry.Type == raft.LogConfiguration {
-			meta.Configuration, meta.ConfigurationIndex = raft.DecodeConfiguration(entry.Data), entry.Index
+			meta.Configuration = raft.DecodeConfiguration(entry.Data)
+			meta.ConfigurationIndex = entry.Index
 		}
 	}
 	return meta, nil

@@ -98,7 +98,8 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 // repairsState reports whether this node's state is damaged, and a snapshot that ends at end costs it no acknowledged entry.
 func (in *inbox) repairsState(end position) bool {
 	own := in.history.current()
-	return in.state.Report().NeedsState && !position{own.last, own.newest().term}.isAfter(end)
+	lastEntry := position{own.last, own.newest().term}
+	return in.state.Report().NeedsState && !lastEntry.isAfter(end)
 }
 
 func (in *inbox) skipInstall(req raft.InstallSnapshotRequest) (*raft.InstallSnapshotResponse, error) {
@@ -130,8 +131,11 @@ func (in *inbox) restore(req raft.InstallSnapshotRequest, received Received, t t
 // hasEntry reports whether this node's log or snapshot includes an entry of the leader of leaderTerm.
 func (in *inbox) hasEntry(entry position, leaderTerm uint64, leader timeline) (bool, error) {
 	term, err := termAt(in.log.Log, entry.index)
-	if err != nil || term != 0 {
-		return term == entry.term, err
+	if err != nil {
+		return false, err
+	}
+	if term != 0 {
+		return term == entry.term, nil
 	}
 
 	snapshot, err := latestSnapshot(in.snapshots) // after the log, because compaction moves entries here

@@ -74,7 +74,9 @@ func (t timeline) upTo(index uint64) timeline {
 
 // since drops the epochs that end before index.
 func (t timeline) since(index uint64) timeline {
-	t.epochs = t.epochs[max(len(t.upTo(index).epochs)-1, 0):]
+	if begun := len(t.upTo(index).epochs); begun > 0 {
+		t.epochs = t.epochs[begun-1:] // the last of those includes index
+	}
 	return t
 }
 
@@ -82,12 +84,12 @@ func (t timeline) since(index uint64) timeline {
 func (t timeline) with(entries ...*raft.Log) timeline {
 	for _, entry := range entries {
 		switch {
-		case entry.Index <= t.last:
+		case entry.Index <= t.last: // already known
 		case entry.Index > t.last+1 || len(t.epochs) == 0: // it need not be the first of its term
 			t = startingAt(position{entry.Index, entry.Term})
 		case entry.Term == t.newest().term:
 			t.last = entry.Index
-		default:
+		default: // it begins an epoch
 			next := epoch{first: entry.Index, term: entry.Term}
 			if !entry.AppendedAt.IsZero() {
 				next.began = uint64(entry.AppendedAt.UnixNano())

@@ -196,7 +196,9 @@ func (t *transport) RequestPreVote(
 	}
 
 	// Predict the decision of inbox.vote.
-	switch own, voter := t.history().forElection(), decodeTimeline(resp.Addr); {
+	own := t.history().forElection()
+	voter := decodeTimeline(resp.Addr)
+	switch {
 	case own.supersedes(voter):
 		resp.Granted = true
 	case voter.supersedes(own):

@@ -46,11 +46,13 @@ func (in *inbox) vote(req raft.RequestVoteRequest) (*raft.RequestVoteResponse, e
 	}
 
 	// Terms of two histories say nothing about which is newer. An old disk must not undo what clients have done since.
-	switch own, theirs := in.history.forElection(), decodeTimeline(*candidateField(&req)); {
+	own := in.history.forElection()
+	theirs := decodeTimeline(*candidateField(&req))
+	switch {
 	case own.supersedes(theirs):
-		req.LastLogTerm = 0
+		req.LastLogTerm = 0 // Raft finds the candidate's log older
 	case theirs.supersedes(own):
-		req.LastLogTerm = math.MaxUint64
+		req.LastLogTerm = math.MaxUint64 // Raft finds it newer
 	}
 
 	return deliver[*raft.RequestVoteResponse](in, raft.RPC{Command: &req})

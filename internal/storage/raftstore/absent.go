@@ -26,7 +26,7 @@ func (a *absence) version(s *state, key string) (uint64, error) {
 		}
 
 		a.key = s.place.Load().append(a.key[:0], key)
-		if !a.it.SeekPrefixGE(a.key) { // the prefix is the whole key
+		if found := a.it.SeekPrefixGE(a.key); !found { // the prefix is the whole key
 			return 0, a.it.Error()
 		}
 		return s.load(key)

@@ -13,7 +13,8 @@ import (
 // abstainTimeouts is how many heartbeat timeouts a suspect leader has for a commit, and the others then have for an election.
 const abstainTimeouts = 8
 
-var errAbstaining = errors.New("raftstore: this node lets the others elect a leader, because it cannot commit, and its data is suspect or damaged")
+var errAbstaining = errors.New("raftstore: this node lets the others elect a leader, " +
+	"because it cannot commit, and its data is suspect or damaged")
 
 // abstention makes a leader with suspect or damaged data give way if it cannot commit. It sends no snapshot, so the followers that it
 // needs may never catch up. It cannot hand over to them either, and its heartbeats would prevent an election.

@@ -59,7 +59,8 @@ func encodeMarker(id string) []byte {
 // decodeMarker returns the marker's ID, if entry is a marker.
 func decodeMarker(entry []byte) (id string, ok bool) {
 	const header = 3 // the version, the number of checks, and the length of the key
-	const start, end = header + len(markerPrefix), header + len(markerPrefix) + markerIDLength
+	const start = header + len(markerPrefix)
+	const end = start + markerIDLength
 	if len(entry) < end || string(entry[header:start]) != markerPrefix {
 		return "", false
 	}
@@ -149,7 +150,8 @@ func (h *hasher) record(d Digest) {
 // pairs, and however they arrived.
 func hashStream(stream *stateReader) (string, error) {
 	stream.begin()
-	for resumed := time.Now(); stream.err == nil; {
+	resumed := time.Now()
+	for stream.err == nil {
 		if time.Since(resumed) > hashSlice {
 			time.Sleep(hashPause)
 			resumed = time.Now()

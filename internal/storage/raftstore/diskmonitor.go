@@ -144,7 +144,8 @@ func (d *diskMonitor) measure() {
 		return
 	}
 
-	d.full.Store(FullDisk(fmt.Sprintf("a disk is full: %v: %s on node %s has %d MiB free, but writes need %d MiB; free some space, or enlarge the volume",
+	d.full.Store(FullDisk(fmt.Sprintf("a disk is full: %v: %s on node %s has %d MiB free, but writes need %d MiB; "+
+		"free some space, or enlarge the volume",
 		syscall.ENOSPC, d.home.dir, d.nodeID, usage.AvailBytes>>20, writeReserve>>20)))
 }
 
@@ -156,7 +157,8 @@ func (f FullDisk) Unwrap() error { return syscall.ENOSPC }
 
 // watchSpace runs until ctx is done. It is apart from watchProgress, because a measurement can hang with the disk.
 func (d *diskMonitor) watchSpace(ctx context.Context) {
-	for wasFull := d.full.Load() != nil; awaitTick(ctx); {
+	wasFull := d.full.Load() != nil
+	for awaitTick(ctx) {
 		d.measure()
 		isFull := d.full.Load() != nil
 		if wasFull {
@@ -168,12 +170,13 @@ func (d *diskMonitor) watchSpace(ctx context.Context) {
 
 // watchProgress runs until ctx is done.
 func (d *diskMonitor) watchProgress(ctx context.Context, p *peer) {
-	for earlier := uint64(0); awaitTick(ctx); earlier = p.raft.LastIndex() {
+	var lastIndex uint64 // as of the previous tick
+	for awaitTick(ctx) {
 		d.stalled.Store(d.findStall())
 		d.quorumFull.Store(findFullQuorum(p))
 
 		cause := d.stalled.Load()
-		if p.raft.CommitIndex() < earlier {
+		if isStuck := p.raft.CommitIndex() < lastIndex; isStuck {
 			cause = cmp.Or(cause, d.quorumFull.Load())
 		}
 
@@ -182,6 +185,7 @@ func (d *diskMonitor) watchProgress(ctx context.Context, p *peer) {
 		} else if d.blocked().Err() != nil {
 			d.unblock()
 		}
+		lastIndex = p.raft.LastIndex()
 	}
 }
 

@@ -16,7 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
-var errForked = errors.New("this node's data is from another history than the leader's, probably because a volume was reverted; it is waiting for the leader's data")
+var errForked = errors.New("this node's data is from another history than the leader's, probably because a volume was reverted; " +
+	"it is waiting for the leader's data")
 
 // Fault returns why another node should lead if one can, or nil. It does not touch the disk.
 func (s *Store) Fault() error {
@@ -93,13 +94,13 @@ func (s *Store) repairLog() error {
 	}
 
 	fs := s.home.slowFS(context.Background())
-	if s.home.verifyVerdict(fs) != nil {
+	if damage := s.home.verifyVerdict(fs); damage != nil {
 		if err := s.home.writeVerdict(); err != nil {
 			return err
 		}
 	}
 
-	if s.verifyLog(fs) != nil {
+	if damage := s.verifyLog(fs); damage != nil {
 		purgeErr := s.limit.purge()
 		if err := s.verifyLog(fs); err != nil {
 			s.home.purgeFailed.Store(true)

@@ -23,14 +23,18 @@ type folders struct {
 const folderLimit = 4096
 
 // begin initializes f for a state that has all entries up to applied. It must run before any read.
-func (f *folders) begin(applied uint64) { f.m, f.last = map[string]uint64{}, applied }
+func (f *folders) begin(applied uint64) {
+	f.m = map[string]uint64{}
+	f.last = applied
+}
 
 // changes implements storage.Store.FolderChanges.
 func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if c.Version = f.version(folder); c.Version != 0 {
+	c.Version = f.version(folder)
+	if c.Version != 0 {
 		c.Moves, c.Complete = f.journals.since(folder, since, c.Version)
 	}
 	return c
@@ -73,7 +77,9 @@ func (f *folders) change(moves []storage.Move, index uint64, commit func() error
 	for _, folder := range f.open {
 		f.m[folder] = index
 	}
-	f.busy, f.open, f.last = false, nil, index
+	f.busy = false
+	f.open = nil
+	f.last = index
 	return nil
 }
 
@@ -90,13 +96,16 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 	for _, move := range moves {
 		key := move.Key
 		for end := len(key); end >= 0; end-- {
-			if end > 0 && key[end-1] != '/' {
+			isFolder := end == 0 || key[end-1] == '/'
+			if !isFolder {
 				continue
 			}
-			f.journals.record(key[:end], move, index)
-			if version := f.m[key[:end]]; version != 0 {
-				f.m[key[:end]] = 0
-				f.open = append(f.open, key[:end])
+
+			folder := key[:end]
+			f.journals.record(folder, move, index)
+			if version := f.m[folder]; version != 0 {
+				f.m[folder] = 0
+				f.open = append(f.open, folder)
 			}
 		}
 	}
@@ -109,5 +118,6 @@ func (f *folders) replace(index uint64, swap func()) {
 
 	swap()
 	clear(f.m)
-	f.last, f.journals = index, journals{}
+	f.last = index
+	f.journals = journals{}
 }

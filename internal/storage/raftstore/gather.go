@@ -30,9 +30,10 @@ func maxGroupWait(commit time.Duration) time.Duration { return min(2*commit, lon
 // and queued is the number of entries that arrived during its commit.
 func (g *batchDelay) shouldWait(committed, queued int) bool {
 	switch {
-	case g.wanted == 0:
-	case strays*queued <= committed:
-		g.penalty, g.retries = g.penalty/2, 0
+	case g.wanted == 0: // the last group did not wait
+	case strays*queued <= committed: // its wait succeeded
+		g.penalty /= 2
+		g.retries = 0
 	case g.retries < gatherRetries:
 		g.retries++
 	default:
@@ -48,7 +49,7 @@ func (g *batchDelay) shouldWait(committed, queued int) bool {
 	return g.wanted > 0
 }
 
-// backOff backs off after a useless wait.
+// backOff suspends waiting after a useless wait, for more groups each time.
 func (g *batchDelay) backOff() {
 	penalty := min(4*g.penalty+1, longestPause)
 	*g = batchDelay{pause: penalty, penalty: penalty}

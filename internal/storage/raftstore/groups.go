@@ -74,7 +74,9 @@ func (g *groups) dequeue() ([]*proposal, context.CancelFunc) {
 	defer g.mu.Unlock()
 
 	group := g.queue
-	g.queue, g.full, g.running = nil, nil, len(group) > 0
+	g.queue = nil
+	g.full = nil
+	g.running = len(group) > 0
 	return group, g.finish
 }
 

@@ -51,7 +51,8 @@ func (j *journals) since(folder string, then, now uint64) (moves []storage.Move,
 // record adds a move to the journal of folder, if it has one.
 func (j *journals) record(folder string, move storage.Move, version uint64) {
 	if one := j.m[folder]; one != nil {
-		one.moves, one.versions = append(one.moves, move), append(one.versions, version)
+		one.moves = append(one.moves, move)
+		one.versions = append(one.versions, version)
 		j.charge(folder, one, len(move.Key))
 	}
 }

@@ -59,23 +59,26 @@ func (l *leadership) watch() {
 func (l *leadership) awaitEarlierTerms() (term uint64, ok bool) {
 	for l.peer.raft.State() == raft.Leader {
 		term := l.peer.raft.CurrentTerm()
-		err := l.peer.await(context.Background(), func() error { return l.peer.raft.Barrier(0).Error() }) // even while blocked
-		if l.peer.fsm.halted() != nil {                                                                   // a barrier bypasses the state machine
+		// Unlike peer.barrier, this also waits while a disk blocks commits.
+		err := l.peer.await(context.Background(), func() error { return l.peer.raft.Barrier(0).Error() })
+		if l.peer.fsm.halted() != nil { // a barrier bypasses the state machine
 			return 0, false
-		}
-		if last := l.peer.raft.LastIndex(); err == nil && l.peer.fsm.applied.Load() > last {
-			// New entries would look like replays, and be acknowledged without being applied.
-			l.peer.fsm.fail(fmt.Errorf("this node is the leader, but its log ends at entry %d, although its state machine has already applied entry %d: %w", last, l.peer.fsm.applied.Load(), errCorrupt))
-			return 0, false
-		}
-		if err == nil {
-			return term, true
 		}
 		if errors.Is(err, storage.ErrClosed) || errors.Is(err, raft.ErrRaftShutdown) {
 			return 0, false
 		}
+		if err != nil {
+			time.Sleep(barrierRetry)
+			continue
+		}
 
-		time.Sleep(barrierRetry)
+		if last := l.peer.raft.LastIndex(); l.peer.fsm.applied.Load() > last {
+			// New entries would look like replays, and be acknowledged without being applied.
+			l.peer.fsm.fail(fmt.Errorf("this node is the leader, but its log ends at entry %d, "+
+				"although its state machine has already applied entry %d: %w", last, l.peer.fsm.applied.Load(), errCorrupt))
+			return 0, false
+		}
+		return term, true
 	}
 	return 0, false
 }

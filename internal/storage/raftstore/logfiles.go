@@ -41,7 +41,8 @@ func (s *Store) logFiles() *logFiles {
 // Load implements types.MetaStore. It may create the file.
 func (f *logFiles) Load(dir string) (state types.PersistentState, err error) {
 	err = f.write(func() error {
-		if state, err = f.MetaStore.Load(dir); err != nil {
+		state, err = f.MetaStore.Load(dir)
+		if err != nil {
 			return err
 		}
 		f.segments = slices.Clone(state.Segments)
@@ -94,12 +95,13 @@ func (f *logFiles) compareSum(read func(string) ([]byte, error)) error {
 	}
 
 	sum, err := f.readSum(read)
-	switch {
-	case isInconclusive(err):
+	if isInconclusive(err) {
 		return err
-	case err != nil:
+	}
+
+	if err != nil {
 		f.damage.Store(damagedFile(f.indexPath(), err))
-	case sum != f.sum:
+	} else if sum != f.sum {
 		f.damage.Store(damagedFile(f.indexPath(), errors.New("it has changed since this node wrote it")))
 	}
 	return nil

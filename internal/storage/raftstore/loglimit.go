@@ -26,7 +26,7 @@ func (l *logLimit) enforce() error {
 		return err
 	}
 
-	now := l.peer.raft.ReloadableConfig()
+	config := l.peer.raft.ReloadableConfig()
 	keep := l.trailing
 	if size > l.most {
 		first, err := l.log.FirstIndex()
@@ -37,24 +37,31 @@ func (l *logLimit) enforce() error {
 		if err != nil {
 			return err
 		}
-		keep = min(now.TrailingLogs, max(minTrailing, uint64(float64(last-first+1)*float64(l.most)/float64(size))))
+		fitting := uint64(float64(last-first+1) * float64(l.most) / float64(size)) // entries of average size
+		keep = min(config.TrailingLogs, max(minTrailing, fitting))
 	} else if size > l.most/2 {
-		return nil
+		return nil // too close to the limit to raise TrailingLogs again
 	}
-	before := now.TrailingLogs
-	if now.TrailingLogs = keep; keep != before {
-		if err := l.peer.raft.ReloadConfig(now); err != nil {
+
+	changed := keep != config.TrailingLogs
+	if changed {
+		config.TrailingLogs = keep
+		if err := l.peer.raft.ReloadConfig(config); err != nil {
 			return err
 		}
 	}
+
 	applied := l.peer.fsm.applied.Load()
-	if size <= l.most || keep == before && applied == l.bounded {
+	alreadyTruncated := !changed && applied == l.bounded
+	if size <= l.most || alreadyTruncated {
 		return nil
 	}
-	switch err := l.peer.raft.Snapshot().Error(); {
-	case errors.Is(err, raft.ErrNothingNewToSnapshot), errors.Is(err, raft.ErrRaftShutdown): // a follower needs the log; retry later
-		return nil
-	case err != nil:
+
+	err = l.peer.raft.Snapshot().Error()
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) || errors.Is(err, raft.ErrRaftShutdown) {
+		return nil // a follower needs the log; retry later
+	}
+	if err != nil {
 		return err
 	}
 
@@ -71,5 +78,7 @@ func (l *logLimit) purge() error {
 		return err
 	}
 
-	return errors.Join(l.peer.raft.Snapshot().Error(), l.peer.raft.ReloadConfig(usual))
+	snapshotErr := l.peer.raft.Snapshot().Error()
+	reloadErr := l.peer.raft.ReloadConfig(usual)
+	return errors.Join(snapshotErr, reloadErr)
 }

@@ -62,7 +62,8 @@ func (s *Store) SetAddress(ctx context.Context, id, addr string) error {
 
 // RemoveServer removes another member. It returns storage.ErrNotLeader on a follower.
 //
-// A leader must not remove itself. If it is deposed before the change commits, it no longer stands for election, but may have the only log that can win.
+// A leader must not remove itself. If it is deposed before the change commits, it no longer stands for election,
+// but may have the only log that can win.
 func (s *Store) RemoveServer(ctx context.Context, id string) error {
 	if raft.ServerID(id) == s.id {
 		return fmt.Errorf("raftstore: remove %s: a node cannot remove itself; transfer leadership first", id)
@@ -94,7 +95,12 @@ func (s *Store) Servers() []Server {
 	leader, _, _ := s.Leader()
 	var out []Server
 	for _, server := range s.members() {
-		out = append(out, Server{string(server.ID), string(server.Address), server.Suffrage == raft.Voter, string(server.ID) == leader})
+		out = append(out, Server{
+			ID:      string(server.ID),
+			Address: string(server.Address),
+			Voter:   server.Suffrage == raft.Voter,
+			Leader:  string(server.ID) == leader,
+		})
 	}
 	return out
 }

@@ -27,7 +27,7 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 	if err := r.proposals.peer.writable(); err != nil {
 		return err
 	}
-	if !r.running.TryLock() {
+	if locked := r.running.TryLock(); !locked {
 		return fmt.Errorf("%w: a restore or another import is in progress", storage.ErrConflict)
 	}
 	defer r.running.Unlock()
@@ -46,7 +46,8 @@ func (s *Store) Merge(ctx context.Context, m storage.Merge) error {
 
 // sendPuts replicates the new pairs of m, and returns their number.
 func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (uint64, error) {
-	to, last := r.newPairSender(id), ""
+	sender := r.newPairSender(id)
+	last := ""
 	for w, err := range m.Puts {
 		if err != nil {
 			return 0, err
@@ -59,11 +60,13 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 		}
 
 		last = w.Key
-		if err := to.add(ctx, []byte(w.Key), w.Value); err != nil {
+		if err := sender.add(ctx, []byte(w.Key), w.Value); err != nil {
 			return 0, err
 		}
 	}
-	return to.count, errors.Join(to.flush(ctx), ctx.Err())
+
+	err := sender.flush(ctx)
+	return sender.count, errors.Join(err, ctx.Err())
 }
 
 // merge applies the last entry of a merge up to the switch: it copies the existing data to the staged pairs.
@@ -74,15 +77,20 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	defer f.absent.reset()
 
-	if err := f.check(s, e.batch.Checks); errors.Is(err, storage.ErrConflict) {
+	err = f.check(s, e.batch.Checks)
+	if errors.Is(err, storage.ErrConflict) {
 		return err, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
+
 	for _, prefix := range e.empty {
-		if found, err := s.hasPrefix(prefix); err != nil {
+		found, err := s.hasPrefix(prefix)
+		if err != nil {
 			return nil, err
-		} else if found {
+		}
+		if found {
 			return fmt.Errorf("%w: keys already exist under the prefix %s", storage.ErrConflict, prefix), nil
 		}
 	}
@@ -99,7 +107,8 @@ func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 	})
 	if errors.Is(err, storage.ErrConflict) {
 		return err, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 
@@ -134,9 +143,12 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 	for ok := existing.First(); ok; ok = existing.Next() {
 		key := existing.Key()[1:]
 		wanted = append(append(wanted[:0], other), key...)
-		staged := staging.SeekGE(wanted) && bytes.Equal(staging.Key(), wanted) && bytes.HasPrefix(staging.Value(), make([]byte, versionSize))
+		positioned := staging.SeekGE(wanted)
+		found := positioned && bytes.Equal(staging.Key(), wanted)
+		staged := found && bytes.HasPrefix(staging.Value(), make([]byte, versionSize)) // a staged pair has version 0
+
 		stored, err := existing.ValueAndErr()
-		if err = errors.Join(err, staging.Error()); err != nil {
+		if err := errors.Join(err, staging.Error()); err != nil {
 			return err
 		}
 		if len(stored) < versionSize {
@@ -157,7 +169,8 @@ func (s *state) copyExisting(deletes []storage.Write) error {
 		deleted[w.Key] = true
 	}
 
-	at, batch := *s.place.Load(), s.db.NewBatch()
+	at := *s.place.Load()
+	batch := s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // only frees memory
 
 	var version [versionSize]byte
@@ -167,9 +180,13 @@ func (s *state) copyExisting(deletes []storage.Write) error {
 		}
 
 		binary.BigEndian.PutUint64(version[:], at.version(binary.BigEndian.Uint64(stored)))
-		if err := setDeferred(batch, at.other(), string(key), version[:], stored[versionSize:]); err != nil || batch.Len() < restorePiece {
+		if err := setDeferred(batch, at.other(), string(key), version[:], stored[versionSize:]); err != nil {
 			return err
 		}
+		if batch.Len() < restorePiece {
+			return nil
+		}
+
 		err := batch.Commit(pebble.NoSync)
 		_ = batch.Close()
 		batch = s.db.NewBatch()

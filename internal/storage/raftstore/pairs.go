@@ -41,9 +41,11 @@ func (s *StreamWriter) write(b []byte) {
 
 // Put adds a pair. Keys must ascend.
 func (s *StreamWriter) Put(key string, value []byte) error {
-	s.head = binary.AppendUvarint(append(s.head[:0], recordPair), uint64(len(key)))
-	s.head = binary.AppendUvarint(append(s.head, key...), uint64(versionSize+len(value)))
-	s.head = binary.BigEndian.AppendUint64(s.head, 1)
+	s.head = append(s.head[:0], recordPair)
+	s.head = binary.AppendUvarint(s.head, uint64(len(key)))
+	s.head = append(s.head, key...)
+	s.head = binary.AppendUvarint(s.head, uint64(versionSize+len(value)))
+	s.head = binary.BigEndian.AppendUint64(s.head, 1) // the value's version
 
 	s.write(s.head)
 	s.write(value)

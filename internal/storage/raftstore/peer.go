@@ -95,7 +95,8 @@ func (p *peer) electIfAlone() {
 	usual := p.raft.ReloadableConfig()
 	shorter := usual
 	shorter.HeartbeatTimeout--
-	if p.raft.ReloadConfig(shorter) == nil { // otherwise the election comes after the usual wait
-		_ = p.raft.ReloadConfig(usual) // it was valid before
+	if err := p.raft.ReloadConfig(shorter); err != nil {
+		return // the election comes after the usual wait
 	}
+	_ = p.raft.ReloadConfig(usual) // it was valid before
 }

@@ -65,19 +65,22 @@ func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint
 
 // admit acquires weight from inflight. If it must wait, size counts against maxWaiting.
 func (p *proposals) admit(ctx context.Context, weight, size int64) error {
-	if p.inflight.TryAcquire(weight) {
+	if acquired := p.inflight.TryAcquire(weight); acquired {
 		return nil
 	}
 
+	waiters := p.waiters.Add(1)
 	defer p.waiters.Add(-1)
+	waiting := p.waiting.Add(size)
 	defer p.waiting.Add(-size)
-	if n, sum := p.waiters.Add(1), p.waiting.Add(size); n > maxWaiters || sum > maxWaiting {
-		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, n-1, (sum-size)>>20)
+	if waiters > maxWaiters || waiting > maxWaiting {
+		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, waiters-1, (waiting-size)>>20)
 	}
 
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(p.ending, cancel)() // Close acquires all of inflight and never releases it
+	stop := context.AfterFunc(p.ending, cancel) // Close acquires all of inflight and never releases it
+	defer stop()
 
 	if err := p.inflight.Acquire(wait, weight); err != nil {
 		if ctx.Err() == nil {
@@ -95,7 +98,8 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 	}
 
 	one := &proposal{entry: entry, weight: weight, applied: applied, done: make(chan error, 1)}
-	if brief := p.groups.enqueue(one); ctx.Err() == nil {
+	brief := p.groups.enqueue(one)
+	if ctx.Err() == nil { // usually avoids the select below: see briefWait
 		<-brief
 		if len(one.done) > 0 {
 			return one.result(<-one.done)
@@ -125,19 +129,23 @@ func (one *proposal) result(err error) (uint64, error) {
 
 // commit applies a group through Raft, and delivers each proposal's outcome.
 func (p *proposals) commit(group []*proposal) {
-	answers := make([]raft.ApplyFuture, len(group))
+	futures := make([]raft.ApplyFuture, len(group))
 	for i, one := range group {
-		answers[i] = p.peer.raft.Apply(one.entry, 0)
+		futures[i] = p.peer.raft.Apply(one.entry, 0)
 	}
+
 	for i, one := range group {
-		err := answers[i].Error()
+		err := futures[i].Error()
 		p.inflight.Release(one.weight)
-		if err == nil {
-			err, _ = answers[i].Response().(error)
-			one.index = answers[i].Index()
-			if err == nil && one.applied != nil {
-				one.applied(one.index)
-			}
+		if err != nil {
+			one.done <- err
+			continue
+		}
+
+		err, _ = futures[i].Response().(error) // the state machine's result
+		one.index = futures[i].Index()
+		if err == nil && one.applied != nil {
+			one.applied(one.index)
 		}
 		one.done <- err
 	}

@@ -17,12 +17,15 @@ const (
 // useReserve deletes the reserve if the disk is full, and returns an error if a start still has no room.
 func (h *home) useReserve() error {
 	path := h.path(reserveName)
-	if hasRoom(h.fs, path, reserveSize) == nil {
+	if err := hasRoom(h.fs, path, reserveSize); err == nil {
 		return nil
 	}
 
 	// Only a write can tell, because root may use blocks that do not count as free.
-	if err := errors.Join(h.fs.RemoveAll(path), h.writeFiller(startSpace), h.fs.RemoveAll(path)); err != nil {
+	removeErr := h.fs.RemoveAll(path)
+	writeErr := h.writeFiller(startSpace)
+	cleanupErr := h.fs.RemoveAll(path)
+	if err := errors.Join(removeErr, writeErr, cleanupErr); err != nil {
 		return fmt.Errorf("raftstore: cannot start, because the disk of %s is full; free some space, or enlarge the volume: %w", h.dir, err)
 	}
 	return nil

@@ -63,11 +63,12 @@ func appendField[T string | []byte](b []byte, field T) []byte {
 // decodeRestore accepts only what the encode functions produce.
 func decodeRestore(data []byte) (e restoreEntry, err error) {
 	d := reader{buf: data}
-	if d.byte() != restoreVersion {
+	if version := d.byte(); version != restoreVersion {
 		d.fail("no restore")
 	}
 
-	switch e.kind = d.byte(); e.kind {
+	e.kind = d.byte()
+	switch e.kind {
 	case restoreBegin:
 	case restorePairs:
 		e.id = d.uvarint()
@@ -75,13 +76,17 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 			e.pairs = append(e.pairs, storage.Write{Key: string(d.bytes()), Value: d.bytes()})
 		}
 	case restoreEnd:
-		e.id, e.count = d.uvarint(), d.uvarint()
+		e.id = d.uvarint()
+		e.count = d.uvarint()
 		for d.err == nil && len(d.buf) > 0 {
 			e.keep = append(e.keep, string(d.bytes()))
 		}
 	case restoreMerge:
-		e.id, e.count = d.uvarint(), d.uvarint()
-		if e.batch, err = decodeEntry(d.bytes()); err != nil || slices.ContainsFunc(e.batch.Writes, func(w storage.Write) bool { return !w.Delete }) {
+		e.id = d.uvarint()
+		e.count = d.uvarint()
+		e.batch, err = decodeEntry(d.bytes())
+		isPut := func(w storage.Write) bool { return !w.Delete }
+		if err != nil || slices.ContainsFunc(e.batch.Writes, isPut) {
 			d.fail("malformed merge conditions")
 		}
 		for d.err == nil && len(d.buf) > 0 {

@@ -25,7 +25,7 @@ func (c checkedLog) DeleteRange(from, to uint64) error {
 
 	if last > 0 {
 		// Only StoreLogs waits for the rotation. It then rejects this duplicate index and writes nothing.
-		if c.WAL.StoreLogs([]*raft.Log{{Index: last}}) == nil {
+		if err := c.WAL.StoreLogs([]*raft.Log{{Index: last}}); err == nil {
 			return fmt.Errorf("the log accepted entry %d twice: %w", last, errCorrupt)
 		}
 	}
@@ -54,11 +54,13 @@ func (m *sealingMeta) CommitState(state types.PersistentState) error {
 		start, ok := m.indexStarts[s.ID]
 		if !ok {
 			var err error
-			if start, err = sealSegment(m.dir, m.files, s); err != nil {
+			start, err = sealSegment(m.dir, m.files, s)
+			if err != nil {
 				return fmt.Errorf("finalize the Raft log file %s: %w", segment.FileName(s), err)
 			}
 		}
-		state.Segments[i].IndexStart, indexStarts[s.ID] = start, start
+		state.Segments[i].IndexStart = start
+		indexStarts[s.ID] = start
 	}
 
 	if err := m.MetaStore.CommitState(state); err != nil {
@@ -97,12 +99,14 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 // indexBatch encodes an index frame with the offsets of a segment's entries, followed by its commit frame.
 func indexBatch(offsets []uint32) []byte {
 	order := binary.LittleEndian
-	b := order.AppendUint32(order.AppendUint32(nil, frameIndex), uint32(4*len(offsets)))
+	b := order.AppendUint32(nil, frameIndex)
+	b = order.AppendUint32(b, uint32(4*len(offsets)))
 	for _, offset := range offsets {
 		b = order.AppendUint32(b, offset)
 	}
 	b = append(b, make([]byte, len(b)%walFrame)...) // four bytes of padding after an odd number of offsets
 
 	sum := crc32.Checksum(b, castagnoli)
-	return order.AppendUint32(order.AppendUint32(b, frameCommit), sum)
+	b = order.AppendUint32(b, frameCommit)
+	return order.AppendUint32(b, sum)
 }

@@ -32,8 +32,8 @@ func (v values) cacheOverwritten(batch storage.Batch, version uint64) {
 
 // read returns the entry of key. The caller owns its value.
 func (s *state) read(key string) (e storage.Entry, err error) {
-	version, seq, again := s.known.peek(key)
-	if again {
+	version, seq, seenBefore := s.known.peek(key)
+	if seenBefore {
 		if version == 0 {
 			return e, nil
 		}
@@ -43,14 +43,16 @@ func (s *state) read(key string) (e storage.Entry, err error) {
 	}
 
 	err = s.get(key, func(version uint64, value []byte) {
-		if !again {
+		if !seenBefore {
 			s.known.offer(key, version, seq)
 		}
-		if version != 0 {
-			e = storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}
-			if again { // do not cache a value that is read only once
-				s.values.cacheValue(key, version, value)
-			}
+		if version == 0 {
+			return
+		}
+
+		e = storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}
+		if seenBefore { // do not cache a value that is read only once
+			s.values.cacheValue(key, version, value)
 		}
 	})
 	return e, err

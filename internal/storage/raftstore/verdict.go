@@ -21,7 +21,8 @@ const (
 )
 
 // errUnconfirmed keeps this node's data from spreading. A node that had received it would confirm it in the next comparison.
-var errUnconfirmed = errors.New("raftstore: cannot send a snapshot, because no majority has the same data as this node: see docs/operations/data-mismatch.md")
+var errUnconfirmed = errors.New("raftstore: cannot send a snapshot, because no majority has the same data as this node: " +
+	"see docs/operations/data-mismatch.md")
 
 // Verdict is what comparing digests has shown. The zero Verdict means that no difference is known.
 type Verdict struct {
@@ -153,7 +154,7 @@ func (h *home) saveState(index uint64) error {
 	return h.saveAs(index, func(string) {})
 }
 
-// saveAs lets complete change the copy before it gets its name. The caller holds saving.
+// saveAs copies the current state, calls complete to finish the copy, and then names it after index. The caller holds h.saving.
 func (h *home) saveAs(index uint64, complete func(dir string)) error {
 	tmp := h.path("mismatch.tmp")
 	if err := h.checkpoint(tmp); err != nil {
@@ -202,7 +203,10 @@ func (h *home) checkpoint(dir string) error {
 // copyState copies what is left of a damaged state, which must not prevent its replacement.
 func (h *home) copyState(s *state, to string) error {
 	err := s.db.Checkpoint(to)
-	if err == nil || h.stateDamage() == nil {
+	if err == nil {
+		return nil
+	}
+	if h.stateDamage() == nil {
 		return err
 	}
 

@@ -117,7 +117,9 @@ func (h *home) verifyState(fs vfs.FS, s *state) error {
 	for range reopenAttempts {
 		tables := tableNames(s.db)
 		check := func() error {
-			return cmp.Or(verifyOpens(fs, dir, tables), verifyRecords(fs, s.trouble.manifest.Load()))
+			openErr := verifyOpens(fs, dir, tables)
+			recordsErr := verifyRecords(fs, s.trouble.manifest.Load())
+			return cmp.Or(openErr, recordsErr)
 		}
 		if err := check(); err == nil || isInconclusive(err) {
 			return err
@@ -128,7 +130,9 @@ func (h *home) verifyState(fs vfs.FS, s *state) error {
 		if err == nil || isInconclusive(err) {
 			return err
 		}
-		if s.trouble.jobs.Load() == 0 && slices.Equal(tables, tableNames(s.db)) {
+
+		isUnchanged := s.trouble.jobs.Load() == 0 && slices.Equal(tables, tableNames(s.db))
+		if isUnchanged {
 			return damagedFile(dir, err)
 		}
 	}
@@ -265,7 +269,8 @@ func (f slowFile) ReadAt(b []byte, offset int64) (int, error) {
 		return n, err
 	}
 
-	if read := f.fs.read.Add(int64(n)); read >= verifySlice {
+	read := f.fs.read.Add(int64(n))
+	if read >= verifySlice {
 		f.fs.read.Store(0)
 		time.Sleep(verifyPause * time.Duration(read/verifySlice))
 	}
