@@ -55,6 +55,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 	if err := a.identify(ctx); err != nil {
 		return 0, err
 	}
+
 	size, err = a.uploadMakingRoom(ctx, announce)
 	if isFull(err) && a.keepsAll() {
 		return size, fmt.Errorf("%w. No snapshot is deleted while the nodes hold different data: add space, and run 'vault operator doctor'", err)
@@ -111,6 +112,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 		return 0, fmt.Errorf("create a temporary file in the data directory: %w", err)
 	}
 	defer file.Close()
+
 	upload, sum, err := a.spool(ctx, file)
 	if err != nil {
 		return 0, fmt.Errorf("write the snapshot to the data directory: %w", err)
@@ -118,6 +120,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := a.checkSpace(upload.Size); err != nil {
 		return upload.Size, err
 	}
+
 	if err := recordUpload(ctx, a.Store, upload, sum); err != nil {
 		return 0, err
 	}
@@ -126,9 +129,11 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
 	}
+
 	limit := transferLimit(upload.Size)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the upload took more than %v; check the network", limit))
 	defer cancel()
+
 	upload.Check = func(r io.Reader) error { return a.Source.CheckSnapshot(ctx, r) }
 	stored, err := a.catalog.Upload(ctx, upload)
 	if err == nil {
@@ -194,6 +199,7 @@ func (a *attempt) checkSpace(size int64) error {
 			size += s.Size
 		}
 	}
+
 	if limit := a.plan.LocalMaxSpace; limit > 0 && size > limit {
 		return fmt.Errorf("%w (%d bytes): raise that limit, or keep fewer snapshots", errMaxSpace, limit)
 	}
@@ -206,6 +212,7 @@ func (a *attempt) markExtra(created time.Time) {
 	if !a.extra {
 		return
 	}
+
 	h, limit := a.history, a.plan.Retain+maxUndeleted
 	if len(h.Extra) >= limit {
 		h.Extra = slices.DeleteFunc(h.Extra, func(ms int64) bool {
@@ -262,6 +269,7 @@ func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 	defer a.catalog.Close()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	expired := a.expired(how)
 	for _, s := range expired[:min(len(expired), maxDeletes)] {
 		i := slices.IndexFunc(a.listing.Snapshots, func(o offsite.Snapshot) bool { return o.URL == s.URL })

@@ -35,9 +35,21 @@ func (p Plan) openObserved(observePeer func(netip.Addr)) (*offsite.Catalog, erro
 
 func (p Plan) bucketConfig() (bucket.Config, error) {
 	s := p.S3
-	return bucket.FromEnv(bucket.Config{Bucket: s.Bucket, Prefix: p.PathPrefix, Endpoint: s.Endpoint, Region: s.Region,
-		AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, CACert: s.CACertificate,
-		DisableTLS: s.DisableTLS, ForcePathStyle: s.ForcePathStyle, EnableKMS: s.EnableKMS, ServerSideEncryption: s.ServerSideEncryption, KMSKey: s.KMSKey})
+	return bucket.FromEnv(bucket.Config{
+		Bucket:               s.Bucket,
+		Prefix:               p.PathPrefix,
+		Endpoint:             s.Endpoint,
+		Region:               s.Region,
+		AccessKeyID:          s.AccessKeyID,
+		SecretAccessKey:      s.SecretAccessKey,
+		SessionToken:         s.SessionToken,
+		CACert:               s.CACertificate,
+		DisableTLS:           s.DisableTLS,
+		ForcePathStyle:       s.ForcePathStyle,
+		EnableKMS:            s.EnableKMS,
+		ServerSideEncryption: s.ServerSideEncryption,
+		KMSKey:               s.KMSKey,
+	})
 }
 
 // CredentialsSource is "configuration", or "environment" for the server's variables, files and identity. The plan must have a bucket.

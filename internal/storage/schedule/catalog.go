@@ -38,11 +38,13 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 	if err != nil {
 		return nil, err
 	}
+
 	catalog, err := p.openCatalog()
 	if err != nil {
 		return nil, err
 	}
 	defer catalog.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	listing, err := catalog.ListFor(ctx, offsite.Query{ClusterID: id})
@@ -55,6 +57,7 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 			others = append(others, one)
 		}
 	}
+
 	legacy := slices.DeleteFunc(listing.Legacy(ctx, catalog), func(o offsite.Snapshot) bool { return o.FilePrefix != p.FilePrefix })
 	return slices.Concat(ours, others, p.describe(legacy, w.forPlan(id, name))), err
 }
@@ -62,8 +65,14 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
 	all := make([]Snapshot, len(objects))
 	for i, o := range objects {
-		all[i] = Snapshot{URL: o.URL, Created: o.Created, Size: o.Size, ClusterID: o.ClusterID, Writer: o.WriterID,
-			Own: w.Owns(o) && o.FilePrefix == p.FilePrefix && !o.Deleted()}
+		all[i] = Snapshot{
+			URL:       o.URL,
+			Created:   o.Created,
+			Size:      o.Size,
+			ClusterID: o.ClusterID,
+			Writer:    o.WriterID,
+			Own:       w.Owns(o) && o.FilePrefix == p.FilePrefix && !o.Deleted(),
+		}
 	}
 	return all
 }
@@ -75,6 +84,7 @@ func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, erro
 	if err != nil {
 		return nil, err
 	}
+
 	found, err := catalog.Find(ctx, url)
 	if errors.Is(err, offsite.ErrNoMatch) || p.S3 == nil && errors.Is(err, bucket.ErrNotFound) {
 		err = ErrForeignURL
@@ -83,6 +93,7 @@ func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, erro
 		catalog.Close()
 		return nil, err
 	}
+
 	r, w := io.Pipe()
 	go func() { // exits at its next write after r is closed
 		defer catalog.Close()

@@ -22,8 +22,10 @@ func isRoutine(key string) bool {
 		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/") ||
 			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey || key == RevisionKey
 	}
+
 	_, rest, _ = strings.Cut(rest, "/")
-	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/custom/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
+	return hasAnyPrefix(rest,
+		"token/id/", "token/accessor/", "token/custom/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
 		"lease/", "quota/held/", "quota/freed/", "mfa/login/", "oidc/code/", "oidc/access/")
 }
 

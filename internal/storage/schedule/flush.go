@@ -16,6 +16,7 @@ func (s *Scheduler) Flush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	errs := make([]error, len(names))
 	var plans sync.WaitGroup
 	for i, name := range names {
@@ -25,6 +26,7 @@ func (s *Scheduler) Flush(ctx context.Context) error {
 			}
 		})
 	}
+
 	plans.Wait()
 	return errors.Join(errs...)
 }

@@ -66,7 +66,8 @@ func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 		next.Taken = a.uploads.last().created()
 	}
 
-	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted", "name", a.name)
+	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted",
+		"name", a.name)
 	_, err = updateInstallation(ctx, a.Raw(), func(i *installation) {
 		if i.ID == a.installation.ID { // otherwise another plan has already replaced it
 			*i = next

@@ -43,6 +43,7 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	if current.Rival == st.Bucket.Rival && st.Bucket.Unchecked == "" {
 		return nil
 	}
+
 	return w.update(ctx, func(st *Status) {
 		showsRival := strings.Contains(st.LastError, path.Base(st.Bucket.Rival)) // it may show a failed deletion instead
 		if st.Bucket.Rival == "" {
@@ -119,6 +120,7 @@ func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {
 	if err := a.survey(ctx); err != nil {
 		return offsite.Verdict{}, err
 	}
+
 	err = a.readLineage(ctx)
 	return a.judge(), err
 }

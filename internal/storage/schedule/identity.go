@@ -33,6 +33,7 @@ type history struct {
 func (h *history) setRival(verdict offsite.Verdict, i installation) {
 	h.Rival, h.Missing = "", [2]time.Time{}
 	h.Unchecked = ""
+
 	if verdict.Rival != nil {
 		h.Rival = verdict.Rival.URL
 	}
@@ -58,9 +59,11 @@ func (h history) warning(name string) string {
 		missing = fmt.Sprintf("This cluster lacks any changes that were made there between %s and %s",
 			h.Missing[0].Format(time.RFC3339), h.Missing[1].Format(time.RFC3339))
 	}
+
 	return fmt.Sprintf("the snapshot was stored, but a restore would not choose it, because another copy of this cluster stored %s. "+
 		"%s. To get them, restore that snapshot, which replaces this cluster's data. "+
-		"To give them up, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s", path.Base(h.Rival), missing, name)
+		"To give them up, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s",
+		path.Base(h.Rival), missing, name)
 }
 
 // identify lists the snapshots, and sets the writer as offsite's verdict demands. It fails if the plan must pause.

@@ -90,6 +90,7 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 		if i.ID != "" {
 			return
 		}
+
 		i.ID, i.Copy = offsite.NewID(), i.Copy || w.Parent != ""
 		if w.ID != "" { // from an earlier release; the writer stays, so that it still owns its snapshots
 			i.ID = offsite.InstallationOf(w.ID)
@@ -104,6 +105,7 @@ func updateInstallation(ctx context.Context, raw storage.Store, change func(*ins
 		if _, err := storage.GetJSON(ctx, tx, InstallationKey, &stored); err != nil {
 			return err
 		}
+
 		i = stored
 		change(&i)
 		if reflect.DeepEqual(i, stored) {

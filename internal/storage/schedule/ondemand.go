@@ -52,10 +52,12 @@ func (s *Scheduler) awaitWorker(ctx context.Context, name string) (*worker, erro
 		if w := (*s.workers.Load())[name]; w != nil && w.version == version && !w.exited() {
 			return w, nil
 		}
+
 		select {
 		case s.wake <- struct{}{}:
 		default:
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -109,6 +111,7 @@ func (w *worker) serve(ctx context.Context, first snapshotRequest) {
 	if ctx.Err() != nil || errors.Is(result.err, errPlanChanged) {
 		result.err = errWorkerStopped
 	}
+
 	for _, r := range batch {
 		r.reply <- result
 	}
@@ -120,6 +123,7 @@ func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
 	if err != nil {
 		return st, err
 	}
+
 	start := time.Now()
 	if paused := w.plan.next(st, time.Time{}, start).IsZero(); paused {
 		return st, errors.New(st.LastError)

@@ -86,6 +86,7 @@ func (p Plan) location() [4]string {
 	if p.S3 == nil {
 		return [4]string{2: p.PathPrefix, 3: p.FilePrefix}
 	}
+
 	host := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(p.S3.Endpoint), "https://"), "http://")
 	return [4]string{strings.TrimRight(host, "/"), p.S3.Bucket, strings.Trim(p.PathPrefix, "/"), p.FilePrefix}
 }

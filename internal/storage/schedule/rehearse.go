@@ -87,10 +87,12 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	if err != nil || w == nil || w.version != version {
 		return Rehearsal{Err: cmp.Or(err, ErrRehearsing)}
 	}
+
 	r := &w.rehearser
 	if maxAge == 0 {
 		r.request(ctx)
 	}
+
 	st, err := r.status(ctx)
 	sealVersion, versionErr := w.Store.Version(ctx, sealKey)
 	if err = cmp.Or(err, versionErr); err != nil {
@@ -114,11 +116,13 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 func (r *rehearser) request(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
 	defer cancel()
+
 	done := make(chan struct{})
 	select {
 	case r.requests <- done:
 	case <-ctx.Done():
 	}
+
 	select {
 	case <-done:
 	case <-ctx.Done():
@@ -140,6 +144,7 @@ func (r *rehearser) run(ctx context.Context) {
 		case done = <-r.requests:
 		case <-clocktick.Next(10 * time.Second):
 		}
+
 		last := r.downloaded.Load()
 		if st, err := r.status(ctx); err == nil && last.due(st, done != nil) {
 			t := r.fetchSnapshot(ctx, true)
@@ -241,15 +246,18 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
 	defer cancel()
+
 	catalog, err := w.plan.openObserved(w.peers.add)
 	if err != nil {
 		return err
 	}
 	defer catalog.Close()
+
 	chosen, err := r.choose(ctx, catalog, t)
 	if err != nil || !download {
 		return err
 	}
+
 	// An upload may need as much again, and Raft must not run out.
 	if usage, err := disk.Usage(w.DataDir()); err == nil && usage.Free < uint64(3*chosen.Size) {
 		return errors.New("the data directory needs three times the snapshot's size in free space")
@@ -259,6 +267,7 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 		return err
 	}
 	defer file.Close()
+
 	if err := catalog.Download(ctx, chosen, file, func(done, _ int64) { t.read = done }); err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	if w != nil {
 		changed = w.backlog.oldest()
 	}
+
 	tx := storage.Begin(s.config.Store)
 	if r.Plan, ok, err = LoadPlan(ctx, tx, name); !ok || err != nil {
 		return r, false, err
@@ -59,6 +60,7 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	if !changed.IsZero() {
 		r.Behind = max(now.Sub(changed), 0).Truncate(time.Second) + time.Second
 	}
+
 	since := r.LastStart
 	if since.IsZero() {
 		since = r.Since
@@ -75,6 +77,7 @@ func (s *Scheduler) Reports(ctx context.Context) ([]Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var reports []Report
 	for _, name := range names {
 		r, ok, err := s.Report(ctx, name)

@@ -39,7 +39,11 @@ const (
 func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
 	keepLast := max(p.Retain, 1)
-	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
+	rules := []periodRule{
+		{length: time.Hour, left: p.Thinning.Hourly},
+		{length: 24 * time.Hour, left: p.Thinning.Daily},
+		{length: 7 * 24 * time.Hour, left: p.Thinning.Weekly},
+	}
 	if p.OnChange > 0 {
 		keepLast = max(keepLast, minKeptOnChange)
 	}
@@ -53,6 +57,7 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	case how != routine:
 		keepLast = 1
 	}
+
 	var expired []Snapshot
 	intervals := 0
 	for i, s := range all {
@@ -64,10 +69,12 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 		for r := range rules {
 			keep = rules[r].keeps(s.Created) || keep
 		}
+
 		if !keep {
 			expired = append(expired, s)
 		}
 	}
+
 	slices.Reverse(expired)
 	return expired
 }

@@ -82,6 +82,7 @@ func (s *Scheduler) WatchChanges() (stop func()) {
 // run gives each plan its own goroutine, so a bucket that hangs delays no other plan.
 func (s *Scheduler) run(ctx context.Context) {
 	defer close(s.stopped)
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -92,6 +93,7 @@ func (s *Scheduler) run(ctx context.Context) {
 		case <-s.wake:
 		case <-clocktick.Next(time.Second):
 		}
+
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
 			s.config.Logger.Error("cannot read the snapshot schedules; trying again", "error", err)
 		}
@@ -112,11 +114,13 @@ func (s *Scheduler) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for name, w := range *s.workers.Load() {
 		if !slices.Contains(names, name) && w.stop() {
 			s.setWorker(name, nil)
 		}
 	}
+
 	for _, name := range names {
 		err = errors.Join(err, s.ensureWorker(ctx, name))
 	}
@@ -157,7 +161,14 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	}
 	isBackedUp := revision != "" && revision == st.Bucket.Revision
 
-	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
+	w := &worker{
+		Config:   s.config,
+		name:     name,
+		plan:     plan,
+		version:  version,
+		requests: make(chan snapshotRequest),
+		done:     make(chan struct{}),
+	}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
 	w.wake = make(chan struct{})
 	w.uploaded = old != nil && old.uploaded && old.plan.location() == plan.location()
@@ -167,6 +178,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	if !st.Changed.IsZero() {
 		w.backlog.waiting.Store(new(earliest(now, st.Changed)))
 	}
+
 	ctx, w.cancel = context.WithCancel(ctx)
 	s.setWorker(name, w)
 	if s.changed.Load() || !isBackedUp || st.Start.IsZero() || st.Due { // after setWorker, so that no change is missed

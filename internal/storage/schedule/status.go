@@ -63,6 +63,7 @@ func MarkAllDue(ctx context.Context, store storage.Store) error {
 			if err != nil {
 				return err
 			}
+
 			st.Due = true
 			if err := storage.PutJSON(tx, p.keys().status+name, st); err != nil {
 				return err

@@ -51,15 +51,18 @@ func (w *worker) stop() bool {
 
 func (w *worker) run(ctx context.Context) {
 	defer close(w.done)
+
 	if w.plan.S3 != nil && w.Verify != nil {
 		var rehearsals sync.WaitGroup
 		defer rehearsals.Wait()
 		rehearsals.Go(func() { w.rehearser.run(ctx) })
 	}
+
 	for {
 		if err := w.tick(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, errPlanChanged) {
 			w.Logger.Error("cannot update the status of a snapshot schedule; trying again", "name", w.name, "error", err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -86,6 +89,7 @@ func (w *worker) tick(ctx context.Context) error {
 			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
 		})
 	}
+
 	// After a rekey or a seal change, the operator may discard the keys that open the last snapshot.
 	sealVersion, err := w.Store.Version(ctx, sealKey)
 	if err != nil {
@@ -123,6 +127,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 
 	triggeredByChange := w.throttle.begin(w.plan, before, w.backlog.oldestSeen(), start)
 	w.backlog.begin()
+
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
 		url = announced
@@ -131,6 +136,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	if ctx.Err() != nil || errors.Is(failure, errPlanChanged) {
 		return nil
 	}
+
 	end, c := time.Now().UTC(), cost(time.Since(start), size)
 	if failure != nil {
 		w.observe(start, true)
@@ -140,6 +146,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 			st.fail(end, c, failure.Error())
 		})
 	}
+
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
 	if err := w.update(ctx, func(st *Status) {
 		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
@@ -152,6 +159,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	}); err != nil {
 		return err
 	}
+
 	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
 	w.uploaded = true
@@ -166,6 +174,7 @@ func (w *worker) prune(ctx context.Context, a *attempt) error {
 	if ctx.Err() != nil || err == nil && len(a.history.Extra) == extras {
 		return nil
 	}
+
 	if err != nil {
 		w.Logger.Warn("cannot delete old snapshots", "name", w.name, "error", err)
 	}
@@ -193,13 +202,16 @@ func (w *worker) update(ctx context.Context, change func(*Status)) error {
 		if version != w.version {
 			return errPlanChanged
 		}
+
 		st, err := w.plan.loadStatus(ctx, tx, w.name)
 		if err != nil {
 			return err
 		}
+
 		if st.Changed = w.backlog.oldestSeen().UTC(); st.Since.IsZero() {
 			st.Since = time.Now().UTC()
 		}
+
 		change(&st)
 		return storage.PutJSON(tx, w.plan.keys().status+w.name, st)
 	})

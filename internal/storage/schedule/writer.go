@@ -57,6 +57,7 @@ func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
 	if s.WriterID != w.ID {
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}
+
 	for name := range w.Uploads {
 		if s.OfSchedule(name) {
 			return !w.ledger(name).has(s)
@@ -97,6 +98,7 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 	if _, err := storage.GetJSON(ctx, tx, writerKey, &w); err != nil {
 		return w, err
 	}
+
 	restored, err := isRestored(ctx, tx, writerKey)
 	if restored {
 		w = writer{Parent: cmp.Or(w.ID, w.Parent), Supersedes: w.Supersedes}
@@ -143,6 +145,7 @@ func updateWriter(ctx context.Context, store storage.Store, change func(*writer)
 		if w, err = loadWriter(ctx, tx); err != nil {
 			return err
 		}
+
 		change(&w)
 		return storage.PutJSON(tx, writerKey, w)
 	})

@@ -18,6 +18,7 @@ func CheckOther(r io.Reader) error {
 	if err != nil {
 		return damaged("%v", err)
 	}
+
 	found, texts := map[string]string{}, map[string][]byte{}
 	files := tar.NewReader(gz)
 	for {
@@ -28,6 +29,7 @@ func CheckOther(r io.Reader) error {
 		if err != nil {
 			return damaged("%v", err)
 		}
+
 		sum := sha256.New()
 		rest := io.TeeReader(files, sum)
 		if h.Name != stateName {
@@ -40,14 +42,17 @@ func CheckOther(r io.Reader) error {
 		}
 		found[h.Name] = fmt.Sprintf("%x", sum.Sum(nil))
 	}
+
 	if _, err := io.Copy(io.Discard, gz); err != nil { // read to the end, so that gzip verifies its checksum
 		return damaged("%v", err)
 	}
+
 	for _, name := range []string{metaName, stateName} {
 		if found[name] == "" || !strings.Contains(string(texts[sumsName]), found[name]+"  "+name) {
 			return damaged("%s is missing, or its checksum does not match", name)
 		}
 	}
+
 	var meta Meta
 	if err := json.Unmarshal(texts[metaName], &meta); err != nil || meta.ServerVersion != "" {
 		return damaged("%s is not in the format of Vault or OpenBao", metaName)

@@ -49,22 +49,33 @@ type Scratch struct {
 func OpenScratch(dir string) (s *Scratch, err error) {
 	key := secret.NewKey()
 	defer key.Zero()
+
 	s = &Scratch{fs: vfs.NewMem()}
 	if s.aead, err = secret.NewAEAD(key); err != nil {
 		return nil, err
 	}
+
 	if dir != "" {
 		if s.dir, err = os.MkdirTemp(dir, scratchPattern); err != nil {
 			return nil, fmt.Errorf("stage: %w", err)
 		}
 		s.fs = vfs.Default
 	}
-	opts := &pebble.Options{FS: s.fs, DisableWAL: true, CacheSize: cacheSize, MemTableSize: memtableSize, MaxOpenFiles: 200, Logger: discardLogger{}}
+
+	opts := &pebble.Options{
+		FS:           s.fs,
+		DisableWAL:   true,
+		CacheSize:    cacheSize,
+		MemTableSize: memtableSize,
+		MaxOpenFiles: 200,
+		Logger:       discardLogger{},
+	}
 	opts.L0CompactionThreshold, opts.L0StopWritesThreshold = 12, 36
 	opts.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	for i := range opts.Levels {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
+
 	if s.db, err = pebble.Open(s.dir, opts); err != nil {
 		return nil, fmt.Errorf("stage: %w", errors.Join(err, os.RemoveAll(s.dir)))
 	}
@@ -91,6 +102,7 @@ func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return storage.Entry{}, fmt.Errorf("stage: read: %w", err)
 	}
+
 	stored, closer, err := s.db.Get([]byte(key))
 	if errors.Is(err, pebble.ErrNotFound) {
 		return storage.Entry{}, nil
@@ -99,6 +111,7 @@ func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
 		return storage.Entry{}, fmt.Errorf("stage: read: %w", err)
 	}
 	defer closer.Close()
+
 	version, n := binary.Uvarint(stored)
 	value, err := s.aead.Open([]byte{}, nil, stored[max(n, 0):], []byte(key))
 	if err != nil {
@@ -126,12 +139,14 @@ func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 			return
 		}
 		defer func() { _ = it.Close() }() // it.Error() below reports the same error
+
 		for ok := it.SeekGE([]byte(max(prefix, after))); ok && ctx.Err() == nil; ok = it.Next() {
 			key := string(it.Key())
 			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
 				return
 			}
 		}
+
 		if err := errors.Join(it.Error(), ctx.Err()); err != nil {
 			yield("", fmt.Errorf("stage: list: %w", err))
 		}
@@ -143,14 +158,17 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	if err := errors.Join(b.Validate(), ctx.Err()); err != nil {
 		return err
 	}
+
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
 	// Store.Commit needs space for two more copies of the data in s: one in the Raft log, and one in the state database.
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
 		return &DiskFullError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}
+
 	s.version++
 	batch := s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // only frees memory
+
 	var stored []byte
 	for _, w := range b.Writes {
 		var err error
@@ -164,6 +182,7 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 			return fmt.Errorf("stage: write: %w", err)
 		}
 	}
+
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return fmt.Errorf("stage: write: %w", err)
 	}

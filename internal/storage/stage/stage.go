@@ -44,9 +44,11 @@ func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	if err != nil || e.Exists() || s.deleted[key] {
 		return e, err
 	}
+
 	if e, err = s.base.Get(ctx, key); err != nil {
 		return e, err
 	}
+
 	if before, ok := s.readVersions[key]; ok && before != e.Version {
 		return storage.Entry{}, storage.ErrConflict
 	}
@@ -72,6 +74,7 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
 		baseKey, baseErr, more := next()
+
 		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. "" yields all remaining keys.
 		yieldBaseKeysBefore := func(key string) bool {
 			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
@@ -85,6 +88,7 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 			}
 			return true
 		}
+
 		for key, err := range s.staged.Keys(ctx, prefix, after) {
 			if err != nil {
 				yield("", err)
@@ -106,6 +110,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 			delete(s.deleted, w.Key)
 			continue
 		}
+
 		version, err := s.base.Version(ctx, w.Key)
 		if err != nil {
 			return err
@@ -116,6 +121,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 			return &ExistsError{w.Key}
 		}
 	}
+
 	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
 }
 
@@ -131,6 +137,7 @@ func (s *Store) Check(ctx context.Context) error {
 		if _, read := s.readVersions[key]; read {
 			continue
 		}
+
 		if version, err := s.staged.Version(ctx, key); err != nil {
 			return err
 		} else if version != 0 {
@@ -147,6 +154,7 @@ func (s *Store) Commit(ctx context.Context) error {
 	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {
 		m.Checks = append(m.Checks, storage.Check{Key: key, Version: s.readVersions[key]})
 	}
+
 	m.Puts = func(yield func(storage.Write, error) bool) {
 		for key, err := range s.staged.Keys(ctx, "", "") {
 			var e storage.Entry
@@ -160,5 +168,6 @@ func (s *Store) Commit(ctx context.Context) error {
 			}
 		}
 	}
+
 	return storage.ApplyMerge(ctx, s.base, m)
 }
