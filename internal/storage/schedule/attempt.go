@@ -38,7 +38,8 @@ type attempt struct {
 // store takes a snapshot, uploads it and verifies it. size is valid even after an error.
 // Before it uploads or deletes anything, it calls announce, whose commit of the URL and h proves that this node still leads.
 func (a *attempt) store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
-	if a.catalog, err = a.plan.openObserved(a.peers.add); err != nil {
+	a.catalog, err = a.plan.openObserved(a.peers.add)
+	if err != nil {
 		return 0, err
 	}
 	defer a.catalog.Close()
@@ -58,7 +59,8 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 
 	size, err = a.uploadMakingRoom(ctx, announce)
 	if isFull(err) && a.keepsAll() {
-		return size, fmt.Errorf("%w. No snapshot is deleted while the nodes hold different data: add space, and run 'vault operator doctor'", err)
+		return size, fmt.Errorf("%w. No snapshot is deleted while the nodes hold different data: "+
+			"add space, and run 'vault operator doctor'", err)
 	}
 	if isFull(err) {
 		return size, fmt.Errorf("%w. To keep fewer snapshots, lower retain and the retain_* parameters. "+
@@ -86,11 +88,22 @@ func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string
 		steps = []pruning{olderExtras, toRetain}
 	}
 	for _, how := range steps {
-		if err == nil || how != routine && !isFull(err) || len(a.expired(how)) == 0 || announce("") != nil {
+		if err == nil {
+			break
+		}
+		if how != routine && !isFull(err) {
+			break
+		}
+		if len(a.expired(how)) == 0 {
 			continue
 		}
+		if announceErr := announce(""); announceErr != nil {
+			continue // without proof that this node still leads, nothing may be deleted
+		}
+
 		before := len(a.listing.Snapshots)
-		if pruneErr := a.prune(ctx, how); len(a.listing.Snapshots) < before {
+		pruneErr := a.prune(ctx, how)
+		if deletedAny := len(a.listing.Snapshots) < before; deletedAny {
 			size, err = a.upload(ctx, announce)
 		} else if pruneErr != nil {
 			return size, fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
@@ -136,10 +149,12 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 
 	upload.Check = func(r io.Reader) error { return a.Source.CheckSnapshot(ctx, r) }
 	stored, err := a.catalog.Upload(ctx, upload)
-	if err == nil {
-		a.listing.Snapshots = slices.Insert(a.listing.Snapshots, 0, stored)
+	if err != nil {
+		return upload.Size, err
 	}
-	return upload.Size, err
+
+	a.listing.Snapshots = slices.Insert(a.listing.Snapshots, 0, stored)
+	return upload.Size, nil
 }
 
 // transferLimit catches a transfer that is very slow. The client cancels one that has stalled.
@@ -213,13 +228,16 @@ func (a *attempt) markExtra(created time.Time) {
 		return
 	}
 
-	h, limit := a.history, a.plan.Retain+maxUndeleted
+	h := a.history
+	limit := a.plan.Retain + maxUndeleted
 	if len(h.Extra) >= limit {
 		h.Extra = slices.DeleteFunc(h.Extra, func(ms int64) bool {
 			return !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.Created.UnixMilli() == ms })
 		})
 	}
-	h.Extra = slices.Insert(h.Extra[:min(len(h.Extra), limit-1)], 0, created.UnixMilli())
+
+	newest := h.Extra[:min(len(h.Extra), limit-1)]
+	h.Extra = slices.Insert(newest, 0, created.UnixMilli())
 }
 
 // maxUndeleted bounds history.Extra while uploads or deletions fail.
@@ -273,11 +291,14 @@ func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 	expired := a.expired(how)
 	for _, s := range expired[:min(len(expired), maxDeletes)] {
 		i := slices.IndexFunc(a.listing.Snapshots, func(o offsite.Snapshot) bool { return o.URL == s.URL })
-		if err = a.catalog.Delete(ctx, a.listing.Snapshots[i]); err != nil {
+		err = a.catalog.Delete(ctx, a.listing.Snapshots[i])
+		if err != nil {
 			break // in a locked bucket, the later ones are locked too
 		}
 		a.listing.Snapshots = slices.Delete(a.listing.Snapshots, i, i+1)
 		a.history.Extra = slices.DeleteFunc(a.history.Extra, func(ms int64) bool { return ms == s.Created.UnixMilli() })
 	}
-	return errors.Join(err, a.catalog.Clean(ctx, a.self.Writer, a.listing))
+
+	cleanErr := a.catalog.Clean(ctx, a.self.Writer, a.listing)
+	return errors.Join(err, cleanErr)
 }

@@ -100,13 +100,15 @@ func (p Plan) Probe(ctx context.Context, clusterID string) (result ProbeResult, 
 	}
 
 	listing, err := catalog.List(ctx)
-	switch {
-	case errors.Is(err, syscall.ENOTDIR): // no cluster has snapshots there
+	if errors.Is(err, syscall.ENOTDIR) { // no cluster has snapshots there
 		return result, nil
-	case err != nil && p.S3 == nil: // it may be usable on the other nodes
-		result.Warnings = []string{fmt.Sprintf("Cannot check whether another cluster uses the directory: %v. Snapshots fail until the server can read it.", err)}
-		return result, nil
-	case err != nil:
+	}
+	if err != nil {
+		if p.S3 == nil { // the directory may be usable on the other nodes
+			result.Warnings = []string{fmt.Sprintf("Cannot check whether another cluster uses the directory: %v. "+
+				"Snapshots fail until the server can read it.", err)}
+			return result, nil
+		}
 		return result, err
 	}
 

@@ -48,6 +48,10 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	listing, err := catalog.ListFor(ctx, offsite.Query{ClusterID: id})
+	if err != nil {
+		return nil, err
+	}
+
 	current, _ := listing.SplitExpired()
 	var ours, others []Snapshot
 	for _, one := range p.describe(current, w.forPlan(id, name)) {
@@ -59,7 +63,7 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 	}
 
 	legacy := slices.DeleteFunc(listing.Legacy(ctx, catalog), func(o offsite.Snapshot) bool { return o.FilePrefix != p.FilePrefix })
-	return slices.Concat(ours, others, p.describe(legacy, w.forPlan(id, name))), err
+	return slices.Concat(ours, others, p.describe(legacy, w.forPlan(id, name))), nil
 }
 
 func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
@@ -86,7 +90,8 @@ func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, erro
 	}
 
 	found, err := catalog.Find(ctx, url)
-	if errors.Is(err, offsite.ErrNoMatch) || p.S3 == nil && errors.Is(err, bucket.ErrNotFound) {
+	isMissingFile := p.S3 == nil && errors.Is(err, bucket.ErrNotFound)
+	if errors.Is(err, offsite.ErrNoMatch) || isMissingFile {
 		err = ErrForeignURL
 	}
 	if err != nil {

@@ -12,15 +12,25 @@ import (
 
 // matters reports whether a batch warrants a snapshot. Every write does, unless it is known to be routine and b is not essential.
 func matters(b storage.Batch) bool {
-	return b.Essential || !b.Routine && slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
+	if b.Essential {
+		return true
+	}
+	if b.Routine {
+		return false
+	}
+	return slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
 }
 
 // isRoutine reports whether key belongs to tokens, leases, logins in progress, counters or the cluster's own bookkeeping.
 func isRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
-		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/") ||
-			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey || key == RevisionKey
+		switch key {
+		case "core/key-usage", "core/leader", anchorKey, writerKey, InstallationKey, RevisionKey:
+			return true
+		}
+		return hasAnyPrefix(key,
+			"lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/")
 	}
 
 	_, rest, _ = strings.Cut(rest, "/")
@@ -66,8 +76,13 @@ func (b *backlog) succeed() {
 
 // oldest returns the time of the oldest change that is not backed up, or zero.
 func (b *backlog) oldest() time.Time {
-	assumed, seen := b.assumed.Load(), b.oldestSeen()
-	if assumed != nil && (seen.IsZero() || assumed.Before(seen)) {
+	assumed := b.assumed.Load()
+	seen := b.oldestSeen()
+	if assumed == nil {
+		return seen
+	}
+
+	if seen.IsZero() || assumed.Before(seen) {
 		return *assumed
 	}
 	return seen
@@ -83,4 +98,9 @@ func (b *backlog) oldestSeen() time.Time {
 }
 
 // oldestWaiting is the first change since the latest attempt began, or zero.
-func (b *backlog) oldestWaiting() time.Time { return *cmp.Or(b.waiting.Load(), new(time.Time)) }
+func (b *backlog) oldestWaiting() time.Time {
+	if t := b.waiting.Load(); t != nil {
+		return *t
+	}
+	return time.Time{}
+}

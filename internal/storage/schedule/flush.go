@@ -33,25 +33,40 @@ func (s *Scheduler) Flush(ctx context.Context) error {
 
 func (s *Scheduler) flushPlan(ctx context.Context, name string) error {
 	for {
-		w, err := s.awaitWorker(ctx, name)
-		if err == nil && w.hasPending() {
-			_, err = w.submit(ctx, snapshotRequest{ifPending: true})
-		}
-		switch {
-		case errors.Is(err, errWorkerStopped):
-		case err == nil || !s.HasPending(name): // the snapshot may be stored although pruning timed out
+		err := s.snapshotIfPending(ctx, name)
+		if err == nil {
 			return nil
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		default:
-			return err
 		}
+		if errors.Is(err, errWorkerStopped) {
+			continue
+		}
+
+		if !s.HasPending(name) { // the snapshot may be stored although pruning timed out
+			return nil
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return err
 	}
+}
+
+func (s *Scheduler) snapshotIfPending(ctx context.Context, name string) error {
+	w, err := s.awaitWorker(ctx, name)
+	if err != nil {
+		return err
+	}
+	if !w.hasPending() {
+		return nil
+	}
+
+	_, err = w.submit(ctx, snapshotRequest{ifPending: true})
+	return err
 }
 
 // HasPending reports whether Flush would take a snapshot for the plan called name. It is true until the plan has a worker.
 func (s *Scheduler) HasPending(name string) bool {
-	w := (*s.workers.Load())[name]
+	w := s.worker(name)
 	return w == nil || w.hasPending()
 }
 

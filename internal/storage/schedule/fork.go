@@ -3,7 +3,6 @@ package schedule
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -48,7 +47,11 @@ func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
 		return err
 	}
 
-	shared := slices.Max(append(slices.Collect(maps.Values(w.Uploads)), lastRestore))
+	// shared is the last index that both sides of the fork have.
+	shared := lastRestore
+	for _, index := range w.Uploads {
+		shared = max(shared, index)
+	}
 	for _, s := range a.self.Unrecorded {
 		shared = min(shared, s.Index-1)
 	}

@@ -31,7 +31,8 @@ type history struct {
 }
 
 func (h *history) setRival(verdict offsite.Verdict, i installation) {
-	h.Rival, h.Missing = "", [2]time.Time{}
+	h.Rival = ""
+	h.Missing = [2]time.Time{}
 	h.Unchecked = ""
 
 	if verdict.Rival != nil {
@@ -48,7 +49,8 @@ func (h history) LacksRivalData() bool { return !h.Missing[1].IsZero() }
 // warning explains why a restore might not choose this plan's snapshots, or is "" if it would.
 func (h history) warning(name string) string {
 	if h.Rival == "" && h.Unchecked != "" {
-		return "the snapshot was stored, but a restore may not choose it, because the check for other copies of this cluster failed: " + h.Unchecked
+		return "the snapshot was stored, but a restore may not choose it, " +
+			"because the check for other copies of this cluster failed: " + h.Unchecked
 	}
 	if h.Rival == "" {
 		return ""
@@ -206,7 +208,8 @@ func (a *attempt) checkOriginal() error {
 
 	a.history.Paused = true
 	return fmt.Errorf("paused: this cluster is a restored copy, and the original cluster is still running: it stored %s. "+
-		"Give this schedule %s, or stop the original cluster and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
+		"Give this schedule %s, or stop the original cluster "+
+		"and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
 		original.URL, OtherPrefix(a.name), a.name)
 }
 

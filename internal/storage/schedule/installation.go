@@ -73,7 +73,8 @@ func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta, r
 func RecordRollback(ctx context.Context, raw storage.Store, meta snapshot.Meta, record []byte) error {
 	restored := restoredFrom(meta, record)
 	_, err := updateInstallation(ctx, raw, func(i *installation) {
-		i.Index, i.Term = restored.Index, 0
+		i.Index = restored.Index
+		i.Term = 0
 		i.Ancestors = restored.Ancestors
 		i.Taken = restored.Taken
 		i.Provisional = false
@@ -91,7 +92,8 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 			return
 		}
 
-		i.ID, i.Copy = offsite.NewID(), i.Copy || w.Parent != ""
+		i.ID = offsite.NewID()
+		i.Copy = i.Copy || w.Parent != ""
 		if w.ID != "" { // from an earlier release; the writer stays, so that it still owns its snapshots
 			i.ID = offsite.InstallationOf(w.ID)
 		}

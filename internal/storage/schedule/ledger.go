@@ -82,7 +82,10 @@ func (l ledger) has(s offsite.Snapshot) bool {
 		if s.Receipt != nil && p.SHA256 != "" && s.Receipt.SHA256 != p.SHA256 {
 			return false
 		}
-		return p.Indexes[0] <= s.Index && s.Index <= p.Indexes[1] && p.Times[0] <= created && created <= p.Times[1]
+
+		coversIndex := p.Indexes[0] <= s.Index && s.Index <= p.Indexes[1]
+		coversTime := p.Times[0] <= created && created <= p.Times[1]
+		return coversIndex && coversTime
 	})
 }
 
@@ -97,6 +100,7 @@ func (l ledger) add(u offsite.Upload, sum string) ledger {
 		Revision: u.Revision,
 	})
 
+	// The upload at i+1 is no longer one of the exactUploads newest.
 	if i := len(l) - exactUploads - 2; i >= 0 && l[i].Term == l[i+1].Term {
 		return l.mergeWithNext(i)
 	}

@@ -43,13 +43,13 @@ var errWorkerStopped = errors.New("the snapshot was interrupted")
 func (s *Scheduler) awaitWorker(ctx context.Context, name string) (*worker, error) {
 	for {
 		version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case version == 0:
+		}
+		if version == 0 {
 			return nil, ErrNoPlan
 		}
-		if w := (*s.workers.Load())[name]; w != nil && w.version == version && !w.exited() {
+		if w := s.worker(name); w != nil && w.version == version && !w.exited() {
 			return w, nil
 		}
 
@@ -80,16 +80,21 @@ func (w *worker) exited() bool {
 // submit passes r to the worker's goroutine, and waits for the result.
 func (w *worker) submit(ctx context.Context, r snapshotRequest) (Status, error) {
 	r.reply = make(chan snapshotResult, 1)
-	for requests := w.requests; ; requests = nil {
-		select {
-		case requests <- r:
-		case result := <-r.reply:
-			return result.status, result.err
-		case <-w.done:
-			return Status{}, errWorkerStopped
-		case <-ctx.Done():
-			return Status{}, ctx.Err()
-		}
+	select {
+	case w.requests <- r:
+	case <-w.done:
+		return Status{}, errWorkerStopped
+	case <-ctx.Done():
+		return Status{}, ctx.Err()
+	}
+
+	select {
+	case result := <-r.reply:
+		return result.status, result.err
+	case <-w.done:
+		return Status{}, errWorkerStopped
+	case <-ctx.Done():
+		return Status{}, ctx.Err()
 	}
 }
 
@@ -104,8 +109,10 @@ func (w *worker) serve(ctx context.Context, first snapshotRequest) {
 			queued = false
 		}
 	}
+
 	var result snapshotResult
-	if w.hasPending() || slices.ContainsFunc(batch, func(r snapshotRequest) bool { return !r.ifPending }) {
+	isUnconditional := func(r snapshotRequest) bool { return !r.ifPending }
+	if w.hasPending() || slices.ContainsFunc(batch, isUnconditional) {
 		result.status, result.err = w.snapshotNow(ctx)
 	}
 	if ctx.Err() != nil || errors.Is(result.err, errPlanChanged) {
@@ -131,12 +138,15 @@ func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
 	if err := w.snapshot(ctx, st, start); err != nil {
 		return st, err
 	}
-	switch st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name); {
-	case err != nil:
+
+	st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+	if err != nil {
 		return st, err
-	case st.Start.Equal(start) && st.ConsecutiveErrors > 0:
+	}
+	if st.Start.Equal(start) && st.ConsecutiveErrors > 0 {
 		return st, errors.New(st.LastError)
-	case !st.LastStart.Equal(start):
+	}
+	if !st.LastStart.Equal(start) {
 		return st, errPlanChanged
 	}
 	return st, nil

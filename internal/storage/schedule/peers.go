@@ -33,7 +33,7 @@ func (s *peerSet) add(peer netip.Addr) {
 
 // Peers returns the IP addresses at which a plan's bucket has recently responded. The zero Addr means a proxy. It sends no request.
 func (s *Scheduler) Peers(name string) []netip.Addr {
-	w := (*s.workers.Load())[name]
+	w := s.worker(name)
 	if w == nil {
 		return nil
 	}

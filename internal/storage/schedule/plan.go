@@ -101,23 +101,35 @@ func Names(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Compact(slices.Sorted(slices.Values(append(basic, extended...)))), nil
+
+	names := slices.Concat(basic, extended)
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
 // LoadPlan returns false if the plan does not exist.
 func LoadPlan(ctx context.Context, tx *storage.Tx, name string) (p Plan, ok bool, err error) {
 	// An earlier release may have added a basic plan of the same name. The extended one takes precedence.
-	if ok, err = storage.GetJSON(ctx, tx, extendedKeys.config+name, &p); ok || err != nil {
+	ok, err = storage.GetJSON(ctx, tx, extendedKeys.config+name, &p)
+	if err != nil {
 		return p, ok, err
 	}
+	if ok {
+		return p, true, nil
+	}
+
 	ok, err = storage.GetJSON(ctx, tx, basicKeys.config+name, &p)
 	return p, ok, err
 }
 
 // planVersion changes whenever the plan is written. It is 0 if the plan does not exist.
 func planVersion(ctx context.Context, tx *storage.Tx, name string) (uint64, error) {
-	if version, err := tx.Version(ctx, extendedKeys.config+name); version != 0 || err != nil {
+	version, err := tx.Version(ctx, extendedKeys.config+name)
+	if err != nil {
 		return version, err
+	}
+	if version != 0 {
+		return version, nil
 	}
 	return tx.Version(ctx, basicKeys.config+name)
 }
@@ -131,10 +143,12 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 
 	st := Status{Since: time.Now().UTC()}
 	if exists && old.location() == p.location() {
-		if st, err = old.loadStatus(ctx, tx, name); err != nil {
+		st, err = old.loadStatus(ctx, tx, name)
+		if err != nil {
 			return err
 		}
-		st.Due, st.URL = st.Due || st.URL != "" || st.ConsecutiveErrors > 0, ""
+		st.Due = st.Due || st.URL != "" || st.ConsecutiveErrors > 0
+		st.URL = ""
 	} else {
 		// A Resume is valid only for the location that the plan had then.
 		if err := cancelResume(ctx, tx, name); err != nil {

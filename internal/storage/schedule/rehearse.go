@@ -43,9 +43,12 @@ type Rehearsal struct {
 
 // Unrestorable reports whether Err proves that a restore would fail or lose data. After other errors that is unknown.
 func (r Rehearsal) Unrestorable() bool {
-	_, ok := errors.AsType[unrestorableError](r.Err)
-	return ok || slices.ContainsFunc([]error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged, bucket.ErrNotFound},
-		func(kind error) bool { return errors.Is(r.Err, kind) })
+	if _, ok := errors.AsType[unrestorableError](r.Err); ok {
+		return true
+	}
+
+	kinds := []error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged, bucket.ErrNotFound}
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(r.Err, kind) })
 }
 
 type unrestorableError struct{ error }
@@ -82,10 +85,13 @@ type outcome struct {
 // It reuses a selection up to maxAge old, unless there is a reason to doubt it.
 // A maxAge of 0 also repeats the download, within rehearsalRate.
 func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Duration) Rehearsal {
-	w := (*s.workers.Load())[name]
+	w := s.worker(name)
 	version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
-	if err != nil || w == nil || w.version != version {
-		return Rehearsal{Err: cmp.Or(err, ErrRehearsing)}
+	if err != nil {
+		return Rehearsal{Err: err}
+	}
+	if w == nil || w.version != version {
+		return Rehearsal{Err: ErrRehearsing}
 	}
 
 	r := &w.rehearser
@@ -94,8 +100,11 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	}
 
 	st, err := r.status(ctx)
-	sealVersion, versionErr := w.Store.Version(ctx, sealKey)
-	if err = cmp.Or(err, versionErr); err != nil {
+	if err != nil {
+		return Rehearsal{Err: err}
+	}
+	sealVersion, err := w.Store.Version(ctx, sealKey)
+	if err != nil {
 		return Rehearsal{Err: err}
 	}
 	if sealVersion != st.SealVersion {
@@ -103,11 +112,12 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	}
 
 	selected := r.selection(ctx, st, maxAge)
-	last := r.downloaded.Load()
-	switch {
-	case selected.Err != nil:
+	if selected.Err != nil {
 		return selected.Rehearsal
-	case last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour:
+	}
+
+	last := r.downloaded.Load()
+	if last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour {
 		return Rehearsal{Err: ErrRehearsing}
 	}
 	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownload)}
@@ -146,22 +156,31 @@ func (r *rehearser) run(ctx context.Context) {
 		}
 
 		last := r.downloaded.Load()
-		if st, err := r.status(ctx); err == nil && last.due(st, done != nil) {
-			t := r.fetchSnapshot(ctx, true)
+		requested := done != nil
+		if st, err := r.status(ctx); err == nil && last.due(st, requested) {
+			next := r.fetchSnapshot(ctx, true)
 			if ctx.Err() != nil {
 				return
 			}
-			t.again = last.failedBefore(t)
-			if last != nil && last.downloadFailed() {
-				t.continueFailure(last)
-			}
-			if r.downloaded.Store(t); t.Err != nil {
-				r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", t.Err)
-			}
+			r.recordDownload(last, next)
 		}
-		if done != nil {
+
+		if requested {
 			close(done)
 		}
+	}
+}
+
+// recordDownload stores next, the outcome that follows last. last is nil for the first download.
+func (r *rehearser) recordDownload(last, next *outcome) {
+	next.again = last.failedBefore(next)
+	if last != nil && last.downloadFailed() {
+		next.continueFailure(last)
+	}
+	r.downloaded.Store(next)
+
+	if next.Err != nil {
+		r.worker.Logger.Warn("the rehearsal of a restore failed", "name", r.worker.name, "error", next.Err)
 	}
 }
 
@@ -197,7 +216,11 @@ func (t *outcome) stale(st Status, maxAge time.Duration) bool {
 
 // failedBefore reports whether a snapshot other than next's has failed, with no success since. t may be nil.
 func (t *outcome) failedBefore(next *outcome) bool {
-	return t != nil && t.Err != nil && t.read > 0 && (t.again || t.status.LastURL != next.status.LastURL)
+	failedAfterReading := t != nil && t.Err != nil && t.read > 0
+	if !failedAfterReading {
+		return false
+	}
+	return t.again || t.status.LastURL != next.status.LastURL
 }
 
 // due reports whether a download should follow t, which is nil before the first.
@@ -235,7 +258,8 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 			}
 		}
 
-		if t = (&outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}); err == nil {
+		t = &outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}
+		if err == nil {
 			t.Err = r.restore(ctx, t, download)
 		}
 	}
@@ -254,8 +278,11 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	defer catalog.Close()
 
 	chosen, err := r.choose(ctx, catalog, t)
-	if err != nil || !download {
+	if err != nil {
 		return err
+	}
+	if !download {
+		return nil
 	}
 
 	// An upload may need as much again, and Raft must not run out.
@@ -286,8 +313,11 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 // requireRecorded fails if s only has the name of one of this cluster's snapshots.
 func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) error {
 	foreign, err := unrecorded(ctx, r.worker.Store, s)
-	if err != nil || len(foreign) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(foreign) == 0 {
+		return nil
 	}
 
 	return unrestorableError{fmt.Errorf("a restore would choose %s, but this cluster did not upload that content. "+
@@ -298,18 +328,19 @@ func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) err
 // a prefix that several clusters share.
 func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *outcome) (offsite.Snapshot, error) {
 	requireNewest := func(s offsite.Snapshot, err error) (offsite.Snapshot, error) {
-		switch {
-		case err != nil:
-		case !strings.HasPrefix(s.URL, catalog.URL()) || !s.Covers(t.status.LastURL):
-			err = unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
-		case s.Receipt != nil && s.Size != s.Receipt.Size:
-			err = unrestorableError{fmt.Errorf("%s no longer has the size that it had at upload", s.URL)}
-		case s.Deleted():
-			err = unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
-		default:
-			err = r.requireRecorded(ctx, s)
+		if err != nil {
+			return s, err
 		}
-		return s, err
+
+		switch {
+		case !strings.HasPrefix(s.URL, catalog.URL()) || !s.Covers(t.status.LastURL):
+			return s, unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
+		case s.Receipt != nil && s.Size != s.Receipt.Size:
+			return s, unrestorableError{fmt.Errorf("%s no longer has the size that it had at upload", s.URL)}
+		case s.Deleted():
+			return s, unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
+		}
+		return s, r.requireRecorded(ctx, s)
 	}
 
 	var query offsite.Query

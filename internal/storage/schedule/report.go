@@ -24,17 +24,23 @@ type Report struct {
 // Report returns a plan's state, or false if the plan does not exist.
 func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool, err error) {
 	// The backlog is read before the status, because the worker writes them in the opposite order.
-	w := (*s.workers.Load())[name]
+	w := s.worker(name)
 	var changed time.Time
 	if w != nil {
 		changed = w.backlog.oldest()
 	}
 
 	tx := storage.Begin(s.config.Store)
-	if r.Plan, ok, err = LoadPlan(ctx, tx, name); !ok || err != nil {
+	r.Plan, ok, err = LoadPlan(ctx, tx, name)
+	if err != nil {
 		return r, false, err
 	}
-	if r.Status, err = r.Plan.loadStatus(ctx, tx, name); err != nil {
+	if !ok {
+		return r, false, nil
+	}
+
+	r.Status, err = r.Plan.loadStatus(ctx, tx, name)
+	if err != nil {
 		return r, false, err
 	}
 	version, err := planVersion(ctx, tx, name)

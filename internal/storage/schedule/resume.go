@@ -12,9 +12,13 @@ import (
 // a snapshot, which supersedes what other copies of the cluster have stored so far.
 func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
 	p, ok, err := LoadPlan(ctx, tx, name)
-	if !ok || err != nil {
+	if err != nil {
 		return false, err
 	}
+	if !ok {
+		return false, nil
+	}
+
 	st, err := p.loadStatus(ctx, tx, name)
 	if err != nil {
 		return true, err
@@ -29,13 +33,17 @@ func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
 	}
 	st.resume()
 
-	return true, errors.Join(storage.PutJSON(tx, writerKey, w), storage.PutJSON(tx, p.keys().status+name, st))
+	writerErr := storage.PutJSON(tx, writerKey, w)
+	statusErr := storage.PutJSON(tx, p.keys().status+name, st)
+	return true, errors.Join(writerErr, statusErr)
 }
 
 func (st *Status) resume() {
 	st.Due = true
 	if st.Bucket.Paused {
-		st.Bucket.Paused, st.LastError, st.ConsecutiveErrors = false, "", 0
+		st.Bucket.Paused = false
+		st.LastError = ""
+		st.ConsecutiveErrors = 0
 	}
 }
 

@@ -38,36 +38,40 @@ const (
 // It reads no clock. The rules count only periods that have a snapshot, so an outage or a clock jump costs each rule one period.
 func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
-	keepLast := max(p.Retain, 1)
+
 	rules := []periodRule{
 		{length: time.Hour, left: p.Thinning.Hourly},
 		{length: 24 * time.Hour, left: p.Thinning.Daily},
 		{length: 7 * 24 * time.Hour, left: p.Thinning.Weekly},
 	}
-	if p.OnChange > 0 {
-		keepLast = max(keepLast, minKeptOnChange)
-	}
 	if p.OnChange > 0 || p.Thinning != (Thinning{}) {
 		// Keep Retain intervals of history. Snapshots after changes must not shorten it, even once on_change is off.
 		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
-	switch {
-	case how == toRetain && len(all) > 0:
-		keepLast, all[0].extra = 1, false
-	case how != routine:
+
+	keepLast := max(p.Retain, 1)
+	if p.OnChange > 0 {
+		keepLast = max(keepLast, minKeptOnChange)
+	}
+	if how != routine {
 		keepLast = 1
+	}
+	if how == toRetain && len(all) > 0 {
+		all[0].extra = false // the newest is one of the Retain snapshots
 	}
 
 	var expired []Snapshot
 	intervals := 0
 	for i, s := range all {
-		keep := i < keepLast || all[0].Created.Sub(s.Created).Abs() < p.Thinning.Recent
+		isRecent := all[0].Created.Sub(s.Created).Abs() < p.Thinning.Recent
+		keep := i < keepLast || isRecent
 		if !s.extra {
 			intervals++
 			keep = keep || intervals <= p.Retain
 		}
 		for r := range rules {
-			keep = rules[r].keeps(s.Created) || keep
+			keptByRule := rules[r].keeps(s.Created) // every rule must see every snapshot, to count its periods
+			keep = keep || keptByRule
 		}
 
 		if !keep {
@@ -92,6 +96,8 @@ func (r *periodRule) keeps(created time.Time) bool {
 	if r.left <= 0 || period.Equal(r.period) {
 		return false
 	}
-	r.left, r.period = r.left-1, period
+
+	r.left--
+	r.period = period
 	return true
 }

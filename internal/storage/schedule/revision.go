@@ -20,8 +20,11 @@ func loadRevision(ctx context.Context, raw storage.Store) (revision string, err 
 func ensureRevision(ctx context.Context, raw storage.Store, proposed string) (revision string, err error) {
 	err = storage.Transact(ctx, raw, func(tx *storage.Tx) error {
 		exists, err := storage.GetJSON(ctx, tx, RevisionKey, &revision)
-		if exists || err != nil {
+		if err != nil {
 			return err
+		}
+		if exists {
+			return nil
 		}
 
 		revision = proposed

@@ -71,7 +71,7 @@ func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
 	})
 }
 
-// WatchChanges keeps the data's revision true, and takes no snapshots. Start includes it.
+// WatchChanges deletes the data's revision on each change, and takes no snapshots. Start includes it.
 func (s *Scheduler) WatchChanges() (stop func()) {
 	if s.config.Watch == nil {
 		return func() {}
@@ -116,7 +116,10 @@ func (s *Scheduler) reconcile(ctx context.Context) error {
 	}
 
 	for name, w := range *s.workers.Load() {
-		if !slices.Contains(names, name) && w.stop() {
+		if slices.Contains(names, name) {
+			continue
+		}
+		if stopped := w.stop(); stopped {
 			s.setWorker(name, nil)
 		}
 	}
@@ -134,7 +137,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 		return err
 	}
 
-	old := (*s.workers.Load())[name]
+	old := s.worker(name)
 	if old != nil {
 		if old.version == version {
 			return nil
@@ -145,9 +148,13 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	}
 
 	plan, ok, err := LoadPlan(ctx, tx, name)
-	if err != nil || !ok {
+	if err != nil {
 		return err
 	}
+	if !ok {
+		return nil
+	}
+
 	st, err := plan.loadStatus(ctx, tx, name)
 	if err != nil {
 		return err
@@ -188,11 +195,16 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	return nil
 }
 
+// worker returns the worker of the named plan, or nil.
+func (s *Scheduler) worker(name string) *worker { return (*s.workers.Load())[name] }
+
 // setWorker removes the named worker if w is nil.
 func (s *Scheduler) setWorker(name string, w *worker) {
 	workers := maps.Clone(*s.workers.Load())
-	if workers[name] = w; w == nil {
+	if w == nil {
 		delete(workers, name)
+	} else {
+		workers[name] = w
 	}
 	s.workers.Store(&workers)
 }

@@ -39,10 +39,15 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 	if _, err := storage.GetJSON(ctx, tx, key, &st); err != nil {
 		return st, err
 	}
-	if restored, err := isRestored(ctx, tx, key); err != nil || !restored {
+
+	restored, err := isRestored(ctx, tx, key)
+	if err != nil {
 		return st, err
 	}
-	return Status{}, nil
+	if restored {
+		return Status{}, nil
+	}
+	return st, nil
 }
 
 // MarkAllDue makes every plan take a snapshot as soon as it runs. Call it before changing data while no Scheduler is running.
@@ -84,7 +89,11 @@ const (
 // fail records a failed attempt of cost c, and schedules the next one.
 func (st *Status) fail(now time.Time, c time.Duration, cause string) {
 	wait := timing.Backoff(min(st.ConsecutiveErrors, 16), firstRetry, max(longestRetry, c))
-	st.URL, st.Due, st.LastError, st.RetryAt = "", false, cause, now.Add(wait)
+	st.RetryAt = now.Add(wait)
+
+	st.URL = ""
+	st.Due = false
+	st.LastError = cause
 	st.ConsecutiveErrors++
 }
 
@@ -113,7 +122,8 @@ func (p Plan) next(st Status, changed, now time.Time) time.Time {
 // A plan with OnChange has no extra snapshots, because its retention is time-based.
 func (p Plan) extraAfter(st Status, now time.Time) time.Time {
 	last := cmp.Or(st.IntervalStart, st.LastStart)
-	if p.OnChange > 0 || now.Before(last) || !now.Before(last.Add(p.Interval)) {
+	isWithinInterval := !now.Before(last) && now.Before(last.Add(p.Interval))
+	if p.OnChange > 0 || !isWithinInterval {
 		return time.Time{}
 	}
 	return last

@@ -80,10 +80,16 @@ func (w *worker) tick(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if version, err := planVersion(ctx, storage.Begin(w.Store), w.name); err != nil || version != w.version {
-		return err // the status belongs to another version of the plan
+	version, err := planVersion(ctx, storage.Begin(w.Store), w.name)
+	if err != nil {
+		return err
 	}
-	now, changed := time.Now(), w.backlog.oldest()
+	if version != w.version {
+		return nil // the status belongs to another version of the plan
+	}
+
+	now := time.Now()
+	changed := w.backlog.oldest()
 	if st.URL != "" {
 		return w.update(ctx, func(st *Status) {
 			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
@@ -95,12 +101,18 @@ func (w *worker) tick(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	st.Due = st.Due || sealVersion != st.SealVersion && st.ConsecutiveErrors == 0
-	if next := w.plan.next(w.throttle.waiveDebt(st, now), changed, now); !next.IsZero() && !now.Before(next) {
+	if sealVersion != st.SealVersion && st.ConsecutiveErrors == 0 {
+		st.Due = true
+	}
+
+	next := w.plan.next(w.throttle.waiveDebt(st, now), changed, now)
+	if !next.IsZero() && !now.Before(next) {
 		return w.snapshot(ctx, st, now)
 	}
-	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
-		return w.update(ctx, func(*Status) {})
+
+	hasUnrecordedChange := st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero()
+	if st.Since.IsZero() || hasUnrecordedChange {
+		return w.update(ctx, func(*Status) {}) // every update sets Since and Changed
 	}
 	return w.watchForFork(ctx, st)
 }
@@ -111,7 +123,8 @@ func (w *worker) newAttempt() *attempt {
 
 // snapshot runs one attempt and records its outcome.
 func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) error {
-	h, intervalStart := before.Bucket, w.plan.extraAfter(before, start)
+	h := before.Bucket
+	intervalStart := w.plan.extraAfter(before, start)
 	a := w.newAttempt()
 	a.extra = !intervalStart.IsZero()
 
@@ -131,32 +144,50 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
 		url = announced
-		return w.update(ctx, func(st *Status) { st.Start, st.URL, st.Due, st.Bucket = start.UTC(), url, false, h })
+		return w.update(ctx, func(st *Status) {
+			st.Start = start.UTC()
+			st.URL = url
+			st.Due = false
+			st.Bucket = h
+		})
 	})
 	if ctx.Err() != nil || errors.Is(failure, errPlanChanged) {
 		return nil
 	}
 
-	end, c := time.Now().UTC(), cost(time.Since(start), size)
+	end := time.Now().UTC()
+	attemptCost := cost(time.Since(start), size)
 	if failure != nil {
 		w.observe(start, true)
 		w.Logger.Error("a scheduled snapshot failed", "name", w.name, "error", failure)
 		return w.update(ctx, func(st *Status) {
-			st.Start, st.Bucket = start.UTC(), h
-			st.fail(end, c, failure.Error())
+			st.Start = start.UTC()
+			st.Bucket = h
+			st.fail(end, attemptCost, failure.Error())
 		})
 	}
 
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
-	if err := w.update(ctx, func(st *Status) {
-		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
-		st.Bucket, st.LastError, st.ConsecutiveErrors, st.RetryAt = h, h.warning(w.name), 0, time.Time{}
-		st.SealVersion, st.IntervalStart = sealVersion, intervalStart
+	err = w.update(ctx, func(st *Status) {
+		st.URL = ""
+		st.LastStart = start.UTC()
+		st.LastEnd = end
+		st.LastURL = url
+		st.LastSize = size
+
+		st.LastError = h.warning(w.name)
+		st.ConsecutiveErrors = 0
+		st.RetryAt = time.Time{}
+
+		st.Bucket = h
+		st.SealVersion = sealVersion
+		st.IntervalStart = intervalStart
 		st.Changed = w.backlog.oldestWaiting().UTC()
 		if w.plan.OnChange > 0 {
 			st.charge(triggeredByChange)
 		}
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
@@ -171,8 +202,11 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 func (w *worker) prune(ctx context.Context, a *attempt) error {
 	extras := len(a.history.Extra)
 	err := a.prune(ctx, routine)
-	if ctx.Err() != nil || err == nil && len(a.history.Extra) == extras {
+	if ctx.Err() != nil {
 		return nil
+	}
+	if err == nil && len(a.history.Extra) == extras {
+		return nil // the status is still correct
 	}
 
 	if err != nil {
@@ -208,7 +242,8 @@ func (w *worker) update(ctx context.Context, change func(*Status)) error {
 			return err
 		}
 
-		if st.Changed = w.backlog.oldestSeen().UTC(); st.Since.IsZero() {
+		st.Changed = w.backlog.oldestSeen().UTC()
+		if st.Since.IsZero() {
 			st.Since = time.Now().UTC()
 		}
 

@@ -76,9 +76,13 @@ func (w writer) ledger(name string) ledger {
 
 func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
 	anchor, err := tx.Version(ctx, anchorKey)
-	if err != nil || anchor == 0 {
+	if err != nil {
 		return false, err
 	}
+	if anchor == 0 {
+		return false, nil
+	}
+
 	version, err := tx.Version(ctx, key)
 	return version == anchor, err
 }
@@ -86,10 +90,13 @@ func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
 func ensureAnchor(ctx context.Context, store storage.Store) error {
 	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		version, err := tx.Version(ctx, anchorKey)
-		if err == nil && version == 0 {
+		if err != nil {
+			return err
+		}
+		if version == 0 {
 			tx.Put(anchorKey, nil)
 		}
-		return err
+		return nil
 	})
 }
 
@@ -109,11 +116,16 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 // ensureWriter returns this cluster's writer and installation. It generates a writer if the installation has none. The anchor must exist.
 func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i installation, err error) {
 	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
-		if w, err = loadWriter(ctx, tx); err != nil {
+		w, err = loadWriter(ctx, tx)
+		if err != nil {
 			return err
 		}
-		if i, err = ensureInstallation(ctx, raw, w); err != nil || offsite.InstallationOf(w.ID) == i.ID {
+		i, err = ensureInstallation(ctx, raw, w)
+		if err != nil {
 			return err
+		}
+		if offsite.InstallationOf(w.ID) == i.ID {
+			return nil
 		}
 
 		w = w.successor(i)
@@ -142,7 +154,8 @@ func (w writer) successor(i installation) writer {
 
 func updateWriter(ctx context.Context, store storage.Store, change func(*writer)) (w writer, err error) {
 	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
-		if w, err = loadWriter(ctx, tx); err != nil {
+		w, err = loadWriter(ctx, tx)
+		if err != nil {
 			return err
 		}
 

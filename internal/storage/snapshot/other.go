@@ -19,7 +19,8 @@ func CheckOther(r io.Reader) error {
 		return damaged("%v", err)
 	}
 
-	found, texts := map[string]string{}, map[string][]byte{}
+	sums := map[string]string{}
+	texts := map[string][]byte{}
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
@@ -33,14 +34,15 @@ func CheckOther(r io.Reader) error {
 		sum := sha256.New()
 		rest := io.TeeReader(files, sum)
 		if h.Name != stateName {
-			if texts[h.Name], err = io.ReadAll(io.LimitReader(rest, maxMeta)); err != nil {
+			texts[h.Name], err = io.ReadAll(io.LimitReader(rest, maxMeta))
+			if err != nil {
 				return damaged("%v", err)
 			}
 		}
 		if _, err := io.Copy(io.Discard, rest); err != nil {
 			return damaged("%v", err)
 		}
-		found[h.Name] = fmt.Sprintf("%x", sum.Sum(nil))
+		sums[h.Name] = fmt.Sprintf("%x", sum.Sum(nil))
 	}
 
 	if _, err := io.Copy(io.Discard, gz); err != nil { // read to the end, so that gzip verifies its checksum
@@ -48,7 +50,7 @@ func CheckOther(r io.Reader) error {
 	}
 
 	for _, name := range []string{metaName, stateName} {
-		if found[name] == "" || !strings.Contains(string(texts[sumsName]), found[name]+"  "+name) {
+		if sums[name] == "" || !strings.Contains(string(texts[sumsName]), sums[name]+"  "+name) {
 			return damaged("%s is missing, or its checksum does not match", name)
 		}
 	}

@@ -51,12 +51,14 @@ func OpenScratch(dir string) (s *Scratch, err error) {
 	defer key.Zero()
 
 	s = &Scratch{fs: vfs.NewMem()}
-	if s.aead, err = secret.NewAEAD(key); err != nil {
+	s.aead, err = secret.NewAEAD(key)
+	if err != nil {
 		return nil, err
 	}
 
 	if dir != "" {
-		if s.dir, err = os.MkdirTemp(dir, scratchPattern); err != nil {
+		s.dir, err = os.MkdirTemp(dir, scratchPattern)
+		if err != nil {
 			return nil, fmt.Errorf("stage: %w", err)
 		}
 		s.fs = vfs.Default
@@ -70,13 +72,15 @@ func OpenScratch(dir string) (s *Scratch, err error) {
 		MaxOpenFiles: 200,
 		Logger:       discardLogger{},
 	}
-	opts.L0CompactionThreshold, opts.L0StopWritesThreshold = 12, 36
+	opts.L0CompactionThreshold = 12
+	opts.L0StopWritesThreshold = 36
 	opts.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	for i := range opts.Levels {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
 
-	if s.db, err = pebble.Open(s.dir, opts); err != nil {
+	s.db, err = pebble.Open(s.dir, opts)
+	if err != nil {
 		return nil, fmt.Errorf("stage: %w", errors.Join(err, os.RemoveAll(s.dir)))
 	}
 	return s, nil
@@ -142,7 +146,13 @@ func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 
 		for ok := it.SeekGE([]byte(max(prefix, after))); ok && ctx.Err() == nil; ok = it.Next() {
 			key := string(it.Key())
-			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
+			if !strings.HasPrefix(key, prefix) {
+				return
+			}
+			if key == after {
+				continue
+			}
+			if !yield(key, nil) {
 				return
 			}
 		}

@@ -38,14 +38,19 @@ func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exi
 
 func (s *Store) Get(ctx context.Context, key string) (storage.Entry, error) {
 	e, err := s.staged.Get(ctx, key)
-	if e.Exists() {
-		e.Version += stagedVersionOffset
-	}
-	if err != nil || e.Exists() || s.deleted[key] {
+	if err != nil {
 		return e, err
 	}
+	if e.Exists() {
+		e.Version += stagedVersionOffset
+		return e, nil
+	}
+	if s.deleted[key] {
+		return e, nil
+	}
 
-	if e, err = s.base.Get(ctx, key); err != nil {
+	e, err = s.base.Get(ctx, key)
+	if err != nil {
 		return e, err
 	}
 
@@ -77,12 +82,18 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 
 		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. "" yields all remaining keys.
 		yieldBaseKeysBefore := func(key string) bool {
-			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
+			for ; more; baseKey, baseErr, more = next() {
 				if baseErr != nil {
 					yield("", baseErr)
 					return false
 				}
-				if baseKey != key && !s.deleted[baseKey] && !yield(baseKey, nil) {
+				if key != "" && baseKey > key {
+					break
+				}
+				if baseKey == key || s.deleted[baseKey] {
+					continue
+				}
+				if !yield(baseKey, nil) {
 					return false
 				}
 			}
@@ -94,7 +105,10 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 				yield("", err)
 				return
 			}
-			if !yieldBaseKeysBefore(key) || !yield(key, nil) {
+			if !yieldBaseKeysBefore(key) {
+				return
+			}
+			if !yield(key, nil) {
 				return
 			}
 		}
@@ -138,9 +152,11 @@ func (s *Store) Check(ctx context.Context) error {
 			continue
 		}
 
-		if version, err := s.staged.Version(ctx, key); err != nil {
+		version, err := s.staged.Version(ctx, key)
+		if err != nil {
 			return err
-		} else if version != 0 {
+		}
+		if version != 0 {
 			return &ExistsError{key}
 		}
 	}
@@ -157,13 +173,19 @@ func (s *Store) Commit(ctx context.Context) error {
 
 	m.Puts = func(yield func(storage.Write, error) bool) {
 		for key, err := range s.staged.Keys(ctx, "", "") {
-			var e storage.Entry
-			if err == nil {
-				e, err = s.staged.Get(ctx, key)
+			if err != nil {
+				yield(storage.Write{Key: key}, err)
+				return
 			}
-			more := yield(storage.Write{Key: key, Value: e.Value}, err)
+			e, err := s.staged.Get(ctx, key)
+			if err != nil {
+				yield(storage.Write{Key: key}, err)
+				return
+			}
+
+			more := yield(storage.Write{Key: key, Value: e.Value}, nil)
 			clear(e.Value)
-			if !more || err != nil {
+			if !more {
 				return
 			}
 		}
