@@ -19,11 +19,13 @@ func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key strin
 				break
 			}
 		}
+
 		for _, key := range page {
 			if err := cmp.Or(visit(key), ctx.Err()); err != nil {
 				return err
 			}
 		}
+
 		if len(page) < pageSize {
 			return nil
 		}

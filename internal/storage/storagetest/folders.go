@@ -32,6 +32,7 @@ func plainListing(ctx context.Context, s storage.Store, f storage.Folder) ([]str
 		if err != nil {
 			return nil, err
 		}
+
 		name := strings.TrimPrefix(key, f.Path)
 		if !f.Deep {
 			name = strings.SplitAfter(name, "/")[0]
@@ -50,6 +51,7 @@ func CheckListings(t testing.TB, l *storage.Listings, s storage.Store, folders .
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for range 2 { // the first call updates the cache, the second reads it
 				if got, err := cached(t.Context(), l, s, f); err != nil || !slices.Equal(got, want) {
 					t.Fatalf("the listing of %+v is\n%q, %v, and should be\n%q", f, got, err, want)
@@ -67,6 +69,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 	seen := map[string]string{}
 	kept := storage.NewListings(1 << 10) // too small for all listings
 	roomy := storage.NewListings(1 << 20)
+
 	for step := range 600 {
 		tx := storage.Begin(s)
 		for range r.IntN(3) + 1 {
@@ -85,11 +88,13 @@ func folderVersions(t *testing.T, s storage.Store) {
 		if err := tx.Commit(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+
 		folder := all[r.IntN(len(all))]
 		changes, err := s.FolderChanges(t.Context(), folder, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		version := changes.Version
 		names := strings.Join(list(t, s, folder, ""), "\n")
 		name := fmt.Sprint(folder, version)
@@ -97,6 +102,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 			t.Fatalf("seed %d, step %d: %q at version %d was\n%s\nand is\n%s", seed, step, folder, version, before, names)
 		}
 		seen[name] = names
+
 		CheckListings(t, kept, s, folder)
 		CheckListings(t, roomy, s, folder)
 	}
@@ -124,6 +130,7 @@ func listingsFollow(t *testing.T, s storage.Store) {
 				}
 			}
 		})
+
 		all.Go(func() {
 			for range 600 {
 				before, err := s.Get(t.Context(), next)
@@ -140,6 +147,7 @@ func listingsFollow(t *testing.T, s storage.Store) {
 			}
 		})
 	}
+
 	all.Wait()
 }
 

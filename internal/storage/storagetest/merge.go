@@ -34,20 +34,29 @@ func Dump(t testing.TB, s storage.Store) map[string]storage.Entry {
 func TestMerge(t *testing.T, s storage.Store) {
 	apply(t, s, Put("a/kept", "1"), Put("deleted", "2"), Put("replaced", "3"), Put("z", "4"))
 	refusedMerges(t, s)
+
 	before := Dump(t, s)
 	listings := storage.NewListings(1 << 20)
 	CheckListings(t, listings, s, "", "a/")
+
 	err := storage.ApplyMerge(t.Context(), s, storage.Merge{
-		Puts: Puts(Put("a/new", "5"), Put("empty/new", ""), Put("replaced", "6")), Deletes: []string{"deleted"}, Empty: []string{"empty/"},
-		Checks: []storage.Check{{Key: "deleted", Version: before["deleted"].Version}, {Key: "replaced", Version: before["replaced"].Version}},
+		Puts:    Puts(Put("a/new", "5"), Put("empty/new", ""), Put("replaced", "6")),
+		Deletes: []string{"deleted"},
+		Empty:   []string{"empty/"},
+		Checks: []storage.Check{
+			{Key: "deleted", Version: before["deleted"].Version},
+			{Key: "replaced", Version: before["replaced"].Version},
+		},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	version := get(t, s, "a/new").Version
 	if version <= before["z"].Version {
 		t.Errorf("the merge has the old version %d", version)
 	}
+
 	want := maps.Clone(before)
 	delete(want, "deleted")
 	for key, value := range map[string]string{"a/new": "5", "empty/new": "", "replaced": "6"} {
@@ -55,6 +64,7 @@ func TestMerge(t *testing.T, s storage.Store) {
 	}
 	wantEntries(t, s, want, "the merge")
 	CheckListings(t, listings, s, "", "a/")
+
 	refusedMerges(t, s)
 	if err := storage.ApplyMerge(t.Context(), s, storage.Merge{Puts: Puts(Put("second", "7"))}); err != nil {
 		t.Fatal(err)
@@ -78,6 +88,7 @@ func refusedMerges(t *testing.T, s storage.Store) {
 		}
 		wantEntries(t, s, before, "a merge that "+name)
 	}
+
 	broken := errors.New("the source failed")
 	err := storage.ApplyMerge(t.Context(), s, storage.Merge{Puts: func(yield func(storage.Write, error) bool) {
 		_ = yield(Put("b", "x"), nil) && yield(storage.Write{}, broken)

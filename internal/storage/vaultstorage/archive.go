@@ -82,10 +82,12 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return nil, archiveError(err)
 	}
+
 	file, err := tempfile.Unlinked(dir, ".import-*")
 	if err != nil {
 		return nil, fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
+
 	s := &Snapshot{recordFile: recordFile{file: file}}
 	sums, declared, err := s.readArchive(tar.NewReader(gz))
 	if err != nil {
@@ -94,6 +96,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // read to the end, so that gzip verifies its checksum
 		return s, archiveError(err)
 	}
+
 	for _, name := range []string{"meta.json", "state.bin"} {
 		if sums[name] == "" {
 			return s, damagedSnapshot("%s is missing", name)
@@ -119,6 +122,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 		if sums[h.Name] != "" || len(sums) > 8 {
 			return nil, nil, damagedSnapshot("the archive contains too many files")
 		}
+
 		sum := sha256.New()
 		if h.Name == "state.bin" {
 			err = s.copyAndIndex(bufio.NewReaderSize(io.TeeReader(files, sum), 64<<10))
@@ -141,6 +145,7 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 	if err != nil {
 		return archiveError(err)
 	}
+
 	switch h.Name {
 	case "meta.json":
 		var meta struct {
@@ -166,6 +171,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
 		return errNativeSnapshot
 	}
+
 	out := bufio.NewWriterSize(s.file, 256<<10)
 	var message, head []byte
 	last := ""
@@ -180,6 +186,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		if size > maxRecord {
 			return damagedSnapshot("it contains a record of %d bytes, but a record can have at most %d", size, maxRecord)
 		}
+
 		if message, err = appendN(state, message[:0], int(size)); err != nil {
 			return err
 		}
@@ -191,22 +198,26 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 			return damagedSnapshot("its records are not in order")
 		}
 		last = key
+
 		if len(value) == 0 {
 			if s.empty = append(s.empty, key); len(s.empty) > maxEmptyKeys {
 				return damagedRecord("more than %d records are empty, such as %s", maxEmptyKeys, key)
 			}
 			continue
 		}
+
 		s.indexRecord(key)
 		head = binary.AppendUvarint(head[:0], uint64(len(key)))
 		head = append(head, key...)
 		head = binary.AppendUvarint(head, uint64(len(value)))
+
 		_, _ = out.Write(head) // the later Flush reports any write error
 		if _, err := out.Write(value); err != nil {
 			return fmt.Errorf("foreign: receive snapshot: %w", err)
 		}
 		s.size += int64(len(head) + len(value))
 	}
+
 	s.readBits = make([]uint64, s.count/64+1)
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("foreign: receive snapshot: %w", err)
@@ -247,6 +258,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 			return "", nil, damagedSnapshot("a record is malformed")
 		}
 		b = b[n:]
+
 		if wireType != protowire.BytesType || number > 2 {
 			if n = protowire.ConsumeFieldValue(number, wireType, b); n < 0 {
 				return "", nil, damagedSnapshot("a record is malformed")
@@ -254,6 +266,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 			b = b[n:]
 			continue
 		}
+
 		field, n := protowire.ConsumeBytes(b)
 		if n < 0 {
 			return "", nil, damagedSnapshot("a record is malformed")
@@ -265,6 +278,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 			value = field
 		}
 	}
+
 	if key == "" || len(key) > maxKey {
 		return "", nil, damagedSnapshot("a record has an invalid key length (%d bytes)", len(key))
 	}

@@ -37,6 +37,7 @@ func (w WrappedValue) Accepts(unwrapped []byte) bool {
 	if err != nil {
 		return false
 	}
+
 	root, err := parseStoredKeys(plain)
 	root.Zero()
 	return err == nil
@@ -76,8 +77,16 @@ func parseWrapped(sealType string, b []byte) (WrappedValue, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
 	key, ok2 := parseMessage(blob.field(5).bytes)
-	w := WrappedValue{SealType: sealType, Ciphertext: blob.field(1).bytes, IV: blob.field(2).bytes, KeyID: string(key.field(3).bytes), DataKey: key.field(5).bytes,
-		Mechanism: key.field(1).varint, Encoded: b}
+
+	w := WrappedValue{
+		SealType:   sealType,
+		Ciphertext: blob.field(1).bytes,
+		IV:         blob.field(2).bytes,
+		KeyID:      string(key.field(3).bytes),
+		DataKey:    key.field(5).bytes,
+		Mechanism:  key.field(1).varint,
+		Encoded:    b,
+	}
 	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
 		return WrappedValue{}, damagedRecord("a key encrypted by the seal is missing or malformed")
 	}
@@ -92,6 +101,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 			return nil, err
 		}
 		defer unwrapped.Zero()
+
 		plain, err := WithKey(unwrapped)(ctx, w)
 		if err != nil {
 			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not decrypt this data. Check the seal's key and address", ErrSeal, w.SealType)
@@ -105,14 +115,23 @@ func (w WrappedValue) DecryptSealed(ctx context.Context, auto seal.Auto) (plain 
 	if auto.Type() != w.SealType {
 		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
 	}
+
 	if deferred, ok := auto.(*seal.Deferred); ok {
 		if auto, err = deferred.Get(); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrSeal, err)
 		}
 	}
+
 	switch auto := auto.(type) {
 	case seal.Foreign:
-		plain, err = auto.UnwrapForeign(ctx, seal.Blob{Ciphertext: w.Ciphertext, IV: w.IV, KeyID: w.KeyID, WrappedKey: w.DataKey, Mechanism: w.Mechanism, Encoded: w.Encoded})
+		plain, err = auto.UnwrapForeign(ctx, seal.Blob{
+			Ciphertext: w.Ciphertext,
+			IV:         w.IV,
+			KeyID:      w.KeyID,
+			WrappedKey: w.DataKey,
+			Mechanism:  w.Mechanism,
+			Encoded:    w.Encoded,
+		})
 	case *seal.Static:
 		plain, err = auto.OpenForeign(w.KeyID, w.IV, w.Ciphertext)
 	case *seal.Transit:
@@ -135,6 +154,7 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 		if len(w.DataKey) == 0 {
 			return append(secret.Bytes{}, unwrapped...), nil
 		}
+
 		plain, err := decryptGCM(unwrapped, append(append([]byte{}, w.IV...), w.Ciphertext...), nil)
 		if err != nil {
 			return nil, errWrongUnwrappedKey
@@ -152,8 +172,10 @@ func (s *Snapshot) readWrapped(path string) (WrappedValue, error) {
 		return WrappedValue{}, err
 	}
 	if c.Shamir() {
-		return WrappedValue{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys", ErrSeal, c.Threshold, c.Shares)
+		return WrappedValue{}, fmt.Errorf("%w: it is not an auto seal. Provide %d of the old cluster's %d unseal keys",
+			ErrSeal, c.Threshold, c.Shares)
 	}
+
 	r, found, err := s.getRaw(path)
 	if err != nil {
 		return WrappedValue{}, err
@@ -161,6 +183,7 @@ func (s *Snapshot) readWrapped(path string) (WrappedValue, error) {
 	if !found {
 		return WrappedValue{}, damagedRecord("%s is missing", path)
 	}
+
 	sealing, err := newSealing(c, r.value)
 	return sealing.Root, err
 }
@@ -171,16 +194,19 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	if err != nil {
 		return err
 	}
+
 	plain, err := unwrap(ctx, w)
 	if err != nil {
 		return err
 	}
 	defer plain.Zero()
+
 	root, err := parseStoredKeys(plain)
 	if err != nil {
 		return errWrongUnwrappedKey
 	}
 	defer root.Zero()
+
 	if err = s.openKeyring(root); errors.Is(err, ErrKeys) {
 		return errWrongUnwrappedKey
 	}
@@ -214,11 +240,13 @@ func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares 
 	if c.Threshold == 0 {
 		return nil, fmt.Errorf("%w: the old cluster has no recovery keys", ErrSeal)
 	}
+
 	combined, err := c.combine(shares)
 	if err != nil {
 		return nil, err
 	}
 	defer combined.Zero()
+
 	key, err := s.RecoveryKey(ctx, unwrap)
 	if err != nil {
 		return nil, err

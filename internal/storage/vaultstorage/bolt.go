@@ -54,6 +54,7 @@ func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	if db == nil {
 		return nil, damagedDir("%s is not a bbolt database", name)
 	}
+
 	db.name = name
 	if db.pages > uint64(size)/db.pageSize {
 		return nil, damagedDir("%s is truncated", name)
@@ -67,13 +68,20 @@ func readBoltMeta(reader io.ReaderAt, offset uint64) *boltFile {
 	if _, err := reader.ReadAt(m, int64(offset)+boltHeader); err != nil {
 		return nil
 	}
+
 	sum := fnv.New64a()
 	sum.Write(m[:56])
 	pageSize := uint64(le.Uint32(m[8:]))
 	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() || pageSize < boltMinPage || pageSize > boltLargePage {
 		return nil
 	}
-	return &boltFile{reader: reader, pageSize: pageSize, root: le.Uint64(m[16:]), pages: le.Uint64(m[40:]), txid: le.Uint64(m[48:])}
+	return &boltFile{
+		reader:   reader,
+		pageSize: pageSize,
+		root:     le.Uint64(m[16:]),
+		pages:    le.Uint64(m[40:]),
+		txid:     le.Uint64(m[48:]),
+	}
 }
 
 func (db *boltFile) malformed() error { return damagedDir("%s has a malformed page", db.name) }
@@ -83,10 +91,12 @@ func (db *boltFile) readPage(id uint64) ([]byte, error) {
 	if id < 2 || id >= db.pages {
 		return nil, db.malformed()
 	}
+
 	page := make([]byte, db.pageSize)
 	if _, err := db.reader.ReadAt(page, int64(id*db.pageSize)); err != nil {
 		return nil, fmt.Errorf("read %s: %w", db.name, err)
 	}
+
 	count := uint64(le.Uint32(page[12:])) + 1
 	if le.Uint64(page) != id || count > db.pages-id || count*db.pageSize > boltMaxPage {
 		return nil, db.malformed()
@@ -115,6 +125,7 @@ func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
 	if len(header) < boltHeader {
 		return db.malformed()
 	}
+
 	w := boltWalk{db: db, start: start, visit: visit}
 	var err error
 	if root := le.Uint64(header); root != 0 {
@@ -150,6 +161,7 @@ func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	if w.pagesRead += uint64(len(page)) / w.db.pageSize; w.pagesRead > w.db.pages || depth > boltMaxDepth {
 		return false, w.db.malformed()
 	}
@@ -161,6 +173,7 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	if elements == nil || len(elements) == 0 && (depth > 0 || !leaf) {
 		return false, w.db.malformed()
 	}
+
 	for i, e := range elements {
 		switch {
 		case !leaf && i+1 < len(elements) && bytes.Compare(elements[i+1].key, w.start) <= 0:
@@ -193,10 +206,12 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	if len(page) < boltHeader {
 		return nil, false
 	}
+
 	pageType, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
 	if pageType != boltLeaf && pageType != boltBranch || boltHeader*(count+1) > len(page) {
 		return nil, false
 	}
+
 	elements = make([]boltElement, count)
 	for i := range elements {
 		e := page[boltHeader*(i+1):] // an element's offset is relative to the element
@@ -206,6 +221,7 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 			offset, keySize, valueSize = field(0), field(1), 0
 			elements[i].child = le.Uint64(e[8:])
 		}
+
 		if keySize == 0 || offset+keySize+valueSize > uint64(len(e)) {
 			return nil, false
 		}

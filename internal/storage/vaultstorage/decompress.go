@@ -15,6 +15,7 @@ func decompress(path string, value []byte) ([]byte, error) {
 	if len(value) < 2 {
 		return value, nil
 	}
+
 	var reader io.Reader
 	body := bytes.NewReader(value[1:])
 	switch value[0] {
@@ -31,6 +32,7 @@ func decompress(path string, value []byte) ([]byte, error) {
 	default:
 		return value, nil
 	}
+
 	plain, err := io.ReadAll(io.LimitReader(reader, maxRecord+1))
 	if err != nil {
 		return value, nil

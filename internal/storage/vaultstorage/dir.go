@@ -129,6 +129,7 @@ func ReadDir(path string) (*Dir, error) {
 	case filepath.Base(path) == coreDir && hasFileData(filepath.Dir(path)):
 		return readFileDir(filepath.Dir(path))
 	}
+
 	d, err := readEitherBackend(path)
 	if err == nil {
 		d.TakenOver = exists(path, "strongroom/"+identityFile) || exists(path, identityFile)
@@ -143,16 +144,19 @@ func readEitherBackend(path string) (*Dir, error) {
 	case "":
 		return nil, damagedDir("%s has neither %s nor core/_keyring; specify the path from Vault's storage stanza", path, stateFile)
 	}
+
 	d, err := readRaftDir(filepath.Join(path, stateFile))
 	if err != nil || !hasFileData(path) {
 		return d, err
 	}
+
 	d.Close()
 	if !d.Initialized { // Vault used Raft only as its ha_storage, so the data is in the file backend
 		return readFileDir(path)
 	}
 	return nil, damagedDir("%s has data from both the raft and the file backend. Check which backend is set in Vault's configuration. "+
-		"Then specify %s for raft, or %s for the file backend. Alternatively, move the unused backend's data out of the directory", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
+		"Then specify %s for raft, or %s for the file backend. Alternatively, move the unused backend's data out of the directory",
+		path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
 }
 
 // Close releases the directory.
@@ -181,15 +185,18 @@ func (d *Dir) loadInfo() error {
 			return err
 		}
 	}
+
 	if d.Initialized = values[keyringPath] != nil; !d.Initialized {
 		return nil
 	}
+
 	if json.Unmarshal(values[sealPath], &d.Seal) != nil {
 		return damagedDir("its seal configuration (%s) is missing or malformed", sealPath)
 	}
 	if !d.Seal.Shamir() && json.Unmarshal(values[recoveryConfigPath], &d.Recovery) != nil {
 		d.Recovery = Seal{}
 	}
+
 	var cluster struct{ Name string }
 	if json.Unmarshal(values[clusterNamePath], &cluster) == nil {
 		d.ClusterName = cluster.Name
@@ -208,6 +215,7 @@ func OpenDir(dir, tempDir string) (*Snapshot, error) {
 		return nil, err
 	}
 	defer d.Close()
+
 	stream, err := d.Stream()
 	if err != nil {
 		return nil, err

@@ -27,6 +27,7 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 		if value == nil {
 			continue
 		}
+
 		s.indexRecord(key)
 		for _, part := range [][]byte{[]byte(key), value} {
 			s.cached.bytes = append(binary.AppendUvarint(s.cached.bytes, uint64(len(part))), part...)

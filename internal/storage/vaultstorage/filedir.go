@@ -41,6 +41,7 @@ func (f fileDir) read(key string) ([]byte, error) {
 	if err != nil || len(content) == 0 {
 		return nil, err
 	}
+
 	var stored struct{ Value []byte }
 	if json.Unmarshal(content, &stored) != nil {
 		return nil, damagedDir("%q is malformed. If it is a temporary file left by a crash, move it out of the data directory. Otherwise restore it from a backup", name)
@@ -57,6 +58,7 @@ func openRegular(name string) (*os.File, fs.FileInfo, error) {
 	if !stat.Mode().IsRegular() {
 		return nil, nil, damagedDir("%q is not a regular file", name)
 	}
+
 	file, err := os.Open(name)
 	return file, stat, err
 }
@@ -67,6 +69,7 @@ func readFile(name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
+
 	if stat.Size() > limit {
 		return nil, damagedDir("%q is larger than %d bytes", name, limit)
 	}
@@ -83,6 +86,7 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		var value []byte
 		if strings.HasSuffix(name, "/") {
@@ -107,6 +111,7 @@ func (f fileDir) list(prefix string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, e := range entries {
 		name, isDir := e.Name(), e.IsDir()
@@ -123,12 +128,14 @@ func (f fileDir) list(prefix string) ([]string, error) {
 			}
 			isDir = stat.IsDir()
 		}
+
 		if isDir {
 			names = append(names, name+"/")
 		} else if len(name) > 1 && name[0] == '_' {
 			names = append(names, name[1:])
 		}
 	}
+
 	slices.Sort(names)
 	return names, nil
 }

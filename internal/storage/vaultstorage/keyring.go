@@ -56,8 +56,10 @@ func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
 	}
 	if len(shares) < s.Threshold {
-		return nil, fmt.Errorf("%w: %d of that cluster's %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
+		return nil, fmt.Errorf("%w: %d of that cluster's %d unseal keys are needed, and %d were given",
+			ErrKeys, s.Threshold, s.Shares, len(shares))
 	}
+
 	if s.Threshold == 1 {
 		return append(secret.Bytes{}, shares[0]...), nil
 	}
@@ -80,16 +82,19 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 	if !c.Shamir() {
 		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. To see what is required, run 'vault operator import' without keys", ErrSeal, c.Type)
 	}
+
 	key, err := c.combine(shares)
 	if err != nil {
 		return err
 	}
 	defer key.Zero()
+
 	root, err := s.rootKey(key)
 	if err != nil {
 		return err
 	}
 	defer root.Zero()
+
 	if err := s.openKeyring(root); err != nil {
 		return err
 	}
@@ -110,10 +115,12 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	if !found {
 		return append(secret.Bytes{}, key...), nil
 	}
+
 	w, err := parseWrapped(seal.Shamir, r.value)
 	if err != nil {
 		return nil, err
 	}
+
 	plain, err := decryptGCM(key, w.Ciphertext, nil)
 	if err != nil && w.isAutoSealed() {
 		return nil, errInterruptedMigration
@@ -149,6 +156,7 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 	if !found {
 		return damagedRecord("the keyring is missing")
 	}
+
 	first, err := newCipher(root)
 	if err != nil {
 		return ErrKeys
@@ -158,6 +166,7 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 		return ErrKeys
 	}
 	defer clear(plain)
+
 	var stored struct {
 		Keys []struct {
 			Term  uint32
@@ -167,6 +176,7 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 	if err := json.Unmarshal(plain, &stored); err != nil || len(stored.Keys) == 0 {
 		return damagedRecord("its keyring is malformed")
 	}
+
 	s.ring, s.keys = keyring{}, map[uint32]secret.Bytes{}
 	for _, k := range stored.Keys {
 		if s.ring[k.Term], err = newCipher(k.Value); err != nil {
@@ -174,6 +184,7 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 		}
 		s.keys[k.Term] = k.Value
 	}
+
 	return s.hideTempFiles(s.ring)
 }
 
@@ -203,6 +214,7 @@ func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 		return nil, damagedRecord("the value at %s is malformed", path)
 	}
 	c := k[binary.BigEndian.Uint32(ciphertext)]
+
 	var additionalData []byte
 	switch ciphertext[4] {
 	case 1:
@@ -214,6 +226,7 @@ func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	if c == nil {
 		return nil, damagedRecord("the value at %s is encrypted with a key that is not in the keyring", path)
 	}
+
 	nonce := ciphertext[valueHeaderSize : valueHeaderSize+c.NonceSize()]
 	plain, err := c.Open(nil, nonce, ciphertext[valueHeaderSize+c.NonceSize():], additionalData)
 	if err != nil {

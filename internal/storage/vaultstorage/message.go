@@ -23,6 +23,7 @@ func parseMessage(b []byte) (message, bool) {
 			return nil, false
 		}
 		b = b[n:]
+
 		f := messageField{number: number}
 		switch wireType {
 		case protowire.BytesType:

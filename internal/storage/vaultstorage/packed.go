@@ -42,9 +42,11 @@ func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 			os.RemoveAll(temp)
 		}
 	}()
+
 	if err := unpack(r, temp); err != nil {
 		return nil, damagedDir("unpack the archive: %v", err)
 	}
+
 	var found []string
 	err = filepath.WalkDir(temp, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.IsDir() && Detect(path) != "" {
@@ -59,6 +61,7 @@ func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 	if len(found) != 1 {
 		return nil, damagedDir("the archive must contain exactly one data directory (a directory with %s or core/_keyring), but it contains %d", stateFile, len(found))
 	}
+
 	if d, err = ReadDir(found[0]); err != nil {
 		return nil, err
 	}
@@ -73,6 +76,7 @@ func unpack(r io.Reader, dir string) error {
 		return err
 	}
 	defer root.Close()
+
 	files, rest := untar(r)
 	for {
 		h, err := files.Next()
@@ -83,6 +87,7 @@ func unpack(r io.Reader, dir string) error {
 		if err != nil {
 			return err
 		}
+
 		switch h.Typeflag {
 		case tar.TypeDir, tar.TypeXGlobalHeader:
 		case tar.TypeReg, tar.TypeGNUSparse:
@@ -104,6 +109,7 @@ func unpackFile(root *os.Root, h *tar.Header, content io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(file, content)
 	return errors.Join(err, file.Close(), root.Chtimes(name, h.ModTime, h.ModTime))
 }

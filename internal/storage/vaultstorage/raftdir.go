@@ -30,6 +30,7 @@ type raftDir struct {
 func readRaftDir(statePath string) (*Dir, error) {
 	r := &raftDir{}
 	d := &Dir{Info: Info{Kind: Raft}, backend: r}
+
 	err := r.load(statePath, &d.Info)
 	if err == nil {
 		err = d.loadInfo()
@@ -47,6 +48,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	} else if err != nil {
 		return err
 	}
+
 	if stat, err := r.files[0].Stat(); err == nil {
 		info.Modified = stat.ModTime()
 	}
@@ -56,12 +58,14 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	if filepath.Base(statePath) != stateFile { // this is a renamed copy of vault.db, so nearby files may belong to another node
 		return nil
 	}
+
 	dir := filepath.Dir(statePath)
 	id, err := readFile(filepath.Join(dir, nodeIDFile), 4<<10)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	info.NodeID = strings.TrimSpace(string(id))
+
 	log, err := r.open(filepath.Join(dir, logFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -69,6 +73,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	if err != nil {
 		return err
 	}
+
 	info.HasLog = true
 	r.pending, err = replay(log, info)
 	return err
@@ -81,11 +86,13 @@ func (r *raftDir) open(name string) (*boltFile, error) {
 		return nil, err
 	}
 	r.files = append(r.files, file)
+
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, fmt.Errorf("%w: %s is locked. Stop Vault or OpenBao first", ErrInUse, name)
 	} else if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", name, err)
 	}
+
 	stat, err := file.Stat()
 	if err != nil {
 		return nil, err
@@ -103,16 +110,22 @@ func readApplied(state *boltFile, info *Info) error {
 	if err != nil {
 		return err
 	}
+
 	position, ok1 := parseMessage(applied)
 	config, ok2 := parseMessage(members)
 	servers, ok3 := config.repeated(2)
 	if !ok1 || !ok2 || !ok3 {
 		return damagedDir("the Raft configuration in %s is malformed", state.name)
 	}
+
 	info.Applied = Position{Index: position.field(2).varint, Term: position.field(1).varint}
 	info.Last = info.Applied
 	for _, s := range servers {
-		info.Servers = append(info.Servers, Server{ID: string(s.field(2).bytes), Address: string(s.field(3).bytes), Voter: s.field(1).varint == 0})
+		info.Servers = append(info.Servers, Server{
+			ID:      string(s.field(2).bytes),
+			Address: string(s.field(3).bytes),
+			Voter:   s.field(1).varint == 0,
+		})
 	}
 	return nil
 }
@@ -143,6 +156,7 @@ func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) erro
 		}
 		return nil
 	}
+
 	err := r.state.scan(dataBucket, nil, func(k, value []byte) (bool, error) {
 		key := string(k)
 		err := visitPending(func(next string) bool { return next <= key })

@@ -51,6 +51,7 @@ func newReplayer(name string, info *Info) *replayer {
 func replay(log *boltFile, info *Info) (map[string][]byte, error) {
 	r := newReplayer(log.name, info)
 	start := info.Applied.Index - min(info.Applied.Index, chunkWindow)
+
 	err := log.scan("logs", binary.BigEndian.AppendUint64(nil, start), func(key, value []byte) (bool, error) {
 		var e logEntry
 		if decodeMsgpack(value, &e) != nil || len(key) != 8 || binary.BigEndian.Uint64(key) != e.Index {
@@ -72,6 +73,7 @@ func (r *replayer) add(e logEntry) error {
 	if e.Index > last.Index && e.Term < last.Term {
 		return nil // this entry is stale: the node has installed a snapshot from a later term
 	}
+
 	applied := e.Index <= last.Index
 	if !applied {
 		if e.Index != last.Index+1 {
@@ -82,12 +84,14 @@ func (r *replayer) add(e logEntry) error {
 		}
 		r.info.Last = Position{e.Index, e.Term}
 	}
+
 	switch {
 	case e.Type == raft.LogConfiguration && !applied:
 		return r.applyConfiguration(e)
 	case e.Type != raft.LogCommand:
 		return nil
 	}
+
 	data, complete, ok := r.assemble(e)
 	switch {
 	case applied || ok && !complete:
@@ -108,6 +112,7 @@ func (r *replayer) applyConfiguration(e logEntry) error {
 	if decodeMsgpack(e.Data, &c) != nil {
 		return r.cannotReplay(e)
 	}
+
 	r.info.Servers = nil
 	for _, s := range c.Servers {
 		r.info.Servers = append(r.info.Servers, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
@@ -120,14 +125,17 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	if len(e.Extensions) == 0 {
 		return e.Data, true, true
 	}
+
 	chunk, ok := parseMessage(e.Extensions)
 	id, number, count := chunkedWrite{e.Term, chunk.field(1).varint}, chunk.field(2).varint, chunk.field(3).varint
 	if !ok || number >= count || number != uint64(len(r.chunks[id])) {
 		return nil, false, false
 	}
+
 	if r.chunks[id] = append(r.chunks[id], e.Data); number+1 < count {
 		return nil, false, true
 	}
+
 	for _, part := range r.chunks[id] {
 		data = append(data, part...)
 	}

@@ -25,6 +25,7 @@ func newSealing(c Seal, stored []byte) (SealInfo, error) {
 	if c.Type == seal.Multi {
 		return SealInfo{Seal: c}, ErrMultiSeal
 	}
+
 	root, err := parseWrapped(c.Type, stored)
 	if err == nil && !root.isAutoSealed() {
 		err = errInterruptedMigration
@@ -38,6 +39,7 @@ func ReadSeal(r io.Reader) (SealInfo, error) {
 	if err != nil {
 		return SealInfo{}, damagedSnapshot("%v", err)
 	}
+
 	files := tar.NewReader(gz)
 	for {
 		h, err := files.Next()
@@ -54,6 +56,7 @@ func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
 		return c, errNativeSnapshot
 	}
+
 	var message, stored []byte
 	for {
 		size, err := binary.ReadUvarint(state)
@@ -67,6 +70,7 @@ func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 		if err != nil {
 			return c, err
 		}
+
 		switch key {
 		case storedKeysPath: // this key sorts before sealPath, so it is read first
 			stored = bytes.Clone(value)

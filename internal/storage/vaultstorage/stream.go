@@ -27,6 +27,7 @@ func (d *Dir) Stream() (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r, w := io.Pipe()
 	s := &stream{r, make(chan struct{})}
 	go func() {
@@ -52,6 +53,7 @@ func (s *stream) Close() error {
 func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err error) {
 	hash := sha256.New()
 	w = io.MultiWriter(w, hash)
+
 	var entry, framed []byte
 	err = d.backend.forEachRecord(func(key string, value []byte) error {
 		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
@@ -59,6 +61,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 		if len(entry) > maxRecord {
 			return damagedDir("the record %q is larger than %d bytes", key, maxRecord)
 		}
+
 		framed = protowire.AppendBytes(framed[:0], entry)
 		size += int64(len(framed))
 		_, err := w.Write(framed)
@@ -72,6 +75,7 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // ciphertext does not compress; the level is valid, so this call cannot fail
 	files := tar.NewWriter(gz)
+
 	modified := d.Modified
 	if modified.IsZero() {
 		modified = time.Now()
@@ -86,10 +90,12 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 		_, err := files.Write(content)
 		return err
 	}
+
 	meta := fmt.Appendf(nil, `{"Version":1,"Index":%d,"Term":%d,"Size":%d}`, d.Last.Index, d.Last.Term, size)
 	if err := add("meta.json", meta); err != nil {
 		return err
 	}
+
 	if err := begin("state.bin", size); err != nil {
 		return err
 	}
@@ -100,6 +106,7 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 	if err != nil {
 		return err
 	}
+
 	if err := add("SHA256SUMS", fmt.Appendf(nil, "%x  meta.json\n%x  state.bin\n", sha256.Sum256(meta), sum)); err != nil {
 		return err
 	}

@@ -29,10 +29,12 @@ func (k keyring) isTempFile(r record) bool {
 		clear(plain)
 		return err == nil
 	}
+
 	targets := tempTargets(r.key)
 	if len(targets) == 0 || decrypts(r.key) {
 		return false
 	}
+
 	for _, key := range targets {
 		switch key {
 		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // the keyring does not encrypt these records

@@ -35,7 +35,8 @@ func damagedSnapshot(format string, args ...any) error {
 type RecordError string
 
 func (e RecordError) Error() string {
-	return "Vault's data is damaged: " + string(e) + ". Restore that record from a backup, or use another snapshot or another node's directory"
+	return "Vault's data is damaged: " + string(e) +
+		". Restore that record from a backup, or use another snapshot or another node's directory"
 }
 
 func (e RecordError) Is(target error) bool { return target == ErrDamaged }
@@ -113,6 +114,7 @@ func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 				yield(record{}, err)
 				return
 			}
+
 			for number := s.blocks[blockNumber-1].first; len(b) > 0; number++ {
 				name, value, rest := cutRecord(b)
 				b = rest
@@ -132,6 +134,7 @@ func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 	if s.cached.number == blockNumber {
 		return s.cached.bytes, nil
 	}
+
 	end := s.size
 	if blockNumber < len(s.blocks) {
 		end = s.blocks[blockNumber].offset
@@ -140,6 +143,7 @@ func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 	if _, err := s.file.ReadAt(b, s.blocks[blockNumber-1].offset); err != nil {
 		return nil, fmt.Errorf("foreign: read the received snapshot: %w", err)
 	}
+
 	s.cached = cachedBlock{blockNumber, b}
 	return b, nil
 }
@@ -185,6 +189,7 @@ func (s *Snapshot) Get(key string) ([]byte, error) {
 	if err != nil || !found {
 		return nil, err
 	}
+
 	s.markRead(r.number)
 	plain, err := s.ring.decrypt(key, r.value)
 	if err != nil {
