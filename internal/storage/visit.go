@@ -1,27 +1,31 @@
 package storage
 
-import (
-	"cmp"
-	"context"
-)
+import "context"
 
 // VisitKeys calls visit for each key that starts with prefix, in order, and stops at the first error.
 // It reads keys in pages, so that no iterator stays open while visit runs.
 func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key string) error) error {
 	const pageSize = 512
 	var page []string
-	for after := ""; ; after, page = page[pageSize-1], page[:0] {
+	after := ""
+
+	for {
+		page = page[:0]
 		for key, err := range v.Keys(ctx, prefix, after) {
 			if err != nil {
 				return err
 			}
-			if page = append(page, key); len(page) == pageSize {
+			page = append(page, key)
+			if len(page) == pageSize {
 				break
 			}
 		}
 
 		for _, key := range page {
-			if err := cmp.Or(visit(key), ctx.Err()); err != nil {
+			if err := visit(key); err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
 				return err
 			}
 		}
@@ -29,6 +33,7 @@ func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key strin
 		if len(page) < pageSize {
 			return nil
 		}
+		after = page[pageSize-1]
 	}
 }
 
@@ -37,8 +42,11 @@ func (v View) VisitKeys(ctx context.Context, prefix string, visit func(key strin
 func (v View) Visit(ctx context.Context, visit func(key string, value []byte) error) error {
 	return v.VisitKeys(ctx, "", func(key string) error {
 		e, err := v.tx.store.Get(ctx, v.prefix+key)
-		if err != nil || !e.Exists() {
+		if err != nil {
 			return err
+		}
+		if !e.Exists() {
+			return nil
 		}
 		return visit(key, e.Value)
 	})

@@ -182,7 +182,8 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	var stored []byte
 	for _, w := range b.Writes {
 		var err error
-		if key := []byte(w.Key); w.Delete {
+		key := []byte(w.Key)
+		if w.Delete {
 			err = batch.Delete(key, nil)
 		} else {
 			stored = s.aead.Seal(binary.AppendUvarint(stored[:0], s.version), nil, w.Value, key)

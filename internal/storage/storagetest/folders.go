@@ -20,9 +20,10 @@ func cached(ctx context.Context, l *storage.Listings, s storage.Store, f storage
 	if err != nil {
 		return nil, err
 	}
-	var answer struct{ Keys []string }
-	err = json.Unmarshal(names.JSON(), &answer)
-	return answer.Keys, err
+
+	var response struct{ Keys []string }
+	err = json.Unmarshal(names.JSON(), &response)
+	return response.Keys, err
 }
 
 // plainListing computes the listing of f from its keys, without a cache.
@@ -67,7 +68,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	all := []string{"", "a/", "a/b/", "a/b/c/", "d/"}
 	seen := map[string]string{}
-	kept := storage.NewListings(1 << 10) // too small for all listings
+	small := storage.NewListings(1 << 10) // too small for all listings
 	roomy := storage.NewListings(1 << 20)
 
 	for step := range 600 {
@@ -103,7 +104,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 		}
 		seen[name] = names
 
-		CheckListings(t, kept, s, folder)
+		CheckListings(t, small, s, folder)
 		CheckListings(t, roomy, s, folder)
 	}
 }
@@ -113,7 +114,9 @@ func listingsFollow(t *testing.T, s storage.Store) {
 	kept := storage.NewListings(1 << 20)
 	var all sync.WaitGroup
 	for w := range 4 {
-		own, next := fmt.Sprintf("f/%d", w), fmt.Sprintf("f/%d", (w+1)%4)
+		own := fmt.Sprintf("f/%d", w)
+		next := fmt.Sprintf("f/%d", (w+1)%4)
+
 		all.Go(func() {
 			for i := range 150 {
 				write := Put(own, "x")
@@ -133,10 +136,10 @@ func listingsFollow(t *testing.T, s storage.Store) {
 
 		all.Go(func() {
 			for range 600 {
-				before, err := s.Get(t.Context(), next)
-				got, lerr := names(t, kept, s)
-				after, aerr := s.Get(t.Context(), next)
-				if err = errors.Join(err, lerr, aerr); err != nil {
+				before, beforeErr := s.Get(t.Context(), next)
+				got, listErr := names(t, kept, s)
+				after, afterErr := s.Get(t.Context(), next)
+				if err := errors.Join(beforeErr, listErr, afterErr); err != nil {
 					t.Error(err)
 					return
 				}

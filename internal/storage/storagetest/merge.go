@@ -91,7 +91,9 @@ func refusedMerges(t *testing.T, s storage.Store) {
 
 	broken := errors.New("the source failed")
 	err := storage.ApplyMerge(t.Context(), s, storage.Merge{Puts: func(yield func(storage.Write, error) bool) {
-		_ = yield(Put("b", "x"), nil) && yield(storage.Write{}, broken)
+		if yield(Put("b", "x"), nil) {
+			yield(storage.Write{}, broken)
+		}
 	}})
 	if !errors.Is(err, broken) {
 		t.Errorf("a merge whose source fails: %v", err)

@@ -64,19 +64,22 @@ func (s *errorTrackingReader) Read(p []byte) (int, error) {
 func Open(r io.Reader, dir string) (*Snapshot, error) {
 	src := &errorTrackingReader{reader: r}
 	s, err := openArchive(src, dir)
-	switch {
-	case src.err != nil:
+	if src.err != nil {
 		err = fmt.Errorf("foreign: receive snapshot: %w", src.err)
-	case err != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
+	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = damagedSnapshot("it is truncated")
 	}
-	if err != nil && s != nil {
-		s.Close()
-		s = nil
+
+	if err != nil {
+		if s != nil {
+			s.Close()
+		}
+		return nil, err
 	}
-	return s, err
+	return s, nil
 }
 
+// openArchive may return a Snapshot together with an error. The caller must then close it.
 func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	gz, err := gzip.NewReader(bufio.NewReaderSize(r, 64<<10))
 	if err != nil {
@@ -93,7 +96,9 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return s, err
 	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // read to the end, so that gzip verifies its checksum
+
+	// Read to the end, so that gzip verifies its checksum.
+	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil {
 		return s, archiveError(err)
 	}
 
@@ -155,7 +160,8 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 		if err := json.Unmarshal(content, &meta); err != nil || meta.Version != 1 {
 			return damagedSnapshot("meta.json has an unsupported format")
 		}
-		s.Taken, s.Members = h.ModTime, meta.Configuration.Servers
+		s.Taken = h.ModTime
+		s.Members = meta.Configuration.Servers
 	case "SHA256SUMS":
 		for line := range strings.Lines(string(content)) {
 			if sum, name, ok := strings.Cut(strings.TrimSpace(line), "  "); ok {
@@ -187,7 +193,8 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 			return damagedSnapshot("it contains a record of %d bytes, but a record can have at most %d", size, maxRecord)
 		}
 
-		if message, err = appendN(state, message[:0], int(size)); err != nil {
+		message, err = appendN(state, message[:0], int(size))
+		if err != nil {
 			return err
 		}
 		key, value, err := parseEntry(message)
@@ -200,7 +207,8 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		last = key
 
 		if len(value) == 0 {
-			if s.empty = append(s.empty, key); len(s.empty) > maxEmptyKeys {
+			s.empty = append(s.empty, key)
+			if len(s.empty) > maxEmptyKeys {
 				return damagedRecord("more than %d records are empty, such as %s", maxEmptyKeys, key)
 			}
 			continue
@@ -227,7 +235,8 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 
 // indexRecord counts a record, and starts a new block if the current one is full.
 func (s *recordFile) indexRecord(key string) {
-	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
+	isFull := func(b block) bool { return s.count-b.first >= blockRecords || s.size-b.offset >= blockBytes }
+	if len(s.blocks) == 0 || isFull(s.blocks[len(s.blocks)-1]) {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
 	}
 	s.count++
@@ -237,11 +246,13 @@ func (s *recordFile) indexRecord(key string) {
 func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	const step = 1 << 20
 	for n > 0 {
-		offset, part := len(b), min(n, step)
+		offset := len(b)
+		part := min(n, step)
 		for cap(b) < offset+part {
 			b = append(b[:cap(b)], 0)
 		}
 		b = b[:offset+part]
+
 		if _, err := io.ReadFull(r, b[offset:]); err != nil {
 			return b, io.ErrUnexpectedEOF
 		}
@@ -260,7 +271,8 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 		b = b[n:]
 
 		if wireType != protowire.BytesType || number > 2 {
-			if n = protowire.ConsumeFieldValue(number, wireType, b); n < 0 {
+			n = protowire.ConsumeFieldValue(number, wireType, b)
+			if n < 0 {
 				return "", nil, damagedSnapshot("a record is malformed")
 			}
 			b = b[n:]

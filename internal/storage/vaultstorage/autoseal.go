@@ -48,12 +48,15 @@ func (w WrappedValue) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
 
-var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, so the root key is not encrypted with the configured seal. "+
+var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, "+
+	"so the root key is not encrypted with the configured seal. "+
 	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
 // ErrMultiSeal means that the data comes from a Vault Enterprise cluster with several seals. The format of that data is not public.
-var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a feature of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
-	"Wait until Vault has rewrapped its data, then copy the data again. Alternatively, import from the running server with 'vault operator import -from'", ErrSeal)
+var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a feature of Vault Enterprise. "+
+	"In Vault, remove enable_multiseal and all but one seal. "+
+	"Wait until Vault has rewrapped its data, then copy the data again. "+
+	"Alternatively, import from the running server with 'vault operator import -from'", ErrSeal)
 
 // Credentials unseal a snapshot. Set either Shares or Unwrapped.
 type Credentials struct {
@@ -104,7 +107,8 @@ func WithSeal(auto seal.Auto) Unwrapper {
 
 		plain, err := WithKey(unwrapped)(ctx, w)
 		if err != nil {
-			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not decrypt this data. Check the seal's key and address", ErrSeal, w.SealType)
+			return nil, fmt.Errorf("%w: the configured %s seal returned a data key that does not decrypt this data. "+
+				"Check the seal's key and address", ErrSeal, w.SealType)
 		}
 		return plain, nil
 	}
@@ -117,7 +121,8 @@ func (w WrappedValue) DecryptSealed(ctx context.Context, auto seal.Auto) (plain 
 	}
 
 	if deferred, ok := auto.(*seal.Deferred); ok {
-		if auto, err = deferred.Get(); err != nil {
+		auto, err = deferred.Get()
+		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrSeal, err)
 		}
 	}
@@ -139,10 +144,10 @@ func (w WrappedValue) DecryptSealed(ctx context.Context, auto seal.Auto) (plain 
 	default:
 		return nil, fmt.Errorf("%w: the %s seal cannot decrypt Vault or OpenBao data", ErrSeal, w.SealType)
 	}
-	switch {
-	case errors.Is(err, secret.ErrOpen):
+	if errors.Is(err, secret.ErrOpen) {
 		return nil, fmt.Errorf("%w: the configured %s seal does not have the key that the old cluster used (%w)", ErrSeal, w.SealType, err)
-	case err != nil:
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSeal, err)
 	}
 	return plain, nil
@@ -163,7 +168,8 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 	}
 }
 
-var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Run 'vault operator import' on this data, and follow the command's instructions to unwrap the key", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. "+
+	"Run 'vault operator import' on this data, and follow the command's instructions to unwrap the key", ErrSeal)
 
 // readWrapped reads the seal-encrypted record at path.
 func (s *Snapshot) readWrapped(path string) (WrappedValue, error) {
@@ -207,7 +213,8 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	}
 	defer root.Zero()
 
-	if err = s.openKeyring(root); errors.Is(err, ErrKeys) {
+	err = s.openKeyring(root)
+	if errors.Is(err, ErrKeys) {
 		return errWrongUnwrappedKey
 	}
 	return err
@@ -216,8 +223,11 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 // Recovery returns the number and threshold of an auto seal's recovery shares, or the zero Seal if there are none.
 func (s *Snapshot) Recovery() (Seal, error) {
 	r, found, err := s.getRaw(recoveryConfigPath)
-	if err != nil || !found {
+	if err != nil {
 		return Seal{}, err
+	}
+	if !found {
+		return Seal{}, nil
 	}
 	return parseSeal(r.value)
 }

@@ -43,6 +43,8 @@ type pairFunc func(key, value []byte) (bool, error)
 // openBolt uses the newer of the valid meta pages, as bbolt does.
 func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	db := readBoltMeta(reader, 0)
+
+	// The second meta page follows the first, which may be too damaged to give the page size.
 	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
 		if second := readBoltMeta(reader, offset); second != nil && second.pageSize == offset {
 			if db == nil || second.txid > db.txid {
@@ -71,8 +73,12 @@ func readBoltMeta(reader io.ReaderAt, offset uint64) *boltFile {
 
 	sum := fnv.New64a()
 	sum.Write(m[:56])
+	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() {
+		return nil
+	}
+
 	pageSize := uint64(le.Uint32(m[8:]))
-	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() || pageSize < boltMinPage || pageSize > boltLargePage {
+	if pageSize < boltMinPage || pageSize > boltLargePage {
 		return nil
 	}
 	return &boltFile{
@@ -119,8 +125,11 @@ func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
 		}
 		return false, nil
 	}}
-	if _, err := find.descend(db.root, 0); err != nil || header == nil {
+	if _, err := find.descend(db.root, 0); err != nil {
 		return err
+	}
+	if header == nil {
+		return nil
 	}
 	if len(header) < boltHeader {
 		return db.malformed()
@@ -162,7 +171,8 @@ func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
 		return false, err
 	}
 
-	if w.pagesRead += uint64(len(page)) / w.db.pageSize; w.pagesRead > w.db.pages || depth > boltMaxDepth {
+	w.pagesRead += uint64(len(page)) / w.db.pageSize
+	if w.pagesRead > w.db.pages || depth > boltMaxDepth {
 		return false, w.db.malformed()
 	}
 	return w.walk(page, depth)
@@ -170,26 +180,54 @@ func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
 
 func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	elements, leaf := boltElements(page)
-	if elements == nil || len(elements) == 0 && (depth > 0 || !leaf) {
+	if elements == nil {
+		return false, w.db.malformed()
+	}
+	mayBeEmpty := leaf && depth == 0
+	if len(elements) == 0 && !mayBeEmpty {
 		return false, w.db.malformed()
 	}
 
+	if leaf {
+		return w.walkLeaf(elements)
+	}
+	return w.walkBranch(elements, depth)
+}
+
+func (w *boltWalk) walkBranch(elements []boltElement, depth int) (more bool, err error) {
 	for i, e := range elements {
-		switch {
-		case !leaf && i+1 < len(elements) && bytes.Compare(elements[i+1].key, w.start) <= 0:
+		endsBeforeStart := i+1 < len(elements) && bytes.Compare(elements[i+1].key, w.start) <= 0
+		if endsBeforeStart {
 			continue
-		case !leaf:
-			more, err = w.descend(e.child, depth+1)
-		case bytes.Compare(e.key, w.lastKey) <= 0:
-			return false, w.db.malformed()
-		case bytes.Compare(e.key, w.start) < 0:
-			continue
-		default:
-			w.lastKey = e.key
-			more, err = w.visit(e.key, e.value)
 		}
-		if err != nil || !more {
+
+		more, err := w.descend(e.child, depth+1)
+		if err != nil {
 			return false, err
+		}
+		if !more {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+func (w *boltWalk) walkLeaf(elements []boltElement) (more bool, err error) {
+	for _, e := range elements {
+		if bytes.Compare(e.key, w.lastKey) <= 0 {
+			return false, w.db.malformed()
+		}
+		if bytes.Compare(e.key, w.start) < 0 {
+			continue
+		}
+
+		w.lastKey = e.key
+		more, err := w.visit(e.key, e.value)
+		if err != nil {
+			return false, err
+		}
+		if !more {
+			return false, nil
 		}
 	}
 	return true, nil
@@ -207,8 +245,12 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 		return nil, false
 	}
 
-	pageType, count := le.Uint16(page[8:]), int(le.Uint16(page[10:]))
-	if pageType != boltLeaf && pageType != boltBranch || boltHeader*(count+1) > len(page) {
+	pageType := le.Uint16(page[8:])
+	if pageType != boltLeaf && pageType != boltBranch {
+		return nil, false
+	}
+	count := int(le.Uint16(page[10:]))
+	if boltHeader*(count+1) > len(page) {
 		return nil, false
 	}
 
@@ -216,16 +258,23 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	for i := range elements {
 		e := page[boltHeader*(i+1):] // an element's offset is relative to the element
 		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
-		offset, keySize, valueSize := field(1), field(2), field(3)
-		if pageType == boltBranch {
-			offset, keySize, valueSize = field(0), field(1), 0
+
+		var offset, keySize, valueSize uint64
+		if pageType == boltLeaf {
+			offset = field(1)
+			keySize = field(2)
+			valueSize = field(3)
+		} else {
+			offset = field(0)
+			keySize = field(1)
 			elements[i].child = le.Uint64(e[8:])
 		}
 
 		if keySize == 0 || offset+keySize+valueSize > uint64(len(e)) {
 			return nil, false
 		}
-		elements[i].key, elements[i].value = e[offset:offset+keySize], e[offset+keySize:offset+keySize+valueSize]
+		elements[i].key = e[offset : offset+keySize]
+		elements[i].value = e[offset+keySize : offset+keySize+valueSize]
 	}
 	return elements, pageType == boltLeaf
 }

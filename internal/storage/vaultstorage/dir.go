@@ -121,9 +121,11 @@ func Inspect(dir string) (Info, error) {
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	switch {
 	case !stat.IsDir():
 		return readRaftDir(path)
 	case filepath.Base(path) == coreDir && hasFileData(filepath.Dir(path)):
@@ -131,10 +133,11 @@ func ReadDir(path string) (*Dir, error) {
 	}
 
 	d, err := readEitherBackend(path)
-	if err == nil {
-		d.TakenOver = exists(path, "strongroom/"+identityFile) || exists(path, identityFile)
+	if err != nil {
+		return nil, err
 	}
-	return d, err
+	d.TakenOver = exists(path, "strongroom/"+identityFile) || exists(path, identityFile)
+	return d, nil
 }
 
 func readEitherBackend(path string) (*Dir, error) {
@@ -146,8 +149,11 @@ func readEitherBackend(path string) (*Dir, error) {
 	}
 
 	d, err := readRaftDir(filepath.Join(path, stateFile))
-	if err != nil || !hasFileData(path) {
-		return d, err
+	if err != nil {
+		return nil, err
+	}
+	if !hasFileData(path) {
+		return d, nil
 	}
 
 	d.Close()
@@ -181,24 +187,28 @@ func (d *Dir) loadInfo() error {
 	values := map[string][]byte{}
 	for _, key := range []string{keyringPath, sealPath, recoveryConfigPath, clusterInfoPath, clusterNamePath} {
 		var err error
-		if values[key], err = d.backend.get(key); err != nil {
+		values[key], err = d.backend.get(key)
+		if err != nil {
 			return err
 		}
 	}
 
-	if d.Initialized = values[keyringPath] != nil; !d.Initialized {
+	d.Initialized = values[keyringPath] != nil
+	if !d.Initialized {
 		return nil
 	}
 
-	if json.Unmarshal(values[sealPath], &d.Seal) != nil {
+	if err := json.Unmarshal(values[sealPath], &d.Seal); err != nil {
 		return damagedDir("its seal configuration (%s) is missing or malformed", sealPath)
 	}
-	if !d.Seal.Shamir() && json.Unmarshal(values[recoveryConfigPath], &d.Recovery) != nil {
-		d.Recovery = Seal{}
+	if !d.Seal.Shamir() {
+		if err := json.Unmarshal(values[recoveryConfigPath], &d.Recovery); err != nil {
+			d.Recovery = Seal{}
+		}
 	}
 
 	var cluster struct{ Name string }
-	if json.Unmarshal(values[clusterNamePath], &cluster) == nil {
+	if err := json.Unmarshal(values[clusterNamePath], &cluster); err == nil {
 		d.ClusterName = cluster.Name
 	}
 	if info := values[clusterInfoPath]; info != nil {

@@ -19,7 +19,10 @@ func (r SealRecords) Snapshot() *Snapshot {
 // SealRecords copies the seal records into memory. They stay valid after Close.
 func (d *Dir) SealRecords() (SealRecords, error) {
 	s := recordFile{cached: cachedBlock{number: 1}} // all records go into one cached block, so no file is needed
-	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
+	keys := []string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath}
+	slices.Sort(keys)
+
+	for _, key := range keys {
 		value, err := d.backend.get(key)
 		if err != nil {
 			return SealRecords{}, err
@@ -30,7 +33,8 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 
 		s.indexRecord(key)
 		for _, part := range [][]byte{[]byte(key), value} {
-			s.cached.bytes = append(binary.AppendUvarint(s.cached.bytes, uint64(len(part))), part...)
+			s.cached.bytes = binary.AppendUvarint(s.cached.bytes, uint64(len(part)))
+			s.cached.bytes = append(s.cached.bytes, part...)
 		}
 	}
 	return SealRecords{s}, nil
@@ -40,10 +44,13 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 // It is the same on all nodes, and changes with each rekey.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
 	value, err := d.backend.get(storedKeysPath)
-	if value == nil && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	if value == nil {
 		return d.backend.get(keyringPath)
 	}
-	return value, err
+	return value, nil
 }
 
 // Digest returns the SHA-256 of all records, as they are stored.

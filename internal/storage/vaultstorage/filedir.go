@@ -38,13 +38,17 @@ func (f fileDir) read(key string) ([]byte, error) {
 	dir, base := path.Split(key)
 	name := filepath.Join(string(f), dir, "_"+base)
 	content, err := readFile(name, 2*maxRecord)
-	if err != nil || len(content) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(content) == 0 {
+		return nil, nil
 	}
 
 	var stored struct{ Value []byte }
-	if json.Unmarshal(content, &stored) != nil {
-		return nil, damagedDir("%q is malformed. If it is a temporary file left by a crash, move it out of the data directory. Otherwise restore it from a backup", name)
+	if err := json.Unmarshal(content, &stored); err != nil {
+		return nil, damagedDir("%q is malformed. If it is a temporary file left by a crash, move it out of the data directory. "+
+			"Otherwise restore it from a backup", name)
 	}
 	return append([]byte{}, stored.Value...), nil
 }
@@ -88,11 +92,10 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	}
 
 	for _, name := range names {
-		var value []byte
 		if strings.HasSuffix(name, "/") {
 			err = f.walk(prefix+name, visit)
-		} else if value, err = f.read(prefix + name); err == nil { // visit empty files too, so that the import can report them
-			err = visit(prefix+name, value)
+		} else {
+			err = f.visitFile(prefix+name, visit)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return errChanged
@@ -102,6 +105,15 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 		}
 	}
 	return nil
+}
+
+// visitFile visits an empty file too, so that the import can report it.
+func (f fileDir) visitFile(key string, visit func(key string, value []byte) error) error {
+	value, err := f.read(key)
+	if err != nil {
+		return err
+	}
+	return visit(key, value)
 }
 
 // list returns the names below prefix in key order, which differs from file name order. Directory names end in a slash.
@@ -114,13 +126,16 @@ func (f fileDir) list(prefix string) ([]string, error) {
 
 	var names []string
 	for _, e := range entries {
-		name, isDir := e.Name(), e.IsDir()
-		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // these entries belong to the file system, not to Vault
+		name := e.Name()
+		belongsToFileSystem := name == "lost+found" || strings.HasPrefix(name, ".")
+		if prefix == "" && belongsToFileSystem {
 			continue
 		}
 		if prefix == "" && name == "strongroom" { // this server's data, after an in-place import
 			continue
 		}
+
+		isDir := e.IsDir()
 		if e.Type()&fs.ModeSymlink != 0 { // follow symlinks, as Vault does; in a symlink loop, the OS eventually returns an error
 			stat, err := os.Stat(filepath.Join(dir, name))
 			if err != nil {

@@ -44,7 +44,7 @@ func (s *Snapshot) Seal() (Seal, error) {
 }
 
 func parseSeal(value []byte) (c Seal, err error) {
-	if json.Unmarshal(value, &c) != nil {
+	if err := json.Unmarshal(value, &c); err != nil {
 		return Seal{}, damagedRecord("the seal configuration (%s) is missing or malformed", sealPath)
 	}
 	return c, nil
@@ -80,7 +80,8 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return ErrMultiSeal
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. To see what is required, run 'vault operator import' without keys", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. "+
+			"To see what is required, run 'vault operator import' without keys", ErrSeal, c.Type)
 	}
 
 	key, err := c.combine(shares)
@@ -122,10 +123,10 @@ func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	}
 
 	plain, err := decryptGCM(key, w.Ciphertext, nil)
-	if err != nil && w.isAutoSealed() {
-		return nil, errInterruptedMigration
-	}
 	if err != nil {
+		if w.isAutoSealed() {
+			return nil, errInterruptedMigration
+		}
 		return nil, ErrKeys
 	}
 	defer clear(plain)
@@ -177,9 +178,11 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 		return damagedRecord("its keyring is malformed")
 	}
 
-	s.ring, s.keys = keyring{}, map[uint32]secret.Bytes{}
+	s.ring = keyring{}
+	s.keys = map[uint32]secret.Bytes{}
 	for _, k := range stored.Keys {
-		if s.ring[k.Term], err = newCipher(k.Value); err != nil {
+		s.ring[k.Term], err = newCipher(k.Value)
+		if err != nil {
 			return damagedRecord("its keyring is malformed")
 		}
 		s.keys[k.Term] = k.Value
@@ -213,7 +216,6 @@ func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	if len(ciphertext) < valueHeaderSize+12 {
 		return nil, damagedRecord("the value at %s is malformed", path)
 	}
-	c := k[binary.BigEndian.Uint32(ciphertext)]
 
 	var additionalData []byte
 	switch ciphertext[4] {
@@ -223,6 +225,9 @@ func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
 	default:
 		return nil, damagedRecord("the value at %s has an unknown format version (%d)", path, ciphertext[4])
 	}
+
+	term := binary.BigEndian.Uint32(ciphertext)
+	c := k[term]
 	if c == nil {
 		return nil, damagedRecord("the value at %s is encrypted with a key that is not in the keyring", path)
 	}

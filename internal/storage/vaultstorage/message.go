@@ -36,7 +36,9 @@ func parseMessage(b []byte) (message, bool) {
 		if n < 0 {
 			return nil, false
 		}
-		m, b = append(m, f), b[n:]
+
+		m = append(m, f)
+		b = b[n:]
 	}
 	return m, true
 }

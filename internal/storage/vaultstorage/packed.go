@@ -49,20 +49,25 @@ func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 
 	var found []string
 	err = filepath.WalkDir(temp, func(path string, e fs.DirEntry, err error) error {
-		if err == nil && e.IsDir() && Detect(path) != "" {
+		if err != nil {
+			return err
+		}
+		if e.IsDir() && Detect(path) != "" {
 			found = append(found, path)
 			return fs.SkipDir
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	if len(found) != 1 {
-		return nil, damagedDir("the archive must contain exactly one data directory (a directory with %s or core/_keyring), but it contains %d", stateFile, len(found))
+		return nil, damagedDir("the archive must contain exactly one data directory (a directory with %s or core/_keyring), "+
+			"but it contains %d", stateFile, len(found))
 	}
 
-	if d, err = ReadDir(found[0]); err != nil {
+	d, err = ReadDir(found[0])
+	if err != nil {
 		return nil, err
 	}
 	d.tempDir = temp
@@ -110,6 +115,8 @@ func unpackFile(root *os.Root, h *tar.Header, content io.Reader) error {
 		return err
 	}
 
-	_, err = io.Copy(file, content)
-	return errors.Join(err, file.Close(), root.Chtimes(name, h.ModTime, h.ModTime))
+	_, copyErr := io.Copy(file, content)
+	closeErr := file.Close()
+	timesErr := root.Chtimes(name, h.ModTime, h.ModTime)
+	return errors.Join(copyErr, closeErr, timesErr)
 }

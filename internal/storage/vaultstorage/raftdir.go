@@ -31,11 +31,11 @@ func readRaftDir(statePath string) (*Dir, error) {
 	r := &raftDir{}
 	d := &Dir{Info: Info{Kind: Raft}, backend: r}
 
-	err := r.load(statePath, &d.Info)
-	if err == nil {
-		err = d.loadInfo()
+	if err := r.load(statePath, &d.Info); err != nil {
+		r.close()
+		return nil, err
 	}
-	if err != nil {
+	if err := d.loadInfo(); err != nil {
 		r.close()
 		return nil, err
 	}
@@ -43,9 +43,11 @@ func readRaftDir(statePath string) (*Dir, error) {
 }
 
 func (r *raftDir) load(statePath string, info *Info) (err error) {
-	if r.state, err = r.open(statePath); errors.Is(err, fs.ErrNotExist) {
+	r.state, err = r.open(statePath)
+	if errors.Is(err, fs.ErrNotExist) {
 		return damagedDir("%s is missing", statePath)
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 
@@ -87,9 +89,11 @@ func (r *raftDir) open(name string) (*boltFile, error) {
 	}
 	r.files = append(r.files, file)
 
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+	err = syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, fmt.Errorf("%w: %s is locked. Stop Vault or OpenBao first", ErrInUse, name)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", name, err)
 	}
 
@@ -144,6 +148,7 @@ func (r *raftDir) get(key string) ([]byte, error) {
 	return r.state.get(dataBucket, key)
 }
 
+// forEachRecord merges the pending writes with the records of vault.db, in key order.
 func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) error {
 	pending := slices.Sorted(maps.Keys(r.pending))
 	visitPending := func(due func(key string) bool) error {
@@ -159,11 +164,14 @@ func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) erro
 
 	err := r.state.scan(dataBucket, nil, func(k, value []byte) (bool, error) {
 		key := string(k)
-		err := visitPending(func(next string) bool { return next <= key })
-		if _, replaced := r.pending[key]; err == nil && !replaced && !strings.HasPrefix(key, chunkPrefix) {
-			err = visit(key, value)
+		if err := visitPending(func(next string) bool { return next <= key }); err != nil {
+			return false, err
 		}
-		return true, err
+
+		if _, replaced := r.pending[key]; replaced || strings.HasPrefix(key, chunkPrefix) {
+			return true, nil
+		}
+		return true, visit(key, value)
 	})
 	if err != nil {
 		return err

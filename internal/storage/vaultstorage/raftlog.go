@@ -54,7 +54,9 @@ func replay(log *boltFile, info *Info) (map[string][]byte, error) {
 
 	err := log.scan("logs", binary.BigEndian.AppendUint64(nil, start), func(key, value []byte) (bool, error) {
 		var e logEntry
-		if decodeMsgpack(value, &e) != nil || len(key) != 8 || binary.BigEndian.Uint64(key) != e.Index {
+		err := decodeMsgpack(value, &e)
+		matchesKey := len(key) == 8 && binary.BigEndian.Uint64(key) == e.Index
+		if err != nil || !matchesKey {
 			return false, damagedDir("%s has a malformed entry", r.name)
 		}
 		return true, r.add(e)
@@ -64,7 +66,8 @@ func replay(log *boltFile, info *Info) (map[string][]byte, error) {
 
 func decodeMsgpack(b []byte, into any) error {
 	handle := &codec.MsgpackHandle{}
-	handle.MaxInitLen, handle.MaxDepth = 1024, 16
+	handle.MaxInitLen = 1024
+	handle.MaxDepth = 16
 	return codec.NewDecoderBytes(b, handle).Decode(into)
 }
 
@@ -77,9 +80,11 @@ func (r *replayer) add(e logEntry) error {
 	applied := e.Index <= last.Index
 	if !applied {
 		if e.Index != last.Index+1 {
-			return damagedDir("log entries are missing: the next entry in %s is %d, but %s ends at entry %d; copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
+			return damagedDir("log entries are missing: the next entry in %s is %d, but %s ends at entry %d; "+
+				"copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
 		}
-		if r.size += len(e.Data) + 64; r.size > maxPending {
+		r.size += len(e.Data) + 64
+		if r.size > maxPending {
 			return r.cannotReplay(e)
 		}
 		r.info.Last = Position{e.Index, e.Term}
@@ -92,11 +97,18 @@ func (r *replayer) add(e logEntry) error {
 		return nil
 	}
 
-	data, complete, ok := r.assemble(e)
-	switch {
-	case applied || ok && !complete:
+	data, complete, ok := r.assemble(e) // an applied entry may start a write that is not applied yet
+	if applied {
 		return nil
-	case !ok || !r.apply(data):
+	}
+	if !ok {
+		return r.cannotReplay(e)
+	}
+	if !complete {
+		return nil
+	}
+
+	if ok := r.apply(data); !ok {
 		return r.cannotReplay(e)
 	}
 	r.info.Pending++
@@ -104,12 +116,14 @@ func (r *replayer) add(e logEntry) error {
 }
 
 func (r *replayer) cannotReplay(e logEntry) error {
-	return damagedDir("entry %d of %s has not been applied to %s, and Strongroom cannot replay that entry. Use another node's directory. Alternatively, start Vault on this directory, unseal Vault, and stop it again", e.Index, r.name, stateFile)
+	return damagedDir("entry %d of %s has not been applied to %s, and Strongroom cannot replay that entry. "+
+		"Use another node's directory. "+
+		"Alternatively, start Vault on this directory, unseal Vault, and stop it again", e.Index, r.name, stateFile)
 }
 
 func (r *replayer) applyConfiguration(e logEntry) error {
 	var c raft.Configuration
-	if decodeMsgpack(e.Data, &c) != nil {
+	if err := decodeMsgpack(e.Data, &c); err != nil {
 		return r.cannotReplay(e)
 	}
 
@@ -127,12 +141,15 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	}
 
 	chunk, ok := parseMessage(e.Extensions)
-	id, number, count := chunkedWrite{e.Term, chunk.field(1).varint}, chunk.field(2).varint, chunk.field(3).varint
+	id := chunkedWrite{e.Term, chunk.field(1).varint}
+	number := chunk.field(2).varint
+	count := chunk.field(3).varint
 	if !ok || number >= count || number != uint64(len(r.chunks[id])) {
 		return nil, false, false
 	}
 
-	if r.chunks[id] = append(r.chunks[id], e.Data); number+1 < count {
+	r.chunks[id] = append(r.chunks[id], e.Data)
+	if number+1 < count {
 		return nil, false, true
 	}
 

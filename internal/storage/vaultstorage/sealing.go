@@ -27,10 +27,13 @@ func newSealing(c Seal, stored []byte) (SealInfo, error) {
 	}
 
 	root, err := parseWrapped(c.Type, stored)
-	if err == nil && !root.isAutoSealed() {
-		err = errInterruptedMigration
+	if err != nil {
+		return SealInfo{c, root}, err
 	}
-	return SealInfo{c, root}, err
+	if !root.isAutoSealed() {
+		return SealInfo{c, root}, errInterruptedMigration
+	}
+	return SealInfo{c, root}, nil
 }
 
 // ReadSeal reads the snapshot in r only as far as its seal configuration. It does not verify the snapshot.
@@ -63,7 +66,8 @@ func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 		if err != nil || size > maxRecord {
 			return c, damagedSnapshot("its seal configuration is missing")
 		}
-		if message, err = appendN(state, message[:0], int(size)); err != nil {
+		message, err = appendN(state, message[:0], int(size))
+		if err != nil {
 			return c, damagedSnapshot("it is truncated")
 		}
 		key, value, err := parseEntry(message)
@@ -75,7 +79,8 @@ func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 		case storedKeysPath: // this key sorts before sealPath, so it is read first
 			stored = bytes.Clone(value)
 		case sealPath:
-			if c.Seal, err = parseSeal(value); err != nil {
+			c.Seal, err = parseSeal(value)
+			if err != nil {
 				return c, err
 			}
 			return newSealing(c.Seal, stored)

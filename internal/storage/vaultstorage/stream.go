@@ -56,8 +56,10 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 
 	var entry, framed []byte
 	err = d.backend.forEachRecord(func(key string, value []byte) error {
-		entry = protowire.AppendString(protowire.AppendTag(entry[:0], 1, protowire.BytesType), key)
-		entry = protowire.AppendBytes(protowire.AppendTag(entry, 2, protowire.BytesType), value)
+		entry = protowire.AppendTag(entry[:0], 1, protowire.BytesType)
+		entry = protowire.AppendString(entry, key)
+		entry = protowire.AppendTag(entry, 2, protowire.BytesType)
+		entry = protowire.AppendBytes(entry, value)
 		if len(entry) > maxRecord {
 			return damagedDir("the record %q is larger than %d bytes", key, maxRecord)
 		}
@@ -100,11 +102,14 @@ func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) erro
 		return err
 	}
 	_, secondSum, err := d.writeState(files)
-	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && secondSum != sum {
+	if errors.Is(err, tar.ErrWriteTooLong) {
 		return errChanged
 	}
 	if err != nil {
 		return err
+	}
+	if secondSum != sum {
+		return errChanged
 	}
 
 	if err := add("SHA256SUMS", fmt.Appendf(nil, "%x  meta.json\n%x  state.bin\n", sha256.Sum256(meta), sum)); err != nil {

@@ -37,8 +37,8 @@ func (k keyring) isTempFile(r record) bool {
 
 	for _, key := range targets {
 		switch key {
-		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // the keyring does not encrypt these records
-			return true
+		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath:
+			return true // the keyring does not encrypt these records
 		}
 		if decrypts(key) {
 			return true
@@ -52,7 +52,11 @@ func tempTargets(key string) (targets []string) {
 	if target, ok := strings.CutSuffix(key, ".temp"); ok {
 		return []string{target}
 	}
-	for end := len(key) - 1; end > 0 && len(targets) < maxTempDigits && '0' <= key[end] && key[end] <= '9'; end-- {
+
+	for end := len(key) - 1; end > 0 && len(targets) < maxTempDigits; end-- {
+		if isDigit := '0' <= key[end] && key[end] <= '9'; !isDigit {
+			break
+		}
 		targets = append(targets, key[:end])
 	}
 	return targets

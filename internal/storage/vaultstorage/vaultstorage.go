@@ -107,8 +107,9 @@ type record struct {
 // recordsFrom yields the records in key order, beginning at key.
 func (s *recordFile) recordsFrom(key string) iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
-		blockNumber := max(sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key }), 1)
-		for ; blockNumber <= len(s.blocks); blockNumber++ {
+		// Block numbers start at 1, so this is the number of the last block that begins at or before key.
+		first := sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].key > key })
+		for blockNumber := max(first, 1); blockNumber <= len(s.blocks); blockNumber++ {
 			b, err := s.loadBlock(blockNumber)
 			if err != nil {
 				yield(record{}, err)
@@ -151,7 +152,10 @@ func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 // getRaw returns the record at key without decrypting it.
 func (s *recordFile) getRaw(key string) (r record, found bool, err error) {
 	for r, err := range s.recordsFrom(key) {
-		return r, err == nil && r.key == key, err
+		if err != nil {
+			return record{}, false, err
+		}
+		return r, r.key == key, nil // only the first record can match
 	}
 	return record{}, false, nil
 }
@@ -169,10 +173,18 @@ func (s *Snapshot) Unread(prefix string) iter.Seq2[string, error] {
 func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for r, err := range s.recordsFrom(prefix) {
-			if err == nil && !strings.HasPrefix(r.key, prefix) {
+			if err != nil {
+				yield("", err)
 				return
 			}
-			if (err != nil || want(r.number)) && !yield(r.key, err) {
+			if !strings.HasPrefix(r.key, prefix) {
+				return
+			}
+
+			if !want(r.number) {
+				continue
+			}
+			if !yield(r.key, nil) {
 				return
 			}
 		}
@@ -186,8 +198,11 @@ func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (numbe
 // Get returns the decrypted value of key, or nil if the key does not exist.
 func (s *Snapshot) Get(key string) ([]byte, error) {
 	r, found, err := s.getRaw(key)
-	if err != nil || !found {
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 
 	s.markRead(r.number)
@@ -200,10 +215,13 @@ func (s *Snapshot) Get(key string) ([]byte, error) {
 
 func (s *Snapshot) MarkUnread(key string) error {
 	r, found, err := s.getRaw(key)
+	if err != nil {
+		return err
+	}
 	if found {
 		s.readBits[r.number/64] &^= 1 << (r.number % 64)
 	}
-	return err
+	return nil
 }
 
 // Skip marks the records whose keys begin with prefix as not needed, so that Unread leaves them out.
