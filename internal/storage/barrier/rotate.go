@@ -28,7 +28,7 @@ func (b *Barrier) RootKey(ctx context.Context) (secret.Bytes, error) {
 // One of two concurrent rotations fails with storage.ErrConflict.
 func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 	tx := storage.Begin(b.store)
-	k, root, err := readStoredKeys(ctx, b, tx)
+	k, root, err := b.readStoredKeys(ctx, tx)
 	if err != nil {
 		return 0, err
 	}
@@ -51,7 +51,7 @@ func (b *Barrier) Rotate(ctx context.Context) (uint32, error) {
 // Rekey writes newRoot, and the keyring encrypted with it, to tx, a transaction on the underlying store.
 // The commit fails if either record has changed. The caller calls Refresh after the commit.
 func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Bytes) error {
-	k, root, err := readStoredKeys(ctx, b, tx)
+	k, root, err := b.readStoredKeys(ctx, tx)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (b *Barrier) Rekey(ctx context.Context, tx *storage.Tx, newRoot secret.Byte
 }
 
 // readStoredKeys returns the keyring and the root key. The caller must zero both.
-func readStoredKeys(ctx context.Context, b *Barrier, tx *storage.Tx) (*keyring, secret.Bytes, error) {
+func (b *Barrier) readStoredKeys(ctx context.Context, tx *storage.Tx) (*keyring, secret.Bytes, error) {
 	r, err := b.refresh(ctx)
 	if err != nil {
 		return nil, nil, err
