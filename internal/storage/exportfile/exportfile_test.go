@@ -151,3 +151,17 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestJSONKeepsTrailingWhitespace(t *testing.T) {
+	for _, value := range []string{`{"a":1} `, "[1]\t"} {
+		text := writeExport(t, exportfile.Header{}, []storedRecord{{key: "mount/6c2ba10a/a", value: []byte(value)}})
+
+		_, found, err := readExport(strings.NewReader(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := string(found[0].value); got != value {
+			t.Errorf("%q is imported as %q", value, got)
+		}
+	}
+}

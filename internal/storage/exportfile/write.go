@@ -87,6 +87,9 @@ func isSingleLineJSON(value []byte) bool {
 	if len(value) == 0 {
 		return false
 	}
+	if len(bytes.TrimSpace(value)) != len(value) {
+		return false // a reader would drop the surrounding whitespace
+	}
 
 	isObjectOrArray := value[0] == '{' || value[0] == '['
 	return isObjectOrArray && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
