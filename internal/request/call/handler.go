@@ -11,8 +11,12 @@ type Handler func(ctx context.Context, c *Call, req *engine.Request) (*engine.Re
 
 // Handle adapts a Handler, or an Exists function with the same parameters, to an engine.Route.
 // It works only in system mounts, where the gateway puts the Call in engine.Request.Server.
-func Handle[T any](h func(context.Context, *Call, *engine.Request) (T, error)) func(context.Context, *engine.Request) (T, error) {
-	return func(ctx context.Context, req *engine.Request) (T, error) { return h(ctx, Of(req), req) }
+func Handle[T any](
+	h func(context.Context, *Call, *engine.Request) (T, error),
+) func(context.Context, *engine.Request) (T, error) {
+	return func(ctx context.Context, req *engine.Request) (T, error) {
+		return h(ctx, Of(req), req)
+	}
 }
 
 // Of returns the Call of a request to a system mount.

@@ -16,11 +16,13 @@ func (c *Call) PassesFilters(ctx context.Context, filters []policy.ListFilter, f
 	if strings.HasSuffix(key, "/") {
 		op = engine.List
 	}
+
 	for _, filter := range filters {
 		checked, err := filter.Path(folder, key)
 		if err != nil { // an error for one key would reveal that it exists
 			return false, ctx.Err()
 		}
+
 		target, err := c.Places.Target(ctx, &c.Place, op, checked)
 		if err != nil || !target.AllowsPlain(c.ACL, c.Prefix) {
 			return false, cmp.Or(err, ctx.Err())
@@ -36,6 +38,7 @@ func (c *Call) SeesInList(ctx context.Context, secret string) bool {
 	if !list.AllowsPlain(c.ACL, c.Prefix) {
 		return false
 	}
+
 	passes, err := c.PassesFilters(ctx, list.ListFilters(c.ACL, c.Prefix), folder, key)
 	return passes && err == nil
 }

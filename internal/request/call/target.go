@@ -103,6 +103,7 @@ func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter 
 	if !t.Operation.Lists() {
 		return nil
 	}
+
 	filters := acl.ListFilters(prefix + t.Path)
 	if second := t.canonicalACL(acl); t.Canonical != t.Path || second != acl {
 		filters = slices.Concat(filters, second.ListFilters(prefix+t.Canonical))
@@ -122,10 +123,12 @@ func (t Target) canonicalACL(acl *policy.ACL) *policy.ACL {
 // Recovers reports whether acl has the capability recover for the request, and whether it constrains parameters there.
 func (t Target) Recovers(acl *policy.ACL, prefix string) (granted, constrained bool) {
 	granted, constrained = acl.Recovers(t.Operation, prefix+t.Path)
+
 	second := t.canonicalACL(acl)
 	if !granted || t.Canonical == t.Path && second == acl {
 		return granted, constrained
 	}
+
 	granted, also := second.Recovers(t.Operation, prefix+t.Canonical)
 	return granted, constrained || also
 }
@@ -140,10 +143,12 @@ func (t Target) decide(acl *policy.ACL, prefix string, check func(acl *policy.AC
 			return policy.Decision{}
 		}
 	}
+
 	d := check(acl, t.Path)
 	if second := t.canonicalACL(acl); d.Allowed && (t.Canonical != t.Path || second != acl) {
 		d = d.And(check(second, t.Canonical))
 	}
+
 	if t.NeedsSudo() && !d.Sudo {
 		return policy.Decision{}
 	}

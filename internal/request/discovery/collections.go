@@ -26,7 +26,11 @@ func get(name, prefix string) action  { return action{name, engine.Read, prefix,
 func post(name, prefix string) action { return action{name, engine.Update, prefix, ""} }
 
 func records(path, kind string, uses ...action) collection {
-	return collection{path: path, kind: kind, actions: append(uses, get("view settings", path+"/"), action{"create", engine.Create, path + "/", ""})}
+	return collection{
+		path:    path,
+		kind:    kind,
+		actions: append(uses, get("view settings", path+"/"), action{"create", engine.Create, path + "/", ""}),
+	}
 }
 
 func (c collection) item(m *mount.Mounted, name string) Item {
@@ -53,9 +57,14 @@ func collectionsOf(m *mount.Mounted) []collection {
 	case engine.SecretLister:
 		data, lists := kvSections(m)
 		return []collection{{kind: "secret", nested: true, actions: []action{
-			get("read", data), {"create", engine.Create, data, ""}, post("update", data), {"patch", engine.Patch, data, ""}, {"list", engine.List, lists, ""},
+			get("read", data),
+			{"create", engine.Create, data, ""},
+			post("update", data),
+			{"patch", engine.Patch, data, ""},
+			{"list", engine.List, lists, ""},
 		}}}
 	}
+
 	if m.Entry.Auth() {
 		return authCollections(m.Entry.Type)
 	}
@@ -70,8 +79,11 @@ func engineCollections(mountType string) []collection {
 	case "identity":
 		return []collection{records("oidc/client", "OIDC client"), records("oidc/provider", "OIDC provider")}
 	case "database":
-		return []collection{records("roles", "role", get("get credentials", "creds/")),
-			records("static-roles", "static role", get("get credentials", "static-creds/"), rotate), records("config", "connection")}
+		return []collection{
+			records("roles", "role", get("get credentials", "creds/")),
+			records("static-roles", "static role", get("get credentials", "static-creds/"), rotate),
+			records("config", "connection"),
+		}
 	case "kubernetes":
 		return []collection{records("roles", "role", post("get a token", "creds/"))}
 	case "ldap", "openldap":
@@ -81,13 +93,22 @@ func engineCollections(mountType string) []collection {
 	case "pki":
 		return []collection{records("roles", "role", post("issue a certificate", "issue/"), post("sign a CSR", "sign/"))}
 	case "ssh":
-		return []collection{records("roles", "role", post("sign a key", "sign/"), post("issue a key", "issue/"), post("get a one-time password", "creds/"))}
+		return []collection{records("roles", "role",
+			post("sign a key", "sign/"),
+			post("issue a key", "issue/"),
+			post("get a one-time password", "creds/"))}
 	case "totp":
 		return []collection{records("keys", "key", get("show the code", "code/"), post("check a code", "code/"))}
 	case "transit":
-		return []collection{records("keys", "key", post("encrypt", "encrypt/"), post("decrypt", "decrypt/"), post("rewrap", "rewrap/"),
-			post("sign", "sign/"), post("verify", "verify/"), post("compute an HMAC", "hmac/"),
-			post("generate a wrapped data key", "datakey/wrapped/"), post("generate a data key", "datakey/plaintext/"))}
+		return []collection{records("keys", "key",
+			post("encrypt", "encrypt/"),
+			post("decrypt", "decrypt/"),
+			post("rewrap", "rewrap/"),
+			post("sign", "sign/"),
+			post("verify", "verify/"),
+			post("compute an HMAC", "hmac/"),
+			post("generate a wrapped data key", "datakey/wrapped/"),
+			post("generate a data key", "datakey/plaintext/"))}
 	}
 	return nil
 }
@@ -96,7 +117,8 @@ func authCollections(mountType string) []collection {
 	switch mountType {
 	case "approle":
 		return []collection{records("role", "role",
-			action{"show the role ID", engine.Read, "role/", "/role-id"}, action{"generate a secret ID", engine.Update, "role/", "/secret-id"})}
+			action{"show the role ID", engine.Read, "role/", "/role-id"},
+			action{"generate a secret ID", engine.Update, "role/", "/secret-id"})}
 	case "kubernetes", "jwt", "oidc":
 		return []collection{records("role", "role")}
 	case "token":

@@ -23,16 +23,27 @@ type Item struct {
 // Routes returns the routes below sys/.
 func Routes() []engine.Route {
 	return []engine.Route{{
-		Path: "internal/ui/usable", Help: "List the folders, secrets, roles and keys that appear in the calling token's policies.", Self: true, AnyNode: true,
-		Answers: engine.Answers{engine.Read: UsableItems{}}, Read: call.Handle(readUsable),
+		Path:    "internal/ui/usable",
+		Help:    "List the folders, secrets, roles and keys that appear in the calling token's policies.",
+		Self:    true,
+		AnyNode: true,
+		Answers: engine.Answers{engine.Read: UsableItems{}},
+		Read:    call.Handle(readUsable),
 	}, {
 		// This is a POST, to keep a secret pasted into the search field out of URLs and access logs.
-		Path: "internal/ui/search", Help: "Search the names of secrets, policies, roles and keys. Results include only what the calling token can see.", Self: true, AnyNode: true,
+		Path:    "internal/ui/search",
+		Help:    "Search the names of secrets, policies, roles and keys. Results include only what the calling token can see.",
+		Self:    true,
+		AnyNode: true,
 		Fields: []engine.Field{
-			{Name: "query", Help: "Words to search for. Each word must occur in a result's path or kind (such as secret or role). Case is ignored."},
+			{
+				Name: "query",
+				Help: "Words to search for. Each word must occur in a result's path or kind (such as secret or role). Case is ignored.",
+			},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results, up to 1000."},
 		},
-		Answers: engine.Answers{engine.Update: SearchResults{}}, Write: call.Handle(make(searchSlots, maxSearches).search),
+		Answers: engine.Answers{engine.Update: SearchResults{}},
+		Write:   call.Handle(make(searchSlots, maxSearches).search),
 	}}
 }
 

@@ -47,6 +47,7 @@ func (p pattern) sample() string {
 	if glob {
 		text += filler
 	}
+
 	segments := strings.Split(text, "/")
 	for i, s := range segments {
 		if s == "+" {

@@ -36,12 +36,14 @@ func (r *ranking) collector(s source) func(name string) {
 	if s.of.path != "" {
 		base += s.of.path + "/"
 	}
+
 	return func(name string) {
 		item := s.of.item(s.mount, name)
 		rank, ok := r.rank(base+strings.ToLower(name), strings.ToLower(item.Kind))
 		if !ok {
 			return
 		}
+
 		if rank < typoInName {
 			r.total++
 		}
@@ -58,6 +60,7 @@ func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 		if !strings.Contains(path, word) && !strings.Contains(" "+kind+" ", " "+word+" ") {
 			return r.rankWithTypos(path, kind)
 		}
+
 		switch name, wanted := lastSegment(path), lastSegment(word); {
 		case name == wanted:
 			rank = equalsWord
@@ -75,11 +78,13 @@ func (r *ranking) rankWithTypos(path, kind string) (rank int, ok bool) {
 	if r.total > 0 {
 		return 0, false
 	}
+
 	rank = typoElsewhere
 	for _, word := range r.words {
 		if !strings.Contains(path, word) && word != kind && !spelling.MatchesWithTypo(path, word) && !spelling.MatchesWithTypo(kind, word) {
 			return 0, false
 		}
+
 		if spelling.MatchesWithTypo(lastSegment(path), lastSegment(word)) {
 			rank = typoInName
 		}

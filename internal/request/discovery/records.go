@@ -16,10 +16,12 @@ func (s source) visitRecords(ctx context.Context, folder string, found func(stri
 	if err != nil || !target.AllowsPlain(c.ACL, c.Prefix) {
 		return err
 	}
+
 	keys, err := s.list(ctx, path)
 	if err != nil {
 		return err
 	}
+
 	filters := target.ListFilters(c.ACL, c.Prefix)
 	for _, key := range keys {
 		visible, err := c.PassesFilters(ctx, filters, target.Path, key)
@@ -43,6 +45,7 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if route == nil || route.List == nil {
 		return nil, nil
 	}
+
 	req := s.request()
 	req.Path = path
 	if s.mount.Entry.Fixed() {
@@ -51,6 +54,7 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if req.Data, _, err = engine.Decode(route.Fields, nil, nil, params); err != nil {
 		return nil, err
 	}
+
 	resp, err := route.List(ctx, req)
 	if errors.Is(err, engine.ErrNotFound) {
 		return nil, nil
@@ -58,6 +62,7 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if err != nil || resp == nil {
 		return nil, err
 	}
+
 	raw, err := json.Marshal(resp.Data) // each route has its own response type
 	if err != nil {
 		return nil, err

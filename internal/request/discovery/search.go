@@ -54,6 +54,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	}
+
 	limited, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	select {
@@ -62,6 +63,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	case <-limited.Done():
 		return nil, engine.Errorf(engine.TooMany, "too many searches are running: try again")
 	}
+
 	matches, resp := newRanking(query, int(limit)), &engine.Response{}
 	for _, s := range sources(c) {
 		err := s.visit(limited, matches.collector(s))
@@ -73,6 +75,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 			return nil, err
 		}
 	}
+
 	found := matches.results()
 	found.Incomplete = resp.Warnings != nil
 	resp.Data = found
@@ -102,6 +105,7 @@ func (s source) visit(ctx context.Context, found func(name string)) error {
 	if err != nil {
 		return err
 	}
+
 	inRules := map[string]bool{}
 	for _, item := range usable {
 		if !item.Wildcard && item.Name != "" {
@@ -109,6 +113,7 @@ func (s source) visit(ctx context.Context, found func(name string)) error {
 			found(item.Name)
 		}
 	}
+
 	listed := func(name string) {
 		if !inRules[name] {
 			found(name)
@@ -121,5 +126,10 @@ func (s source) visit(ctx context.Context, found func(name string)) error {
 }
 
 func (s source) request() *engine.Request {
-	return &engine.Request{Operation: engine.List, Mount: s.mount.Mount, Namespace: s.call.Namespace, Storage: s.call.Tx.View(s.mount.Prefix).Detach()}
+	return &engine.Request{
+		Operation: engine.List,
+		Mount:     s.mount.Mount,
+		Namespace: s.call.Namespace,
+		Storage:   s.call.Tx.View(s.mount.Prefix).Detach(),
+	}
 }

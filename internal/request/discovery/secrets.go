@@ -31,6 +31,7 @@ func (s source) visitSecrets(ctx context.Context, lister engine.SecretLister, fo
 	_, lists := kvSections(s.mount)
 	w := secretWalk{call: s.call, base: s.mount.Entry.Path + lists, found: found}
 	w.enter("")
+
 	for _, prefix := range s.listablePrefixes(s.call.Prefix + w.base) {
 		for name, err := range lister.SecretNames(ctx, s.request(), prefix) {
 			if err == nil {
@@ -49,11 +50,13 @@ func (s source) listablePrefixes(base string) (prefixes []string) {
 	if s.root {
 		return []string{""}
 	}
+
 	var all []string
 	for _, p := range slices.Concat(granted(s.rules, engine.List, base), granted(s.rules, engine.Scan, base)) {
 		all = append(all, p.literal())
 	}
 	slices.Sort(all)
+
 	for _, p := range all {
 		if len(prefixes) == 0 || !strings.HasPrefix(p, prefixes[len(prefixes)-1]) {
 			prefixes = append(prefixes, p)
@@ -83,6 +86,7 @@ func (w *secretWalk) next(ctx context.Context, name string) error {
 		if end < 0 {
 			return w.report(ctx, name)
 		}
+
 		child := strings.Clone(name[:len(w.folder)+end+1])
 		if err := w.report(ctx, child); err != nil {
 			return err
@@ -97,6 +101,7 @@ func (w *secretWalk) report(ctx context.Context, name string) error {
 		if l.op == engine.List && l.folder != w.folder || l.op == engine.Scan && strings.HasSuffix(name, "/") {
 			continue
 		}
+
 		visible, err := w.call.PassesFilters(ctx, l.filters, w.base+l.folder, name[len(l.folder):])
 		if err != nil {
 			return err

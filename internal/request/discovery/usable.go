@@ -37,6 +37,7 @@ func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 			if err != nil {
 				return nil, err
 			}
+
 			if out.Items = append(out.Items, items...); len(out.Items) > maxUsable {
 				return &engine.Response{Data: UsableItems{out.Items[:maxUsable], true}}, nil
 			}
@@ -50,6 +51,7 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 	for _, name := range candidates(rules, c.Prefix+m.Entry.Path, of) {
 		item := UsableItem{Item: of.item(m, string(name)), Literal: name.literal()}
 		item.Wildcard = item.Literal != item.Name
+
 		for _, a := range of.actions {
 			path := m.Entry.Path + a.prefix + name.sample() + a.suffix
 			switch isFolder := item.Kind == "folder"; {
@@ -58,6 +60,7 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 			case (a.op == engine.List) != isFolder:
 				continue
 			}
+
 			target, err := c.Places.Target(ctx, &c.Place, a.op, path)
 			if err != nil {
 				return nil, err
@@ -66,6 +69,7 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 				item.Actions = append(item.Actions, a.name)
 			}
 		}
+
 		if len(item.Actions) > 0 {
 			items = append(items, item)
 		}
@@ -103,6 +107,7 @@ func granted(rules []policy.Rule, op engine.Operation, folder string) (patterns 
 		if !rules[i].Allows(op) {
 			continue
 		}
+
 		path := pattern(rules[i].Path)
 		if op.Lists() {
 			path = path.asFolder()
