@@ -24,8 +24,11 @@ func (c *Call) PassesFilters(ctx context.Context, filters []policy.ListFilter, f
 		}
 
 		target, err := c.Places.Target(ctx, &c.Place, op, checked)
-		if err != nil || !target.AllowsPlain(c.ACL, c.Prefix) {
-			return false, cmp.Or(err, ctx.Err())
+		if err != nil {
+			return false, err
+		}
+		if !target.AllowsPlain(c.ACL, c.Prefix) {
+			return false, ctx.Err()
 		}
 	}
 	return true, ctx.Err()

@@ -19,7 +19,10 @@ type Target struct {
 
 // Open reports whether the request needs no grant.
 func (t Target) Open() bool {
-	return t.Route != nil && (t.Route.Public || t.Route.Self) && t.Operation != engine.Recover
+	if t.Route == nil || t.Operation == engine.Recover {
+		return false
+	}
+	return t.Route.Public || t.Route.Self
 }
 
 // As in Vault, deny rules do not apply to these routes below sys/, or to Preflight. Clients call them to find a mount,
@@ -42,7 +45,10 @@ func (t Target) Deniable() bool {
 
 // DeniedBy reports whether acl denies a Deniable request. prefix is as for Decide.
 func (t Target) DeniedBy(acl *policy.ACL, prefix string) bool {
-	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || t.canonicalACL(acl).Denies(t.Operation, prefix+t.Canonical))
+	if !t.Deniable() {
+		return false
+	}
+	return acl.Denies(t.Operation, prefix+t.Path) || t.canonicalACL(acl).Denies(t.Operation, prefix+t.Canonical)
 }
 
 // LeaseLookup is the route below sys/ whose list needs sudo, while its write does not.
@@ -105,48 +111,68 @@ func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter 
 	}
 
 	filters := acl.ListFilters(prefix + t.Path)
-	if second := t.canonicalACL(acl); t.Canonical != t.Path || second != acl {
-		filters = slices.Concat(filters, second.ListFilters(prefix+t.Canonical))
+	if canonical := t.canonicalACL(acl); t.needsCanonicalCheck(acl, canonical) {
+		filters = slices.Concat(filters, canonical.ListFilters(prefix+t.Canonical))
 	}
 	return filters
 }
 
+// canonicalACL returns the ACL that t.Canonical is checked against.
 func (t Target) canonicalACL(acl *policy.ACL) *policy.ACL {
-	if lower := acl.Lowercased(); lower != acl && t.Route != nil && slices.ContainsFunc(t.Route.Fields, func(f engine.Field) bool {
-		return f.Type == engine.Name && (strings.Contains(t.Route.Path, "{"+f.Name+"}") || strings.Contains(t.Route.Path, "{"+f.Name+"...}"))
-	}) {
+	if lower := acl.Lowercased(); lower != acl && t.hasNameInPath() {
 		return lower
 	}
 	return acl
+}
+
+// hasNameInPath reports whether the route's path has a parameter of type engine.Name, which ignores case.
+func (t Target) hasNameInPath() bool {
+	if t.Route == nil {
+		return false
+	}
+
+	return slices.ContainsFunc(t.Route.Fields, func(f engine.Field) bool {
+		if f.Type != engine.Name {
+			return false
+		}
+		return strings.Contains(t.Route.Path, "{"+f.Name+"}") || strings.Contains(t.Route.Path, "{"+f.Name+"...}")
+	})
+}
+
+// needsCanonicalCheck reports whether checking t.Canonical against canonical differs from checking t.Path against acl.
+func (t Target) needsCanonicalCheck(acl, canonical *policy.ACL) bool {
+	return t.Canonical != t.Path || canonical != acl
 }
 
 // Recovers reports whether acl has the capability recover for the request, and whether it constrains parameters there.
 func (t Target) Recovers(acl *policy.ACL, prefix string) (granted, constrained bool) {
 	granted, constrained = acl.Recovers(t.Operation, prefix+t.Path)
 
-	second := t.canonicalACL(acl)
-	if !granted || t.Canonical == t.Path && second == acl {
+	canonical := t.canonicalACL(acl)
+	if !granted || !t.needsCanonicalCheck(acl, canonical) {
 		return granted, constrained
 	}
 
-	granted, also := second.Recovers(t.Operation, prefix+t.Canonical)
-	return granted, constrained || also
+	canonicalGranted, canonicalConstrained := canonical.Recovers(t.Operation, prefix+t.Canonical)
+	return canonicalGranted, constrained || canonicalConstrained
 }
 
 func (t Target) decide(acl *policy.ACL, prefix string, check func(acl *policy.ACL, path string) policy.Decision) policy.Decision {
 	switch {
 	case t.Operation == engine.Subscribe: // an event is not a request, so only its type is constrained
-		some, _ := acl.SubscribesTo(prefix + t.Path)
-		return policy.Decision{Allowed: some}
+		allowsSomeType, _ := acl.SubscribesTo(prefix + t.Path)
+		return policy.Decision{Allowed: allowsSomeType}
 	case t.Operation == engine.Recover || t.Snapshot:
-		if granted, constrained := t.Recovers(acl, prefix); !granted || constrained && !t.Operation.Reads() {
+		granted, constrained := t.Recovers(acl, prefix)
+		bypassesConstraints := constrained && !t.Operation.Reads()
+		if !granted || bypassesConstraints {
 			return policy.Decision{}
 		}
 	}
 
 	d := check(acl, t.Path)
-	if second := t.canonicalACL(acl); d.Allowed && (t.Canonical != t.Path || second != acl) {
-		d = d.And(check(second, t.Canonical))
+	if canonical := t.canonicalACL(acl); d.Allowed && t.needsCanonicalCheck(acl, canonical) {
+		d = d.And(check(canonical, t.Canonical))
 	}
 
 	if t.NeedsSudo() && !d.Sudo {

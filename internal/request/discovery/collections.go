@@ -35,7 +35,9 @@ func records(path, kind string, uses ...action) collection {
 
 func (c collection) item(m *mount.Mounted, name string) Item {
 	item := Item{Mount: m.Entry.Path, Type: m.Entry.Type, Collection: c.path, Kind: c.kind, Name: name}
-	if c.path == "" && (name == "" || strings.HasSuffix(name, "/")) {
+	isKV := c.path == ""
+	isFolder := name == "" || strings.HasSuffix(name, "/")
+	if isKV && isFolder {
 		item.Kind = "folder"
 	}
 	return item

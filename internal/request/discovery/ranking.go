@@ -73,7 +73,7 @@ func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 	return rank, true
 }
 
-// rankWithTypos allows one typo in each word. After the first exact match, nobody needs a guess.
+// rankWithTypos allows one typo in each word. It matches nothing once a name has matched without typos.
 func (r *ranking) rankWithTypos(path, kind string) (rank int, ok bool) {
 	if r.total > 0 {
 		return 0, false
@@ -81,7 +81,9 @@ func (r *ranking) rankWithTypos(path, kind string) (rank int, ok bool) {
 
 	rank = typoElsewhere
 	for _, word := range r.words {
-		if !strings.Contains(path, word) && word != kind && !spelling.MatchesWithTypo(path, word) && !spelling.MatchesWithTypo(kind, word) {
+		isExact := strings.Contains(path, word) || word == kind
+		matches := isExact || spelling.MatchesWithTypo(path, word) || spelling.MatchesWithTypo(kind, word)
+		if !matches {
 			return 0, false
 		}
 

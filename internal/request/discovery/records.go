@@ -11,10 +11,14 @@ import (
 
 // visitRecords calls found for the names that a list of the collection's folder would show to the caller.
 func (s source) visitRecords(ctx context.Context, folder string, found func(string)) error {
-	c, path := s.call, s.of.path+"/"+folder
+	c := s.call
+	path := s.of.path + "/" + folder
 	target, err := c.Places.Target(ctx, &c.Place, engine.List, s.mount.Entry.Path+path)
-	if err != nil || !target.AllowsPlain(c.ACL, c.Prefix) {
+	if err != nil {
 		return err
+	}
+	if !target.AllowsPlain(c.ACL, c.Prefix) {
+		return nil
 	}
 
 	keys, err := s.list(ctx, path)
@@ -25,15 +29,20 @@ func (s source) visitRecords(ctx context.Context, folder string, found func(stri
 	filters := target.ListFilters(c.ACL, c.Prefix)
 	for _, key := range keys {
 		visible, err := c.PassesFilters(ctx, filters, target.Path, key)
+		if err != nil {
+			return err
+		}
+		if !visible {
+			continue
+		}
+
 		switch {
-		case err != nil || !visible:
 		case !strings.HasSuffix(key, "/"):
 			found(folder + key)
 		case s.of.nested:
-			err = s.visitRecords(ctx, folder+key, found)
-		}
-		if err != nil {
-			return err
+			if err := s.visitRecords(ctx, folder+key, found); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -51,7 +60,8 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if s.mount.Entry.Fixed() {
 		req.Server = s.call
 	}
-	if req.Data, _, err = engine.Decode(route.Fields, nil, nil, params); err != nil {
+	req.Data, _, err = engine.Decode(route.Fields, nil, nil, params)
+	if err != nil {
 		return nil, err
 	}
 
@@ -59,8 +69,11 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if errors.Is(err, engine.ErrNotFound) {
 		return nil, nil
 	}
-	if err != nil || resp == nil {
+	if err != nil {
 		return nil, err
+	}
+	if resp == nil {
+		return nil, nil
 	}
 
 	raw, err := json.Marshal(resp.Data) // each route has its own response type

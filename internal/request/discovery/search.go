@@ -43,7 +43,8 @@ type source struct {
 type searchSlots chan struct{}
 
 func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	query, limit := req.Data.String("query"), req.Data.Int("limit")
+	query := req.Data.String("query")
+	limit := req.Data.Int("limit")
 	switch {
 	case strings.TrimSpace(query) == "":
 		return nil, engine.Invalidf("query is empty: give a part of a name")
@@ -64,11 +65,13 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 		return nil, engine.Errorf(engine.TooMany, "too many searches are running: try again")
 	}
 
-	matches, resp := newRanking(query, int(limit)), &engine.Response{}
+	matches := newRanking(query, int(limit))
+	resp := &engine.Response{}
 	for _, s := range sources(c) {
 		err := s.visit(limited, matches.collector(s))
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			resp.Warnings = []string{fmt.Sprintf("The search timed out while listing %s, so some names are missing. Open a folder and filter its list instead.", s.mount.Entry.Path)}
+			resp.Warnings = []string{fmt.Sprintf("The search timed out while listing %s, so some names are missing. "+
+				"Open a folder and filter its list instead.", s.mount.Entry.Path)}
 			break
 		}
 		if err != nil {
@@ -88,7 +91,8 @@ func sources(c *call.Call) []source {
 	rules, root := c.ACL.Rules()
 	for _, m := range visibleMounts(c) {
 		for _, of := range collectionsOf(m) {
-			if s := (source{c, rules, root, m, of}); of.path == "" {
+			s := source{call: c, rules: rules, root: root, mount: m, of: of}
+			if of.path == "" {
 				secrets = append(secrets, s)
 			} else {
 				records = append(records, s)

@@ -34,10 +34,10 @@ func (s source) visitSecrets(ctx context.Context, lister engine.SecretLister, fo
 
 	for _, prefix := range s.listablePrefixes(s.call.Prefix + w.base) {
 		for name, err := range lister.SecretNames(ctx, s.request(), prefix) {
-			if err == nil {
-				err = w.next(ctx, name)
-			}
 			if err != nil {
+				return err
+			}
+			if err := w.next(ctx, name); err != nil {
 				return err
 			}
 		}
@@ -65,7 +65,8 @@ func (s source) listablePrefixes(base string) (prefixes []string) {
 	return prefixes
 }
 
-// enter skips routing, because no KV route needs sudo or folds case.
+// enter moves into folder, and adds the listings of it that the caller may send.
+// It skips routing, because no KV route needs sudo or folds case.
 func (w *secretWalk) enter(folder string) {
 	w.folder = folder
 	for _, op := range []engine.Operation{engine.List, engine.Scan} {
@@ -76,11 +77,16 @@ func (w *secretWalk) enter(folder string) {
 	}
 }
 
+// next moves the walk to the secret name. It reports the secret, and each folder that it enters on the way.
 func (w *secretWalk) next(ctx context.Context, name string) error {
+	// Go up to the closest folder that contains name.
 	for !strings.HasPrefix(name, w.folder) {
-		w.folder = w.folder[:strings.LastIndexByte(w.folder[:len(w.folder)-1], '/')+1]
+		withoutSlash := w.folder[:len(w.folder)-1]
+		w.folder = w.folder[:strings.LastIndexByte(withoutSlash, '/')+1]
 	}
 	w.listings = slices.DeleteFunc(w.listings, func(l listing) bool { return len(l.folder) > len(w.folder) })
+
+	// Go down to name.
 	for {
 		end := strings.IndexByte(name[len(w.folder):], '/')
 		if end < 0 {
@@ -98,7 +104,10 @@ func (w *secretWalk) next(ctx context.Context, name string) error {
 // report calls found for a child of the current folder, if a listing shows it.
 func (w *secretWalk) report(ctx context.Context, name string) error {
 	for _, l := range w.listings {
-		if l.op == engine.List && l.folder != w.folder || l.op == engine.Scan && strings.HasSuffix(name, "/") {
+		if l.op == engine.List && l.folder != w.folder { // a list shows only direct children
+			continue
+		}
+		if l.op == engine.Scan && strings.HasSuffix(name, "/") { // a scan shows no folders
 			continue
 		}
 

@@ -38,7 +38,8 @@ func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 				return nil, err
 			}
 
-			if out.Items = append(out.Items, items...); len(out.Items) > maxUsable {
+			out.Items = append(out.Items, items...)
+			if len(out.Items) > maxUsable {
 				return &engine.Response{Data: UsableItems{out.Items[:maxUsable], true}}, nil
 			}
 		}
@@ -54,10 +55,12 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 
 		for _, a := range of.actions {
 			path := m.Entry.Path + a.prefix + name.sample() + a.suffix
-			switch isFolder := item.Kind == "folder"; {
-			case a.op == engine.List && !isFolder && strings.HasSuffix(item.Name, "*"):
+			isFolder := item.Kind == "folder"
+			isList := a.op == engine.List
+			switch {
+			case isList && !isFolder && strings.HasSuffix(item.Name, "*"): // the wildcard matches folders too
 				path += "/"
-			case (a.op == engine.List) != isFolder:
+			case isList != isFolder: // only folders can be listed, and they have no other action
 				continue
 			}
 
@@ -89,7 +92,8 @@ func candidates(rules []policy.Rule, mountPath string, of collection) []pattern 
 		for _, name := range patterns {
 			if !of.nested {
 				first, _, _ := strings.Cut(string(name), "/")
-				if name = pattern(first); name == "+" {
+				name = pattern(first)
+				if name == "+" {
 					name = "*"
 				}
 			}
