@@ -22,6 +22,7 @@ func (r *requestAudit) auditResponse(resp *Response, failure error) (*audit.Resp
 	if resp == nil || failure != nil {
 		return out, nil
 	}
+
 	out.Warnings, out.LeaseID, out.OwnNumbers = resp.Warnings, resp.LeaseID, describesResponse(r.v)
 	if resp.Auth != nil {
 		out.Auth = authOf(resp.Auth.Token, resp.Auth.ClientToken)
@@ -29,12 +30,21 @@ func (r *requestAudit) auditResponse(resp *Response, failure error) (*audit.Resp
 		out.Auth.NumUses, out.Auth.RemainingUses = resp.Auth.Token.Uses, 0
 	}
 	if w := resp.WrapInfo; w != nil {
-		out.Wrap = &audit.Wrap{Token: w.Token, Accessor: w.Accessor, WrappedAccessor: w.WrappedAccessor, CreationPath: w.Path, CreationTime: w.Created, TTL: w.TTL}
+		out.Wrap = &audit.Wrap{
+			Token:           w.Token,
+			Accessor:        w.Accessor,
+			WrappedAccessor: w.WrappedAccessor,
+			CreationPath:    w.Path,
+			CreationTime:    w.Created,
+			TTL:             w.TTL,
+		}
 	}
+
 	if resp.Raw != nil {
 		out.Raw = &audit.Raw{Status: resp.Raw.Status, ContentType: resp.Raw.ContentType, Body: resp.Raw.Body}
 		return out, nil
 	}
+
 	var err error
 	switch d := resp.Data.(type) {
 	case nil:
@@ -56,6 +66,7 @@ func describesResponse(v *visit) bool {
 	if v.route == nil || v.route.FreeForm {
 		return false
 	}
+
 	described, _ := v.route.Answer(v.req.Operation)
 	switch described.(type) {
 	case nil, map[string]any, json.RawMessage:
@@ -73,10 +84,24 @@ func (v *visit) auditExchange() *audit.Exchange {
 	if q.recovers() {
 		op = engine.Recover
 	}
-	x := &audit.Exchange{SnapshotID: q.Snapshot.ID, SourcePath: q.Snapshot.SourcePath, Request: audit.Request{
-		ID: q.ID, Operation: string(op), Path: v.path, NamespaceID: v.Namespace, NamespacePath: v.Here.Path, ClientToken: q.Token,
-		Headers: q.Header, Body: q.Body, Query: v.query(), WrapTTL: q.WrapTTL, Outsider: v.mayBeOutsider(),
-	}}
+
+	x := &audit.Exchange{
+		SnapshotID: q.Snapshot.ID,
+		SourcePath: q.Snapshot.SourcePath,
+		Request: audit.Request{
+			ID:            q.ID,
+			Operation:     string(op),
+			Path:          v.path,
+			NamespaceID:   v.Namespace,
+			NamespacePath: v.Here.Path,
+			ClientToken:   q.Token,
+			Headers:       q.Header,
+			Body:          q.Body,
+			Query:         v.query(),
+			WrapTTL:       q.WrapTTL,
+			Outsider:      v.mayBeOutsider(),
+		}}
+
 	if v.Token == nil && overPublicValues(v) {
 		x.Request.Body, x.Request.Query, x.DataOmitted = nil, nil, true
 	}
@@ -86,10 +111,12 @@ func (v *visit) auditExchange() *audit.Exchange {
 	if q.Remote.IsValid() {
 		x.Request.RemoteAddress, x.Request.RemotePort = q.Remote.Addr().String(), int(q.Remote.Port())
 	}
+
 	if m := v.Mount; m != nil {
 		x.Request.MountPoint, x.Request.MountType, x.Request.MountAccessor, x.Request.MountClass, x.Request.Plain =
 			m.Entry.Path, m.Entry.Type, m.Entry.Accessor, mountClass(m), m.Entry.Config.AuditNonHMACRequestKeys
 	}
+
 	if v.Token != nil {
 		x.Auth = authOf(v.Token, q.Token)
 		if v.Identity != nil {
@@ -128,10 +155,19 @@ func authOf(t *token.Token, raw string) *audit.Auth {
 	if kind == "" {
 		kind = token.Service
 	}
+
 	return &audit.Auth{
-		ClientToken: raw, Accessor: t.Accessor, DisplayName: t.DisplayName, Policies: t.Policies, TokenPolicies: t.Policies, Metadata: t.Meta,
+		ClientToken:     raw,
+		Accessor:        t.Accessor,
+		DisplayName:     t.DisplayName,
+		Policies:        t.Policies,
+		TokenPolicies:   t.Policies,
+		Metadata:        t.Meta,
 		NoDefaultPolicy: !t.Root() && !slices.Contains(t.Policies, "default"),
-		TokenType:       kind, TokenTTL: time.Duration(t.TTL) * time.Second, TokenIssueTime: t.CreatedAt(), RemainingUses: t.Uses,
+		TokenType:       kind,
+		TokenTTL:        time.Duration(t.TTL) * time.Second,
+		TokenIssueTime:  t.CreatedAt(),
+		RemainingUses:   t.Uses,
 	}
 }
 

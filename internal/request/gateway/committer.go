@@ -30,10 +30,12 @@ func (d committer) Commit(ctx context.Context, do func(ctx context.Context, req 
 		if err != nil {
 			return err
 		}
+
 		req := EngineRequest(tx, d.ns, m)
 		if err := do(ctx, req); err != nil {
 			return err
 		}
+
 		if err := d.gateway.announceIn(ctx, tx, d.ns, m, req); err != nil {
 			return err
 		}
@@ -50,6 +52,7 @@ func (d committer) mount(ctx context.Context, tx *storage.Tx) (*mount.Mounted, e
 	if err != nil {
 		return nil, err
 	}
+
 	m := routing.ByUUID(d.uuid)
 	if m == nil {
 		return nil, errNoMount
@@ -78,10 +81,12 @@ func (p passwords) Generate(ctx context.Context, policy string) (string, error) 
 	if !e.Exists() {
 		return "", engine.Invalidf("there is no password policy %q: write it at sys/policies/password/%s", policy, policy)
 	}
+
 	parsed, err := password.Parse(string(e.Value))
 	if err != nil {
 		return "", fmt.Errorf("password policy %q: %w", policy, err)
 	}
+
 	made, err := parsed.Generate()
 	if err != nil {
 		return "", engine.Invalidf("the password policy %q: %v", policy, err)

@@ -30,14 +30,18 @@ func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	if !shortened && !c.replaced() && c.wrapped == nil {
 		return nil
 	}
+
 	if shortened {
 		inner := resp
 		if c.wrapped != nil {
 			inner = c.wrapped
 		}
-		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret set a shorter lifetime", c.asked.TTL, c.granted.TTL))
+		inner.Warnings = append(inner.Warnings, fmt.Sprintf(
+			"the TTL is %s instead of %s, because the system that issued the secret set a shorter lifetime",
+			c.asked.TTL, c.granted.TTL))
 		c.granted.TTL = c.asked.TTL
 	}
+
 	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits
 	storing, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
@@ -47,8 +51,10 @@ func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 			defer cancel()
 			c.asked.Undo(undoing)
 		}
+
 		// The cause is not wrapped: after storage.ErrNotLeader the request would run again, although it has had an effect.
-		return engine.Errorf(engine.Unavailable, "the secret was created, but the response could not be stored (%v): request a new secret", err)
+		return engine.Errorf(engine.Unavailable,
+			"the secret was created, but the response could not be stored (%v): request a new secret", err)
 	}
 	return nil
 }
@@ -70,6 +76,7 @@ func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) 
 	if err != nil {
 		return err
 	}
+
 	if c.wrapped != nil {
 		payload, err := pack(c.wrapped)
 		if err != nil {

@@ -32,6 +32,7 @@ func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
 		if err != nil {
 			return gone, err
 		}
+
 		done, err := d.delete(ctx, id)
 		if err != nil {
 			return gone, fmt.Errorf("gateway: delete a namespace: %w", err)
@@ -50,15 +51,18 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	if err := d.endTokens(ctx, id); err != nil {
 		return false, err
 	}
+
 	if err := mount.RemoveAll(ctx, d.store, id); err != nil {
 		return false, err
 	}
 	if left, err := mount.Doomed(ctx, d.store, id); err != nil || left {
 		return false, err
 	}
+
 	if err := deleteBelow(ctx, d.store, "ns/"+id+"/"); err != nil {
 		return false, err
 	}
+
 	return true, retry(ctx, func() error {
 		tx := storage.Begin(d.store)
 		if err := d.forest.Forget(ctx, tx, id); err != nil {
@@ -84,6 +88,7 @@ func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 				if err != nil {
 					return err
 				}
+
 				if n++; n == leaseBatch {
 					break
 				}
@@ -113,6 +118,7 @@ func deleteBelow(ctx context.Context, store storage.Store, prefix string) error 
 		if n == 0 {
 			return nil
 		}
+
 		if err := tx.Commit(ctx); err != nil {
 			return err
 		}

@@ -22,7 +22,8 @@ func (v *visit) warnIgnoredParams(out *Response) {
 
 	if unknown := append(v.unknownQueryParams(), v.ignored...); len(unknown) > 0 {
 		slices.Sort(unknown)
-		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(slices.Compact(unknown), " ")+"]")
+		out.Warnings = append(out.Warnings,
+			"Endpoint ignored these unrecognized parameters: ["+strings.Join(slices.Compact(unknown), " ")+"]")
 	}
 	for _, name := range v.engReq.Data.Overridden() {
 		out.Warnings = append(out.Warnings, "the parameter "+name+" was ignored, because the request's path sets it to another value")

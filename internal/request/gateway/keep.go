@@ -34,19 +34,32 @@ func ConvertWrappedResponse(body []byte) ([]byte, error) {
 	if json.Unmarshal(body, &in) != nil {
 		return nil, errors.New("not an API response")
 	}
+
 	k := kept{Data: in.Data, Warnings: in.Warnings, MountType: in.MountType}
 	if string(k.Data) == "null" {
 		k.Data = nil
 	}
+
 	// Vault wraps a non-JSON response, such as a PEM certificate, as these fields of data.
 	if raw := new(keptRaw); json.Unmarshal(in.Data, raw) == nil && raw.ContentType != "" && raw.Status >= 200 && raw.Status < 600 {
 		k.Data, k.Raw = nil, raw
 	}
+
 	if in.LeaseID != "" || in.TTL != 0 {
 		k.Lease = &keptLease{in.LeaseID, in.TTL, in.Renewable}
 	}
+
 	if a := in.Auth; a != nil {
-		t := &token.Token{Accessor: a.Accessor, Policies: a.TokenPolicies, Meta: a.Metadata, TTL: a.LeaseDuration, Renewable: a.Renewable, EntityID: a.EntityID, MaxUses: a.NumUses, Uses: a.NumUses}
+		t := &token.Token{
+			Accessor:  a.Accessor,
+			Policies:  a.TokenPolicies,
+			Meta:      a.Metadata,
+			TTL:       a.LeaseDuration,
+			Renewable: a.Renewable,
+			EntityID:  a.EntityID,
+			MaxUses:   a.NumUses,
+			Uses:      a.NumUses,
+		}
 		if t.Policies == nil {
 			t.Policies = a.Policies
 		}
@@ -56,7 +69,14 @@ func ConvertWrappedResponse(body []byte) ([]byte, error) {
 		if a.Type == token.Batch {
 			t.Type = token.Batch
 		}
-		k.Auth = &keptAuth{ClientToken: a.ClientToken, Token: t, LeaseDuration: a.LeaseDuration, EntityID: a.EntityID, IdentityPolicies: a.IdentityPolicies}
+
+		k.Auth = &keptAuth{
+			ClientToken:      a.ClientToken,
+			Token:            t,
+			LeaseDuration:    a.LeaseDuration,
+			EntityID:         a.EntityID,
+			IdentityPolicies: a.IdentityPolicies,
+		}
 	}
 	return k.encode()
 }

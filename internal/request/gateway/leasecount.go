@@ -33,6 +33,7 @@ func (c *leaseCounter) Hold(ctx context.Context, tx *storage.Tx, ns, mount, path
 	if err != nil || rule == nil {
 		return "", err
 	}
+
 	mark, err := c.quotas.Hold(ctx, tx, rule)
 	if errors.Is(err, quota.ErrLeases) {
 		return "", c.quotaError(rule, path)
@@ -46,6 +47,7 @@ func (c *leaseCounter) Room(ctx context.Context, tx *storage.Tx, ns, mount, path
 	if err != nil || rule == nil {
 		return err
 	}
+
 	n, err := c.quotas.Count(ctx, storage.Begin(c.store), rule)
 	if err == nil && n >= rule.MaxLeases {
 		err = c.quotaError(rule, path)

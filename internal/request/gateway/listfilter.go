@@ -30,6 +30,7 @@ func applyListFilters(v *visit, params map[string]string) error {
 	if len(filters) == 0 {
 		return nil
 	}
+
 	f := &listFilter{visit: v, filters: filters, list: v.handler}
 	v.handler = f.serve
 	v.filtersList = true
@@ -45,6 +46,7 @@ func (f *listFilter) takeLimit(params map[string]string) error {
 		return err
 	}
 	f.limit = int(paging.Int("limit"))
+
 	query := maps.Clone(v.query())
 	delete(query, "limit")
 	var body map[string]json.RawMessage
@@ -52,6 +54,7 @@ func (f *listFilter) takeLimit(params map[string]string) error {
 		delete(body, "limit")
 		v.engReq.Body, _ = json.Marshal(body) // it was decoded from JSON
 	}
+
 	if origin, ok := v.engReq.Server.(engine.Origin); ok {
 		origin.Query = query
 		v.engReq.Server = origin
@@ -65,16 +68,19 @@ func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil || resp == nil || resp.Data == nil && (resp.Raw == nil || resp.Raw.Err != nil) {
 		return resp, err
 	}
+
 	var fields map[string]json.RawMessage
 	var listed engine.Named[json.RawMessage]
 	raw, err := json.Marshal(resp.Data)
 	if err != nil || resp.Raw != nil || json.Unmarshal(raw, &fields) != nil || json.Unmarshal(raw, &listed) != nil {
 		return nil, errUnfilterable
 	}
+
 	visible, err := f.filter(ctx, listed)
 	if err != nil {
 		return nil, err
 	}
+
 	data := map[string]any{}
 	for name, value := range fields {
 		switch {
@@ -86,6 +92,7 @@ func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Re
 			return nil, errUnfilterable
 		}
 	}
+
 	if len(visible.Keys) == 0 { // the same response as for an empty folder
 		return nil, engine.ErrNotFound
 	}
@@ -104,6 +111,7 @@ func (f *listFilter) filter(ctx context.Context, listed engine.Named[json.RawMes
 		if !visible {
 			continue
 		}
+
 		if info, ok := listed.Info[key]; ok {
 			out.Info[key] = info
 		}

@@ -36,6 +36,7 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 	if l.guard.Locked(name, config) {
 		return nil, engine.ErrDenied
 	}
+
 	resp, err := v.handler(ctx, v.engReq)
 	switch {
 	case engine.IsBadLogin(err):
@@ -59,11 +60,13 @@ func (l *logins) issueToken(ctx context.Context, v *visit, out *Response) error 
 	if slices.Contains(token.Policies(out.Grant.Policies, true), "root") {
 		return engine.Errorf(engine.Denied, "auth methods cannot create root tokens")
 	}
+
 	spec := token.Spec{Grant: *out.Grant, Path: v.path, Mount: v.Mount.Mount}
 	name := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(v.Mount.Entry.Path, "auth/"), "/"), "/", "-")
 	if spec.DisplayName = name; out.Grant.DisplayName != "" {
 		spec.DisplayName = name + "-" + out.Grant.DisplayName
 	}
+
 	var err error
 	if spec.Type, err = token.KindFor(v.Mount.Entry.Config.TokenType, out.Grant.Type); err != nil {
 		return err
@@ -71,13 +74,16 @@ func (l *logins) issueToken(ctx context.Context, v *visit, out *Response) error 
 	if spec.EntityID, err = bindEntity(ctx, v, out.Grant); err != nil {
 		return err
 	}
+
 	if held, err := l.enforceMFA(ctx, v, out, spec); err != nil || held {
 		return err
 	}
+
 	t, raw, warnings, err := v.Realm.Tokens.Issue(ctx, v.Tx, spec)
 	if err != nil {
 		return err
 	}
+
 	out.Auth = &call.Auth{ClientToken: raw, Token: t, LeaseDuration: t.GrantedTTL()}
 	out.Warnings = append(out.Warnings, warnings...)
 	out.Empty = false
@@ -89,7 +95,14 @@ func bindEntity(ctx context.Context, v *visit, grant *engine.Grant) (string, err
 	if grant.Alias == "" {
 		return "", nil
 	}
-	e, err := v.Realm.Identities.Bind(ctx, v.Tx, identity.Login{Accessor: v.Mount.Entry.Accessor, Name: grant.Alias, Metadata: grant.MetadataOfAlias(), Custom: grant.CustomMetadata, Groups: grant.Groups})
+
+	e, err := v.Realm.Identities.Bind(ctx, v.Tx, identity.Login{
+		Accessor: v.Mount.Entry.Accessor,
+		Name:     grant.Alias,
+		Metadata: grant.MetadataOfAlias(),
+		Custom:   grant.CustomMetadata,
+		Groups:   grant.Groups,
+	})
 	if err != nil {
 		return "", err
 	}
@@ -101,6 +114,7 @@ func addIdentityToResponse(ctx context.Context, v *visit, out *Response) error {
 	if out.Auth == nil || out.Auth.Token.EntityID == "" {
 		return nil
 	}
+
 	home := out.Auth.Home
 	if home == nil {
 		home = &v.Place
@@ -109,6 +123,7 @@ func addIdentityToResponse(ctx context.Context, v *visit, out *Response) error {
 	if err != nil {
 		return err
 	}
+
 	out.Auth.EntityID, out.Auth.IdentityPolicies = caller.Entity.ID, caller.Policies
 	return nil
 }

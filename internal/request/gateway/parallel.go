@@ -18,10 +18,12 @@ func forEachConcurrently[T any](items []T, do func(T) error) error {
 			errs <- failed
 		}()
 	}
+
 	for _, it := range items {
 		next <- it
 	}
 	close(next)
+
 	var failed error
 	for range min(atOnce, len(items)) {
 		if err := <-errs; err != nil {

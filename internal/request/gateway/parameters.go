@@ -15,6 +15,7 @@ func (v *visit) parameters() map[string]policy.Param {
 	if len(v.req.Body) > 0 && json.Unmarshal(v.req.Body, &body) != nil {
 		return nil
 	}
+
 	var fields []engine.Field
 	if v.route != nil {
 		fields = v.route.Fields
@@ -30,11 +31,13 @@ func (v *visit) parameters() map[string]policy.Param {
 			out[name] = p
 		}
 	}
+
 	for _, f := range fields {
 		if v.req.Operation == engine.Patch && string(body[f.Name]) == "null" { // null must not set a value that the policy denies
 			body[f.Name] = f.Cleared()
 		}
 	}
+
 	for name, value := range body {
 		add(name, value)
 	}

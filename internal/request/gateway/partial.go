@@ -36,10 +36,12 @@ func withProgress(err error, effects *storage.Effects) error {
 	if _, ok := errors.AsType[*PartialError](err); ok {
 		return err
 	}
+
 	committed, unknown, external := effects.Committed.Load(), effects.Unknown.Load(), effects.External.Load()
 	if err == nil || committed+unknown == 0 && !external {
 		return err
 	}
+
 	out := &PartialError{Err: err, Committed: committed+unknown > 0}
 	own, _ := errors.AsType[*engine.Error](err)
 	if own == nil && errors.Is(err, storage.ErrUnknownOutcome) {
@@ -48,6 +50,7 @@ func withProgress(err error, effects *storage.Effects) error {
 	if own == nil || own.Kind == engine.Internal || own == errContended || own == errNoMount {
 		out.Progress = describeProgress(committed, unknown, external)
 	}
+
 	// These two causes are dropped, because a standby repeats the request after them.
 	notLeader, sealed := errors.Is(err, storage.ErrNotLeader), errors.Is(err, barrier.ErrSealed)
 	switch {
@@ -73,6 +76,7 @@ func describeProgress(committed, unknown int64, external bool) string {
 	if external {
 		done = append(done, "it may have changed something outside storage")
 	}
+
 	if len(done) == 0 {
 		return ""
 	}

@@ -31,6 +31,7 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 	if p == nil {
 		return nil
 	}
+
 	route, cause := p.Route(ctx, v.req.Operation, rest)
 	if errors.Is(cause, storage.ErrNotLeader) {
 		return cause
@@ -43,6 +44,7 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 		fail := func(context.Context, *engine.Request) (*engine.Response, error) { return nil, cause }
 		route.Read, route.Write, route.Delete, route.List, route.Patch = fail, fail, fail, fail, fail
 	}
+
 	if v.req.Head { // a plugin's read may create a secret
 		route.Read = nil
 	}
@@ -53,6 +55,7 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 // describeToPlugin passes the request's metadata and passthrough headers to a plugin, but never the token.
 func describeToPlugin(v *visit, out *engine.Request) {
 	out.Server = engine.Origin{RequestID: v.req.ID, Query: v.query(), WrapTTL: v.req.WrapTTL}
+
 	out.Header = http.Header{}
 	for _, name := range v.Mount.Entry.Config.PassthroughRequestHeaders {
 		name = http.CanonicalHeaderKey(name)
@@ -79,21 +82,25 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 		return nil, err
 	}
 	defer leave()
+
 	// A mount that was disabled since admission may already count as idle, so its data may be deleted.
 	if _, err := (committer{g, v.Namespace, v.Mount.Entry.UUID}).mount(ctx, storage.Begin(g.store)); err != nil {
 		return nil, err
 	}
+
 	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
 		return nil, err
 	}
+
 	storage.MarkExternal(ctx)
 	result, err := v.handler(ctx, v.engReq)
 	if err != nil {
 		return nil, nonRetryable(err)
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
 	var resp *Response
@@ -105,6 +112,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 		g.issuer.revokeUnrecorded(ctx, v, result)
 		return nil, nonRetryable(err)
 	}
+
 	if resp.LeaseID != "" { // with an act, the lease is withdrawn if the response cannot be audited
 		resp.act, resp.acted = func(context.Context) error { return nil }, func() {}
 	}
@@ -118,6 +126,7 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 	if result == nil {
 		return g.commitResult(ctx, &v)
 	}
+
 	auth, leased := v.Mount.Entry.Auth(), result.Lease != nil && len(result.Lease.Revoke) > 0
 	switch {
 	case result.Grant != nil && (!auth || !v.route.Public):
@@ -127,6 +136,7 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 	case result.WrapTTL > 0 && (v.Wrap.TTL == 0 || result.WrapTTL < v.Wrap.TTL):
 		v.Wrap.TTL = result.WrapTTL
 	}
+
 	if leased || result.Grant != nil || v.Wrap.TTL > 0 {
 		m, err := committer{g, v.Namespace, v.Mount.Entry.UUID}.mount(ctx, v.Tx)
 		if err == errNoMount || err == nil && m.Entry.Path != v.Mount.Entry.Path {
@@ -158,6 +168,7 @@ func (l *leaseIssuer) revokeUnrecorded(ctx context.Context, v *visit, result *en
 	if result == nil || result.Lease == nil || len(result.Lease.Revoke) == 0 {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
 	defer cancel()
 	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
@@ -173,6 +184,7 @@ func nonRetryable(err error) error {
 	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {
 		return e
 	}
+
 	return engine.Errorf(engine.Upstream, "the plugin served the request, but the result could not be stored (%v): check what the plugin changed before you try again", err)
 }
 

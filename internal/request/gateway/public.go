@@ -15,9 +15,11 @@ func checkPublicLimits(v *visit) error {
 	case v.route == nil || !v.route.Public:
 		return nil
 	case len(v.req.Body) > maxPublicBytes:
-		return engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes for a request without a token", maxPublicBytes)
+		return engine.Errorf(engine.TooLarge,
+			"the request body exceeds the limit of %d bytes for a request without a token", maxPublicBytes)
 	case overPublicValues(v):
-		return engine.Errorf(engine.TooLarge, "the body and query together contain more than %d values, the limit for a request without a token", maxPublicValues)
+		return engine.Errorf(engine.TooLarge,
+			"the body and query together contain more than %d values, the limit for a request without a token", maxPublicValues)
 	}
 	return nil
 }

@@ -26,10 +26,12 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	if l == nil {
 		return nil
 	}
+
 	rules, err := l.quotas.Rules(ctx, l.store)
 	if err != nil || !rules.Has(quota.RateLimit) || rules.Config.Exempt(v.Here.Path+v.path) {
 		return err
 	}
+
 	mount, role := "", func() string { return v.role(ctx, params) }
 	if v.Mount != nil {
 		mount = v.Mount.Entry.Path
@@ -41,6 +43,7 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	if rule == nil {
 		return nil
 	}
+
 	client, rate := l.client(ctx, v, rule)
 	verdict := l.quotas.Take(rule, client, rate, time.Now())
 	if rules.Config.ResponseHeaders || !verdict.Allowed {
@@ -49,6 +52,7 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	if verdict.Allowed {
 		return nil
 	}
+
 	v.unrecorded = !rules.Config.AuditLogging
 	l.meter.count("quota.rate_limit.violation", metrics.Label{Name: "name", Value: rule.Name})
 	return engine.Errorf(engine.TooMany, "request path %q: rate limit quota exceeded", v.path)
@@ -70,6 +74,7 @@ func (l *rateLimits) client(ctx context.Context, v *visit, rule *quota.Rule) (st
 			return "entity " + id, rule.Rate
 		}
 	}
+
 	rate := rule.Rate
 	switch rule.GroupBy {
 	case quota.ByNone:
@@ -90,11 +95,13 @@ func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 	if v.req.Token == "" || v.Routing == nil {
 		return ""
 	}
+
 	own := *v
 	own.Tx = storage.Begin(l.store) // these reads must not make the request conflict
 	if err := l.places.authenticateCaller(ctx, &own); err != nil || own.Token.EntityID == "" {
 		return ""
 	}
+
 	caller, err := own.Home.Identities.Caller(ctx, own.Tx, own.Token.EntityID) // follows entity merges
 	if err != nil {
 		return own.Token.EntityID
@@ -108,8 +115,15 @@ func (v *visit) role(ctx context.Context, params map[string]string) string {
 	if err != nil {
 		return ""
 	}
+
 	if v.route.Role == nil {
 		return d.String("role")
 	}
-	return v.route.Role(ctx, &engine.Request{Operation: v.req.Operation, Mount: v.Mount.Mount, Storage: v.storageView(), Data: d, Body: v.req.Body})
+	return v.route.Role(ctx, &engine.Request{
+		Operation: v.req.Operation,
+		Mount:     v.Mount.Mount,
+		Storage:   v.storageView(),
+		Data:      d,
+		Body:      v.req.Body,
+	})
 }

@@ -34,6 +34,7 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	due, any := false, rules.Has(quota.LeaseCount)
 	for _, rule := range rules.All {
 		due = due || rule.Type == quota.LeaseCount && !rule.Counted
@@ -41,6 +42,7 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	if !any || !due {
 		return r.quotas.Sweep(ctx, r.store)
 	}
+
 	moved, err := r.recountAll(ctx)
 	if err != nil {
 		return moved, err
@@ -78,6 +80,7 @@ func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 			return err
 		})
 	}
+
 	tree, _, err := r.places.forest.Tree(ctx, r.store)
 	if err != nil {
 		return moved, err
@@ -92,6 +95,7 @@ func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 			}
 		}
 	}
+
 	queues, err := lease.Queues(ctx, r.store)
 	if err != nil {
 		return moved, err
@@ -114,7 +118,9 @@ func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 }
 
 // recountToken assigns a token to the quota that now applies, and reports whether that changed.
-func (r *recounter) recountToken(ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace, id string) (bool, error) {
+func (r *recounter) recountToken(
+	ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace, id string,
+) (bool, error) {
 	p, err := r.places.place(ctx, tx, tree, n)
 	if errors.Is(err, mount.ErrNoNamespace) {
 		return false, nil
@@ -122,6 +128,7 @@ func (r *recounter) recountToken(ctx context.Context, tx *storage.Tx, tree *name
 	if err != nil {
 		return false, err
 	}
+
 	t, err := p.Tokens.ByID(ctx, tx, id, p.Issuers)
 	if errors.Is(err, token.ErrInvalid) {
 		return false, nil
@@ -129,10 +136,12 @@ func (r *recounter) recountToken(ctx context.Context, tx *storage.Tx, tree *name
 	if err != nil || !t.Counts() {
 		return false, err
 	}
+
 	m := p.Routing.ByUUID(t.Mount)
 	if m == nil { // disabled concurrently
 		return false, nil
 	}
+
 	mark, moved, err := r.reassignMark(ctx, tx, t.Quota, n.Path, m.Entry.Path, t.Path, t.Role)
 	if err != nil || !moved {
 		return false, err
@@ -149,28 +158,35 @@ func (r *recounter) recountLease(ctx context.Context, tx *storage.Tx, n *namespa
 	if err != nil {
 		return false, err
 	}
+
 	rec, _, err := lease.Open(n.ID).Get(ctx, tx, id)
 	if err != nil || rec == nil {
 		return false, err
 	}
+
 	m := routing.ByUUID(rec.Mount)
 	if m == nil {
 		return false, nil
 	}
+
 	mark, moved, err := r.reassignMark(ctx, tx, rec.Quota, n.Path, m.Entry.Path, pathOf(id), "")
 	if err != nil || !moved {
 		return false, err
 	}
+
 	freeQuota(r.quotas, tx, rec)
 	return true, lease.Open(n.ID).Mark(tx, rec, mark)
 }
 
 // reassignMark returns the mark of the quota that now applies. moved reports whether have belongs to a different quota.
-func (r *recounter) reassignMark(ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string) (mark string, moved bool, err error) {
+func (r *recounter) reassignMark(
+	ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string,
+) (mark string, moved bool, err error) {
 	rule, err := r.counter.rule(ctx, tx, ns, mount, path, role)
 	if err != nil || quota.Holds(have, rule) {
 		return have, false, err
 	}
+
 	if rule != nil {
 		mark, err = r.quotas.Adopt(ctx, tx, rule)
 	}

@@ -29,6 +29,7 @@ func refuseMistakenRecover(v *visit) error {
 	isValue := func(name string) bool {
 		return !isID(name) && !slices.ContainsFunc(recoverFields(), func(f engine.Field) bool { return f.Name == name })
 	}
+
 	switch {
 	case len(v.ignored) == 0 || slices.ContainsFunc(v.ignored, isValue):
 		return nil
@@ -50,6 +51,7 @@ func (v snapshotVisit) checkAccess() error {
 	if v.req.recovers() && !v.copies() {
 		op = engine.Recover
 	}
+
 	v.decided = true
 	if granted, constrained := targetOf(v.visit, op).Recovers(v.ACL, v.Prefix); granted && constrained && v.req.recovers() {
 		return errConstrained
@@ -69,6 +71,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	if !recovery.Copies {
 		return nil, engine.Invalidf("a role can only be recovered under its own name. To copy the role, read it from the snapshot and write it under the new name")
 	}
+
 	here, path := v.Tree.Resolve(v.req.Namespace, v.req.Snapshot.SourcePath)
 	source := visit{Call: v.Call, req: &Request{Operation: engine.Read, Snapshot: SnapshotRef{ID: v.req.Snapshot.ID}}, path: path}
 	source.Mount = nil
@@ -76,10 +79,12 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
 		return nil, engine.Invalidf("the source and the destination must be the same kind of item, and both must be on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
 	}
+
 	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
 	if err := source.decode(params); err != nil {
 		return nil, err
 	}
+
 	// Check the source as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a version constraint.
 	source.req.Operation, source.req.Snapshot.SourcePath, source.Wrap.TTL = engine.Update, path, 0
 	err := snapshotVisit{visit: &source}.checkAccess()
@@ -90,35 +95,43 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 // admitRecover checks the body and the source of a recover, and sets its handler.
 func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	v.ignored = nil // checked below
+
 	// A write ignores its query, but a recover that ignored ?dry_run=true would replace the live value.
 	for name := range v.req.Query {
 		if name != "recover_snapshot_id" && name != "read_snapshot_id" {
-			return engine.Invalidf("a recover operation takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
+			return engine.Invalidf(
+				"a recover operation takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
 		}
 	}
+
 	options, others, err := engine.Decode(recoverFields(), v.req.Body, nil, nil)
 	if err != nil {
 		return err
 	}
 	for _, name := range others {
 		if !slices.Contains(recovery.Fields, name) {
-			return engine.Invalidf("a recover operation takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
+			return engine.Invalidf(
+				"a recover operation takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
 		}
 	}
+
 	source, err := v.recoverSource(recovery)
 	if err != nil {
 		return err
 	}
+
 	v.handler = func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		old, err := v.inSnapshot(ctx, source.Path, source.Data)
 		if err != nil {
 			return nil, err
 		}
+
 		from := engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")}
 		from.Unreadable = !targetOf(v.visit, engine.Read).AllowsPlain(v.ACL, v.Prefix)
 		if options.Bool("dry_run") {
 			return v.dryRun(ctx, recovery, from)
 		}
+
 		result, err := recovery.Recover(ctx, req, from)
 		if err == nil && result.Writes() {
 			v.Tx.Put(v.recoveryMarker(), []byte("{}"))
@@ -143,13 +156,17 @@ func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, fro
 	if err != nil {
 		return nil, err
 	}
+
 	reads := &versionTracker{Store: v.Tx.Store()}
 	dry := *v.visit
 	dry.Tx = storage.Begin(reads)
 	req := buildEngineRequest(&dry, v.engReq.Path)
 	req.Data = v.engReq.Data
+
 	recovered := false
-	from.Compared = func(live, _ []byte) { recovered = live != nil && marker != 0 && reads.newest == marker }
+	from.Compared = func(live, _ []byte) {
+		recovered = live != nil && marker != 0 && reads.newest == marker
+	}
 	result, err := recovery.Recover(ctx, req, from)
 	if err != nil {
 		return nil, err

@@ -14,14 +14,18 @@ import (
 
 // Renew extends rec by increment (0: its original TTL), as far as its limits and its engine allow.
 // It writes to tx, and returns warnings for the client.
-func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place, rec *lease.Lease, increment time.Duration, memo *engine.Memo) ([]string, error) {
+func (r *LeaseRevoker) Renew(
+	ctx context.Context, tx *storage.Tx, in *call.Place, rec *lease.Lease, increment time.Duration, memo *engine.Memo,
+) ([]string, error) {
 	now := time.Now()
 	if !rec.Renewable {
 		return nil, engine.Invalidf("lease is not renewable")
 	}
+
 	left := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly).Sub(now)
 	requested := cmp.Or(increment, time.Duration(rec.TTL)*time.Second)
 	ttl := min(requested, left)
+
 	m := in.Routing.ByUUID(rec.Mount)
 	if m == nil {
 		return nil, engine.Invalidf("lease not found")
@@ -32,6 +36,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		if err != nil {
 			return nil, err
 		}
+
 		if rec.Renewable = got.Renewable; m.Entry.Plugin != nil {
 			rec.Revoke = got.Revoke
 		}
@@ -40,6 +45,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		}
 		ttl = min(got.TTL, left)
 	}
+
 	var warnings []string
 	if requested > left {
 		warnings = []string{lease.CappedWarning(requested, ttl)}
@@ -48,7 +54,9 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 }
 
 // leaseRequest builds the request to renew or revoke rec. memo survives retries, so that a plugin is called only once.
-func leaseRequest(tx *storage.Tx, ns string, m *mount.Mounted, rec *lease.Lease, increment time.Duration, memo *engine.Memo) *engine.Request {
+func leaseRequest(
+	tx *storage.Tx, ns string, m *mount.Mounted, rec *lease.Lease, increment time.Duration, memo *engine.Memo,
+) *engine.Request {
 	req := EngineRequest(tx, ns, m)
 	if req.Memo = memo; m.Entry.Plugin != nil {
 		req.Server = engine.Origin{LeaseID: rec.ID, Issued: rec.IssuedAt(), Increment: increment}

@@ -69,6 +69,7 @@ func newPathLocks() *pathLocks {
 func (l *pathLocks) lockFor(key lockKey) (held chan struct{}, done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	lock := l.paths[key]
 	if lock == nil {
 		lock = &pathLock{held: make(chan struct{}, 1)}

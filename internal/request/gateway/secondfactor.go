@@ -19,14 +19,20 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 	if enforced, err := l.factors.HasEnforcements(ctx, v.Tx, namespaces); err != nil || !enforced {
 		return false, err
 	}
+
 	caller, err := v.Realm.Identities.Caller(ctx, v.Tx, spec.EntityID)
 	if err != nil {
 		return false, err
 	}
-	requirements, err := l.factors.Constraints(ctx, v.Tx, namespaces, mfa.Login{Accessor: v.Mount.Entry.Accessor, Type: v.Mount.Entry.Type, Caller: caller})
+	requirements, err := l.factors.Constraints(ctx, v.Tx, namespaces, mfa.Login{
+		Accessor: v.Mount.Entry.Accessor,
+		Type:     v.Mount.Entry.Type,
+		Caller:   caller,
+	})
 	if err != nil || len(requirements) == 0 {
 		return false, err
 	}
+
 	if codes := mfa.ParseHeaderCodes(v.req.Header); len(codes) > 0 {
 		err := l.factors.Check(ctx, v.Person(caller.Entity), requirements, codes, nil)
 		if engine.KindOf(err) == engine.Denied { // clients match the phrase
@@ -34,15 +40,23 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 		}
 		return false, err
 	}
+
 	identityMount, ok := v.Routing.All()["identity/"]
 	if !ok {
 		return false, engine.Errorf(engine.Internal, "nothing is mounted at identity/")
 	}
-	p := &mfa.Pending{Mount: v.Mount.Entry.UUID, Path: spec.Path, Entity: caller.Entity.ID, Grant: spec.Grant, Expires: time.Now().Add(mfa.PendingTTL).Unix()}
+	p := &mfa.Pending{
+		Mount:   v.Mount.Entry.UUID,
+		Path:    spec.Path,
+		Entity:  caller.Entity.ID,
+		Grant:   spec.Grant,
+		Expires: time.Now().Add(mfa.PendingTTL).Unix(),
+	}
 	id := uuid.NewString()
 	if err := p.Put(EngineRequest(v.Tx, v.Namespace, identityMount), id); err != nil {
 		return false, err
 	}
+
 	out.MFA, out.Empty = newMFARequirement(id, requirements), false
 	out.Warnings = append(out.Warnings, "This login needs a second factor: send the MFA code to sys/mfa/validate.")
 	return true, nil
@@ -53,8 +67,15 @@ func newMFARequirement(id string, requirements []mfa.Constraint) *openapi.MFAReq
 	for _, n := range requirements {
 		c := openapi.MFAConstraint{Any: []openapi.MFAMethod{}}
 		for _, o := range n.Options { // clients offer the first method
-			c.Any = append(c.Any, openapi.MFAMethod{Type: o.Type(), ID: o.ID, UsesPasscode: o.TOTP != nil, Name: o.Name, SelfEnrol: o.CanEnrol})
+			c.Any = append(c.Any, openapi.MFAMethod{
+				Type:         o.Type(),
+				ID:           o.ID,
+				UsesPasscode: o.TOTP != nil,
+				Name:         o.Name,
+				SelfEnrol:    o.CanEnrol,
+			})
 		}
+
 		name := n.Name
 		if _, taken := out.Constraints[name]; taken { // an enforcement in another namespace has the same name
 			name += " (" + n.Namespace + ")"

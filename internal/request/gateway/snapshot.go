@@ -35,6 +35,7 @@ func (v snapshotVisit) admit() error {
 	if r, ok := v.Mount.Engine.(engine.Recoverer); ok {
 		recovery, supported = r.Recoveries()[v.route.Path]
 	}
+
 	switch op := v.req.Operation; {
 	case supported && op.Reads():
 		read := v.handler
@@ -49,7 +50,8 @@ func (v snapshotVisit) admit() error {
 	case op == engine.Update && recovery.Recover != nil:
 		return v.admitRecover(recovery)
 	case op == engine.Update && supported && v.Mount.Entry.Type == "kv":
-		return engine.Invalidf("to recover a KV version 2 secret and its metadata, use the path %sdata/PATH; the live data was not touched", v.Mount.Entry.Path)
+		return engine.Invalidf(
+			"to recover a KV version 2 secret and its metadata, use the path %sdata/PATH; the live data was not touched", v.Mount.Entry.Path)
 	}
 	return UnsupportedInSnapshot
 }
@@ -64,8 +66,16 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 	if err != nil {
 		return nil, err
 	}
+
 	old := visit{Call: call.Call{Tx: storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
-	req := &engine.Request{Operation: engine.Read, Path: path, Data: data, Mount: v.Mount.Mount, Namespace: v.Namespace, Storage: old.storageView()}
+	req := &engine.Request{
+		Operation: engine.Read,
+		Path:      path,
+		Data:      data,
+		Mount:     v.Mount.Mount,
+		Namespace: v.Namespace,
+		Storage:   old.storageView(),
+	}
 	if v.req.Operation.Lists() {
 		req.Operation = v.req.Operation
 	}
@@ -80,6 +90,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 	if found, err := hasKeys(ctx, snapshot, v.Mount.Prefix); err != nil || found {
 		return v.Mount.Prefix, err
 	}
+
 	tx := storage.Begin(snapshot)
 	tree, err := snapshot.Namespaces.Load(ctx, tx)
 	if err != nil {
@@ -89,6 +100,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 	if ns == nil {
 		return "", v.notInSnapshot("the snapshot has no namespace %s: load a later snapshot", v.Here.Path)
 	}
+
 	table, err := mount.Load(ctx, tx, ns.ID)
 	if err != nil {
 		return "", err
@@ -96,16 +108,19 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 	if slices.ContainsFunc(table.Entries, func(e mount.Entry) bool { return e.UUID == v.Mount.Entry.UUID }) {
 		return v.Mount.Prefix, nil // it was empty
 	}
+
 	old, ok := table.Find(v.Mount.Entry.Path)
 	if !ok {
 		return "", v.notInSnapshot("the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
 	}
+
 	// The current mount's policies were not written for its predecessor, which may have had a different owner.
 	// Likewise, a new namespace's administrator must not grant access to an old namespace of the same name.
 	if !v.Sudo || tree.ByID(v.Home.Here.ID) == nil {
 		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
 			"Access to the earlier mount's data requires sudo on the path that you requested. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
 	}
+
 	if v.system() {
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
 	}
@@ -142,9 +157,11 @@ func hasLiveData(ctx context.Context, live storage.Store, snapshot *loadedsnapsh
 	if _, deleted := snapshot.DeletedMounts.Load(uuid); deleted {
 		return false, nil
 	}
+
 	if disabled, err := mount.Disabled(ctx, live, uuid); err != nil || disabled {
 		return false, err
 	}
+
 	found, err := hasKeys(ctx, live, mount.DataPrefix(uuid))
 	if err == nil && !found {
 		snapshot.DeletedMounts.Store(uuid, nil)

@@ -8,7 +8,13 @@ import (
 )
 
 func targetOf(v *visit, op engine.Operation) call.Target {
-	return call.Target{Operation: op, Path: v.path, Canonical: v.canonicalPath(), Route: v.route, Snapshot: v.req.Snapshot.ID != ""}
+	return call.Target{
+		Operation: op,
+		Path:      v.path,
+		Canonical: v.canonicalPath(),
+		Route:     v.route,
+		Snapshot:  v.req.Snapshot.ID != "",
+	}
 }
 
 // Target implements call.Places. It routes with the same steps as admit.
@@ -20,10 +26,12 @@ func (*places) Target(ctx context.Context, in *call.Place, op engine.Operation, 
 	case engine.Create, engine.Recover:
 		v.req.Operation = engine.Update
 	}
+
 	rest, _ := match(v)
 	if err := routeToPlugin(ctx, v, rest); err != nil {
 		return call.Target{}, err
 	}
+
 	if op == engine.Create && v.route != nil && v.route.Exists == nil { // every write to such a route is an update
 		op = engine.Update
 	}

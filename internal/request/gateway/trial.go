@@ -24,6 +24,7 @@ func warnOfTrial(v *visit, resp *Response) {
 		return
 	}
 
-	resp.Warnings = append(resp.Warnings, "This server is in trial mode. Its changes are not backed up, and never reach production or external systems.")
+	resp.Warnings = append(resp.Warnings,
+		"This server is in trial mode. Its changes are not backed up, and never reach production or external systems.")
 	resp.Empty = false
 }

@@ -33,16 +33,23 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("token"), []string{"alias_metadata"}, "", "set custom_metadata on the entity alias instead"},
 		{nil, []string{"read_snapshot_id", "recover_snapshot_id"}, "", snapshotAdvice},
 		{on("cert"), []string{"lease"}, "", "use token_ttl"},
-		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "", "configure the identity provider to include the user's groups in the JWT"},
+		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "",
+			"configure the identity provider to include the user's groups in the JWT"},
 		{on("ldap/config"), []string{"password_policy"}, "", "config/rotate-root generates a random password"},
-		{on("ldap/config", "openldap/config"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "schedule your own job that writes to rotate-root"},
-		{on("ldap/config", "openldap/config"), []string{"userfilter"}, "({{.UserAttr}}={{.Username}})", "set userdn to a narrower base DN, or set the dn parameter on each static role"},
-		{on("ldap", "openldap"), []string{"rotation_schedule", "rotation_window", "rotation_policy"}, "", "give the static role a rotation_period"},
+		{on("ldap/config", "openldap/config"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "",
+			"schedule your own job that writes to rotate-root"},
+		{on("ldap/config", "openldap/config"), []string{"userfilter"}, "({{.UserAttr}}={{.Username}})",
+			"set userdn to a narrower base DN, or set the dn parameter on each static role"},
+		{on("ldap", "openldap"), []string{"rotation_schedule", "rotation_window", "rotation_policy"}, "",
+			"give the static role a rotation_period"},
 		{on("ldap/config", "openldap/config"), []string{"ttl", "max_ttl"}, "", "give each static role a rotation_period"},
 		{on("ldap/config", "openldap/config"), []string{"self_managed"}, "", "the server uses the binddn account for all password changes"},
-		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "schedule your own job that writes to rotate-root"},
-		{on("database"), []string{"skip_import_rotation", "skip_static_role_import_rotation"}, "", "a new static role always gets a new password"},
-		{on("database"), []string{"self_managed_password"}, "", "configure the connection with a database user that is allowed to change the role's password"},
+		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "",
+			"schedule your own job that writes to rotate-root"},
+		{on("database"), []string{"skip_import_rotation", "skip_static_role_import_rotation"}, "",
+			"a new static role always gets a new password"},
+		{on("database"), []string{"self_managed_password"}, "",
+			"configure the connection with a database user that is allowed to change the role's password"},
 		{on("identity"), []string{"scim_client_id"}, "", "store the SCIM client ID in the metadata parameter instead"},
 		{on("transit"), []string{"iv"}, "", "AES-CBC keys are not supported"},
 		{on("transit"), []string{"hybrid_key_type_ec", "hybrid_key_type_pqc"}, "", "hybrid keys are not supported"},
@@ -53,9 +60,11 @@ func unsupportedParameters() []unsupportedParameter {
 
 		// Only OpenBao has these.
 		{nil, []string{"token_strictly_bind_ip"}, "", "use token_bound_cidrs"},
-		{on("jwt", "oidc"), []string{"override_allowed_server_names"}, "", "the provider's certificate must be valid for the host in its URL"},
+		{on("jwt", "oidc"), []string{"override_allowed_server_names"}, "",
+			"the provider's certificate must be valid for the host in its URL"},
 		{on("jwt", "oidc"), []string{"token_policies_template_claims"}, "", "use claim_mappings and a templated policy, or groups_claim"},
-		{on("identity"), []string{"authorization_code"}, onlyTrue, "every OIDC client can use the authorization code flow; to block a client's logins, remove its assignments"},
+		{on("identity"), []string{"authorization_code"}, onlyTrue,
+			"every OIDC client can use the authorization code flow; to block a client's logins, remove its assignments"},
 		{on("kv"), []string{"metadata_cas_required"}, "", "check-and-set applies only to a secret's data"},
 		{on("kv"), []string{"metadata_cas"}, onlyNull, "check-and-set applies only to a secret's data"},
 		{on("pki"), []string{"not_before"}, "", "certificates are valid as soon as they are issued"},
@@ -63,8 +72,10 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("pki"), []string{"ext_key_usage", "ext_key_usage_oids"}, "", "only a role or sign-verbatim can set extended key usages"},
 		{on("pki"), []string{"revoked_safety_buffer"}, "", "safety_buffer also applies to revoked certificates"},
 		{on("ssh"), []string{"issuer_ref"}, "default", "a mount has one CA, so enable another mount for another CA"},
-		{on("transit/datakey/{plaintext}/{name}", "transit/datakeys/{plaintext}/{name}"), []string{"associated_data"}, "", "only the encrypt and decrypt endpoints accept it"},
-		{policies, []string{"expiration", "ttl"}, "0001-01-01T00:00:00Z", "policies do not expire, so limit the TTL of the tokens that have the policy"},
+		{on("transit/datakey/{plaintext}/{name}", "transit/datakeys/{plaintext}/{name}"), []string{"associated_data"}, "",
+			"only the encrypt and decrypt endpoints accept it"},
+		{policies, []string{"expiration", "ttl"}, "0001-01-01T00:00:00Z",
+			"policies do not expire, so limit the TTL of the tokens that have the policy"},
 		{policies, []string{"cas_required"}, "", "policies have no versions"},
 		{policies, []string{"cas"}, onlyNull, "policies have no versions"},
 		{on("system/namespaces/{path...}"), []string{"seal"}, "", "all namespaces share the cluster's seal"},
@@ -79,17 +90,20 @@ func refuseUnsupported(v *visit) error {
 	if v.route.FreeForm || len(v.ignored) == 0 && len(v.query()) == 0 {
 		return nil
 	}
+
 	mountType := v.Mount.Entry.Type
 	route := mountType + "/" + v.route.Path
 	for _, p := range unsupportedParameters() {
 		if p.mountTypes != nil && !slices.Contains(p.mountTypes, mountType) && !slices.Contains(p.mountTypes, route) {
 			continue
 		}
+
 		for _, name := range p.names {
 			given := slices.Contains(v.ignored, name) || v.query()[name] != nil
 			if !given || slices.ContainsFunc(v.route.Fields, func(f engine.Field) bool { return f.Name == name }) {
 				continue
 			}
+
 			data, _, err := engine.Decode([]engine.Field{{Name: name, Type: engine.Any}}, v.req.Body, v.query(), nil)
 			if err != nil || !isDefault(data.Raw(name), p.accepted) {
 				return engine.Invalidf("%s is not supported here, so leave it out: %s", name, p.advice)
@@ -103,12 +117,14 @@ func refuseUnsupported(v *visit) error {
 func isDefault(raw json.RawMessage, accepted string) bool {
 	var value any
 	_ = json.Unmarshal(raw, &value) // Decode has validated it; null leaves raw empty
+
 	switch accepted {
 	case onlyNull:
 		return value == nil
 	case onlyTrue:
 		return value == nil || strings.EqualFold(fmt.Sprint(value), "true")
 	}
+
 	switch value := value.(type) {
 	case string:
 		return slices.Contains([]string{"", "0", "0s", "false", accepted}, value)

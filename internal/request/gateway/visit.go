@@ -79,7 +79,12 @@ func (v *visit) markPersonalData(ctx context.Context) error {
 
 // caller returns what engines may know about the caller.
 func (v *visit) caller() engine.Caller {
-	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta, Policies: v.Token.Policies, Tenant: !v.Home.Here.Root()}
+	c := engine.Caller{
+		DisplayName: v.Token.DisplayName,
+		Metadata:    v.Token.Meta,
+		Policies:    v.Token.Policies,
+		Tenant:      !v.Home.Here.Root(),
+	}
 	if v.Identity != nil {
 		c.EntityID = v.Identity.Entity.ID
 		c.Fill = func(text string) (string, bool) { return policy.Expand(text, v.Identity.Value) }
