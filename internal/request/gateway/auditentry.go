@@ -17,17 +17,24 @@ import (
 func (r *requestAudit) auditResponse(resp *Response, failure error) (*audit.Response, error) {
 	out := &audit.Response{}
 	if m := r.v.Mount; m != nil {
-		out.MountPoint, out.MountType, out.Accessor, out.MountClass, out.Plain = m.Entry.Path, m.Entry.Type, m.Entry.Accessor, mountClass(m), m.Entry.Config.AuditNonHMACResponseKeys
+		out.MountPoint = m.Entry.Path
+		out.MountType = m.Entry.Type
+		out.Accessor = m.Entry.Accessor
+		out.MountClass = mountClass(m)
+		out.Plain = m.Entry.Config.AuditNonHMACResponseKeys
 	}
 	if resp == nil || failure != nil {
 		return out, nil
 	}
 
-	out.Warnings, out.LeaseID, out.OwnNumbers = resp.Warnings, resp.LeaseID, describesResponse(r.v)
+	out.Warnings = resp.Warnings
+	out.LeaseID = resp.LeaseID
+	out.OwnNumbers = describesResponse(r.v)
 	if resp.Auth != nil {
 		out.Auth = authOf(resp.Auth.Token, resp.Auth.ClientToken)
 		addEntity(out.Auth, resp.Auth.EntityID, resp.Auth.IdentityPolicies)
-		out.Auth.NumUses, out.Auth.RemainingUses = resp.Auth.Token.Uses, 0
+		out.Auth.NumUses = resp.Auth.Token.Uses
+		out.Auth.RemainingUses = 0
 	}
 	if w := resp.WrapInfo; w != nil {
 		out.Wrap = &audit.Wrap{
@@ -53,7 +60,8 @@ func (r *requestAudit) auditResponse(resp *Response, failure error) (*audit.Resp
 	case audit.Summarizer:
 		out.Data, err = json.Marshal(d.AuditSummary())
 	default:
-		if out.Data, err = json.Marshal(d); err == nil && !resp.TopLevel {
+		out.Data, err = json.Marshal(d)
+		if err == nil && !resp.TopLevel {
 			resp.Data = json.RawMessage(out.Data)
 		}
 	}
@@ -77,7 +85,8 @@ func describesResponse(v *visit) bool {
 
 // auditExchange converts v for the audit log.
 func (v *visit) auditExchange() *audit.Exchange {
-	q, op := v.req, v.req.Operation
+	q := v.req
+	op := q.Operation
 	if v.engReq != nil {
 		op = v.engReq.Operation // distinguishes create from update
 	}
@@ -103,7 +112,8 @@ func (v *visit) auditExchange() *audit.Exchange {
 		}}
 
 	if v.Token == nil && overPublicValues(v) {
-		x.Request.Body, x.Request.Query, x.DataOmitted = nil, nil, true
+		x.Request.Body, x.Request.Query = nil, nil
+		x.DataOmitted = true
 	}
 	if len(q.Peer) > 0 && q.Peer[0].SerialNumber.BitLen() <= 512 { // anybody can send a certificate; RFC 5280 allows 160 bits
 		x.Request.CertificateSerialNumber = q.Peer[0].SerialNumber.Text(10)
@@ -113,8 +123,11 @@ func (v *visit) auditExchange() *audit.Exchange {
 	}
 
 	if m := v.Mount; m != nil {
-		x.Request.MountPoint, x.Request.MountType, x.Request.MountAccessor, x.Request.MountClass, x.Request.Plain =
-			m.Entry.Path, m.Entry.Type, m.Entry.Accessor, mountClass(m), m.Entry.Config.AuditNonHMACRequestKeys
+		x.Request.MountPoint = m.Entry.Path
+		x.Request.MountType = m.Entry.Type
+		x.Request.MountAccessor = m.Entry.Accessor
+		x.Request.MountClass = mountClass(m)
+		x.Request.Plain = m.Entry.Config.AuditNonHMACRequestKeys
 	}
 
 	if v.Token != nil {
@@ -124,13 +137,14 @@ func (v *visit) auditExchange() *audit.Exchange {
 		} else {
 			addEntity(x.Auth, v.Token.EntityID, nil) // the request was refused, perhaps because of the entity
 		}
-		x.Request.Accessor, x.Request.ClientID = v.Token.Accessor, x.Auth.EntityID
+		x.Request.Accessor = v.Token.Accessor
+		x.Request.ClientID = x.Auth.EntityID
 		x.Auth.Decided, x.Auth.Allowed = v.decided, v.allowed
 	}
 	return x
 }
 
-// mayBeOutsider reports whether the caller may belong to a namespace that the administrator of the request's cannot reach.
+// mayBeOutsider reports whether the caller may come from a namespace that the request namespace's administrator cannot access.
 func (v *visit) mayBeOutsider() bool {
 	switch {
 	case v.Here.Root():
@@ -183,12 +197,13 @@ func addEntity(a *audit.Auth, entity string, policies []string) {
 
 // clientError returns err as the client sees it. Errors that are hidden from clients stay out of the audit log too.
 func clientError(err error) string {
-	switch e, ok := errors.AsType[*engine.Error](err); {
-	case err == nil:
+	if err == nil {
 		return ""
-	case ok:
+	}
+	if e, ok := errors.AsType[*engine.Error](err); ok {
 		return e.Text
-	case errors.Is(err, storage.ErrNotLeader):
+	}
+	if errors.Is(err, storage.ErrNotLeader) {
 		return "not served by this node: forwarded to the active node"
 	}
 	return "internal error"

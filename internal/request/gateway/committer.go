@@ -72,11 +72,14 @@ func Passwords(tx *storage.Tx, ns string) engine.Passwords { return passwords{tx
 // Generate implements engine.Passwords.
 func (p passwords) Generate(ctx context.Context, policy string) (string, error) {
 	e, err := p.tx.Get(ctx, password.Key(p.ns, policy))
-	if err == nil && !e.Exists() { // older releases stored names in lower case
-		e, err = p.tx.Get(ctx, password.Key(p.ns, strings.ToLower(policy)))
-	}
 	if err != nil {
 		return "", err
+	}
+	if !e.Exists() { // older releases stored names in lower case
+		e, err = p.tx.Get(ctx, password.Key(p.ns, strings.ToLower(policy)))
+		if err != nil {
+			return "", err
+		}
 	}
 	if !e.Exists() {
 		return "", engine.Invalidf("there is no password policy %q: write it at sys/policies/password/%s", policy, policy)
@@ -87,9 +90,9 @@ func (p passwords) Generate(ctx context.Context, policy string) (string, error) 
 		return "", fmt.Errorf("password policy %q: %w", policy, err)
 	}
 
-	made, err := parsed.Generate()
+	generated, err := parsed.Generate()
 	if err != nil {
 		return "", engine.Invalidf("the password policy %q: %v", policy, err)
 	}
-	return made, nil
+	return generated, nil
 }

@@ -67,14 +67,17 @@ func (c *completion) replaced() bool {
 func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) error {
 	book := lease.Open(lease.Namespace(leaseID))
 	rec, _, err := book.Get(ctx, tx, leaseID)
-	if err == nil && rec == nil && c.replaced() {
-		return errors.New("the secret's lease was revoked during the request")
-	}
-	if err == nil && rec != nil {
-		err = book.Complete(tx, rec, ceilSeconds(c.granted.TTL), c.asked.Revoke)
-	}
 	if err != nil {
 		return err
+	}
+	if rec == nil && c.replaced() {
+		return errors.New("the secret's lease was revoked during the request")
+	}
+
+	if rec != nil {
+		if err := book.Complete(tx, rec, ceilSeconds(c.granted.TTL), c.asked.Revoke); err != nil {
+			return err
+		}
 	}
 
 	if c.wrapped != nil {

@@ -30,7 +30,9 @@ func unwrapCaller(c *call.Call) engine.Handler {
 // markAsJSONString marks out to be sent as a JSON string. A body that is not JSON gets the form in which Vault stores it.
 func markAsJSONString(out *Response) {
 	if r := out.Raw; r != nil {
-		out.Data, out.Raw = keptRaw{r.Status, r.ContentType, r.Body}, nil
+		out.Data = keptRaw{r.Status, r.ContentType, r.Body}
+		out.Raw = nil
 	}
-	out.Embedded, out.Status = true, 0
+	out.Embedded = true
+	out.Status = 0
 }

@@ -55,8 +55,12 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	if err := mount.RemoveAll(ctx, d.store, id); err != nil {
 		return false, err
 	}
-	if left, err := mount.Doomed(ctx, d.store, id); err != nil || left {
+	hasMountsLeft, err := mount.Doomed(ctx, d.store, id)
+	if err != nil {
 		return false, err
+	}
+	if hasMountsLeft {
+		return false, nil
 	}
 
 	if err := deleteBelow(ctx, d.store, "ns/"+id+"/"); err != nil {
@@ -82,21 +86,25 @@ func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 			tx := storage.Begin(d.store)
 			n = 0
 			for id, err := range tokens.IDs(ctx, d.store) {
-				if err == nil {
-					_, err = tokens.RevokeByID(ctx, tx, "", id, "")
-				}
 				if err != nil {
 					return err
 				}
+				if _, err := tokens.RevokeByID(ctx, tx, "", id, ""); err != nil {
+					return err
+				}
 
-				if n++; n == leaseBatch {
+				n++
+				if n == leaseBatch {
 					break
 				}
 			}
 			return tx.Commit(ctx)
 		})
-		if err != nil || n == 0 {
+		if err != nil {
 			return err
+		}
+		if n == 0 {
+			return nil
 		}
 	}
 }
@@ -105,13 +113,15 @@ func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 func deleteBelow(ctx context.Context, store storage.Store, prefix string) error {
 	const batch = 500
 	for {
-		tx, n := storage.Begin(store), 0
+		tx := storage.Begin(store)
+		n := 0
 		for k, err := range store.Keys(ctx, prefix, "") {
 			if err != nil {
 				return err
 			}
 			tx.Delete(k)
-			if n++; n == batch {
+			n++
+			if n == batch {
 				break
 			}
 		}

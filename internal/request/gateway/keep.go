@@ -31,7 +31,7 @@ func ConvertWrappedResponse(body []byte) ([]byte, error) {
 			NumUses          int    `json:"num_uses"`
 		}
 	}
-	if json.Unmarshal(body, &in) != nil {
+	if err := json.Unmarshal(body, &in); err != nil {
 		return nil, errors.New("not an API response")
 	}
 
@@ -41,8 +41,12 @@ func ConvertWrappedResponse(body []byte) ([]byte, error) {
 	}
 
 	// Vault wraps a non-JSON response, such as a PEM certificate, as these fields of data.
-	if raw := new(keptRaw); json.Unmarshal(in.Data, raw) == nil && raw.ContentType != "" && raw.Status >= 200 && raw.Status < 600 {
-		k.Data, k.Raw = nil, raw
+	raw := new(keptRaw)
+	err := json.Unmarshal(in.Data, raw)
+	isRaw := err == nil && raw.ContentType != "" && raw.Status >= 200 && raw.Status < 600
+	if isRaw {
+		k.Data = nil
+		k.Raw = raw
 	}
 
 	if in.LeaseID != "" || in.TTL != 0 {
@@ -63,7 +67,8 @@ func ConvertWrappedResponse(body []byte) ([]byte, error) {
 		if t.Policies == nil {
 			t.Policies = a.Policies
 		}
-		if t.Expires = a.LeaseDuration; !a.Orphan {
+		t.Expires = a.LeaseDuration
+		if !a.Orphan {
 			t.Parent = "elsewhere" // the response does not identify the parent
 		}
 		if a.Type == token.Batch {

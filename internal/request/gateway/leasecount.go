@@ -21,8 +21,11 @@ type leaseCounter struct {
 // rule returns the quota that applies to a request, or nil.
 func (c *leaseCounter) rule(ctx context.Context, tx *storage.Tx, ns, mount, path, role string) (*quota.Rule, error) {
 	rules, err := c.quotas.Rules(ctx, tx)
-	if err != nil || !rules.Has(quota.LeaseCount) {
+	if err != nil {
 		return nil, err
+	}
+	if !rules.Has(quota.LeaseCount) {
+		return nil, nil
 	}
 	return rules.Match(quota.LeaseCount, ns, mount, path, func() string { return role }), nil
 }
@@ -30,8 +33,11 @@ func (c *leaseCounter) rule(ctx context.Context, tx *storage.Tx, ns, mount, path
 // Hold implements token.Counter.
 func (c *leaseCounter) Hold(ctx context.Context, tx *storage.Tx, ns, mount, path, role string) (string, error) {
 	rule, err := c.rule(ctx, tx, ns, mount, path, role)
-	if err != nil || rule == nil {
+	if err != nil {
 		return "", err
+	}
+	if rule == nil {
+		return "", nil
 	}
 
 	mark, err := c.quotas.Hold(ctx, tx, rule)
@@ -44,15 +50,21 @@ func (c *leaseCounter) Hold(ctx context.Context, tx *storage.Tx, ns, mount, path
 // Room implements token.Counter. The request adds no lease, so Room counts in a separate transaction to avoid conflicts.
 func (c *leaseCounter) Room(ctx context.Context, tx *storage.Tx, ns, mount, path, role string) error {
 	rule, err := c.rule(ctx, tx, ns, mount, path, role)
-	if err != nil || rule == nil {
+	if err != nil {
 		return err
+	}
+	if rule == nil {
+		return nil
 	}
 
 	n, err := c.quotas.Count(ctx, storage.Begin(c.store), rule)
-	if err == nil && n >= rule.MaxLeases {
-		err = c.quotaError(rule, path)
+	if err != nil {
+		return err
 	}
-	return err
+	if n >= rule.MaxLeases {
+		return c.quotaError(rule, path)
+	}
+	return nil
 }
 
 func (c *leaseCounter) quotaError(rule *quota.Rule, path string) error {

@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, but that filter requires a response that contains only a list of keys: " +
+var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, " +
+	"but that filter requires a response that contains only a list of keys: " +
 	"remove that filter from the policy's rule for this path")
 
 // listFilter removes the keys that the caller cannot use from the response to a list or scan.
@@ -42,15 +43,18 @@ func applyListFilters(v *visit, params map[string]string) error {
 func (f *listFilter) takeLimit(params map[string]string) error {
 	v := f.visit
 	paging, _, err := engine.Decode([]engine.Field{{Name: "limit", Type: engine.Int}}, v.req.Body, v.query(), nil)
-	if err != nil || !paging.Has("limit") {
+	if err != nil {
 		return err
+	}
+	if !paging.Has("limit") {
+		return nil
 	}
 	f.limit = int(paging.Int("limit"))
 
 	query := maps.Clone(v.query())
 	delete(query, "limit")
 	var body map[string]json.RawMessage
-	if json.Unmarshal(v.req.Body, &body) == nil {
+	if err := json.Unmarshal(v.req.Body, &body); err == nil {
 		delete(body, "limit")
 		v.engReq.Body, _ = json.Marshal(body) // it was decoded from JSON
 	}
@@ -65,14 +69,27 @@ func (f *listFilter) takeLimit(params map[string]string) error {
 
 func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	resp, err := f.list(ctx, req)
-	if err != nil || resp == nil || resp.Data == nil && (resp.Raw == nil || resp.Raw.Err != nil) {
+	if err != nil {
 		return resp, err
 	}
+	if resp == nil {
+		return nil, nil
+	}
+	hasRawResult := resp.Raw != nil && resp.Raw.Err == nil
+	if resp.Data == nil && !hasRawResult {
+		return resp, nil
+	}
 
+	encoded, err := json.Marshal(resp.Data)
+	if err != nil || resp.Raw != nil {
+		return nil, errUnfilterable
+	}
 	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(encoded, &fields); err != nil {
+		return nil, errUnfilterable
+	}
 	var listed engine.Named[json.RawMessage]
-	raw, err := json.Marshal(resp.Data)
-	if err != nil || resp.Raw != nil || json.Unmarshal(raw, &fields) != nil || json.Unmarshal(raw, &listed) != nil {
+	if err := json.Unmarshal(encoded, &listed); err != nil {
 		return nil, errUnfilterable
 	}
 
@@ -115,7 +132,8 @@ func (f *listFilter) filter(ctx context.Context, listed engine.Named[json.RawMes
 		if info, ok := listed.Info[key]; ok {
 			out.Info[key] = info
 		}
-		if out.Keys = append(out.Keys, key); len(out.Keys) == f.limit {
+		out.Keys = append(out.Keys, key)
+		if len(out.Keys) == f.limit {
 			break
 		}
 	}

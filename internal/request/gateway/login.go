@@ -38,8 +38,7 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 	}
 
 	resp, err := v.handler(ctx, v.engReq)
-	switch {
-	case engine.IsBadLogin(err):
+	if engine.IsBadLogin(err) {
 		locked, lockedBefore := l.guard.CountFailure(name, config)
 		if lockedBefore { // by concurrent guesses, as in the cases below
 			return nil, engine.ErrDenied
@@ -47,12 +46,23 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 		if locked {
 			l.logger.Warn("a user is locked out after too many failed logins", "mount", v.Mount.Entry.Path, "request_id", v.req.ID)
 		}
-	case err != nil && l.guard.Locked(name, config):
-		return nil, engine.ErrDenied
-	case err == nil && (v.route.Self || resp != nil && resp.Grant != nil) && !l.guard.Passed(name, config):
-		return nil, engine.ErrDenied
+		return resp, err
 	}
-	return resp, err
+	if err != nil {
+		if l.guard.Locked(name, config) {
+			return nil, engine.ErrDenied
+		}
+		return resp, err
+	}
+
+	grantsToken := resp != nil && resp.Grant != nil
+	if v.route.Self || grantsToken {
+		mayLogIn := l.guard.Passed(name, config) // if so, it also clears the user's failures
+		if !mayLogIn {
+			return nil, engine.ErrDenied
+		}
+	}
+	return resp, nil
 }
 
 // issueToken issues the token of a login, or stores the login as pending until MFA succeeds.
@@ -62,21 +72,29 @@ func (l *logins) issueToken(ctx context.Context, v *visit, out *Response) error 
 	}
 
 	spec := token.Spec{Grant: *out.Grant, Path: v.path, Mount: v.Mount.Mount}
-	name := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(v.Mount.Entry.Path, "auth/"), "/"), "/", "-")
-	if spec.DisplayName = name; out.Grant.DisplayName != "" {
+	mountPath := strings.Trim(strings.TrimPrefix(v.Mount.Entry.Path, "auth/"), "/")
+	name := strings.ReplaceAll(mountPath, "/", "-")
+	spec.DisplayName = name
+	if out.Grant.DisplayName != "" {
 		spec.DisplayName = name + "-" + out.Grant.DisplayName
 	}
 
 	var err error
-	if spec.Type, err = token.KindFor(v.Mount.Entry.Config.TokenType, out.Grant.Type); err != nil {
+	spec.Type, err = token.KindFor(v.Mount.Entry.Config.TokenType, out.Grant.Type)
+	if err != nil {
 		return err
 	}
-	if spec.EntityID, err = bindEntity(ctx, v, out.Grant); err != nil {
+	spec.EntityID, err = bindEntity(ctx, v, out.Grant)
+	if err != nil {
 		return err
 	}
 
-	if held, err := l.enforceMFA(ctx, v, out, spec); err != nil || held {
+	pending, err := l.enforceMFA(ctx, v, out, spec)
+	if err != nil {
 		return err
+	}
+	if pending {
+		return nil
 	}
 
 	t, raw, warnings, err := v.Realm.Tokens.Issue(ctx, v.Tx, spec)

@@ -12,24 +12,28 @@ import (
 // parameters returns what a policy's parameter rules see: the body and the query, as decode reads them.
 func (v *visit) parameters() map[string]policy.Param {
 	var body map[string]json.RawMessage
-	if len(v.req.Body) > 0 && json.Unmarshal(v.req.Body, &body) != nil {
-		return nil
+	if len(v.req.Body) > 0 {
+		if err := json.Unmarshal(v.req.Body, &body); err != nil {
+			return nil
+		}
 	}
 
 	var fields []engine.Field
 	if v.route != nil {
 		fields = v.route.Fields
 	}
-	// Clients add parameters without effect to lists and deletes, such as list=true. Vault checks none there.
-	declaredOnly := v.req.Operation.Lists() || v.req.Operation == engine.Delete
+
 	out := make(map[string]policy.Param, len(body))
 	add := func(name string, value json.RawMessage) {
-		// A plugin's fields are unknown, so check all parameters except list.
-		if !declaredOnly || pluginOf(v) != nil && name != "list" || slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name }) {
-			p := typedParameter(fields, name, value)
-			p.Narrows = v.req.Operation.Lists() && narrowsList(v, name) || name == "read_snapshot_id" && v.req.Snapshot.ID != ""
-			out[name] = p
+		if !isCheckedParameter(v, fields, name) {
+			return
 		}
+
+		p := typedParameter(fields, name, value)
+		omitsNames := v.req.Operation.Lists() && narrowsList(v, name)
+		selectsSnapshot := name == "read_snapshot_id" && v.req.Snapshot.ID != ""
+		p.Narrows = omitsNames || selectsSnapshot
+		out[name] = p
 	}
 
 	for _, f := range fields {
@@ -51,9 +55,27 @@ func (v *visit) parameters() map[string]policy.Param {
 	return out
 }
 
+// isCheckedParameter reports whether a policy's parameter rules apply to name.
+// Clients add parameters without effect to lists and deletes, such as list=true. Vault checks none there.
+func isCheckedParameter(v *visit, fields []engine.Field, name string) bool {
+	if !v.req.Operation.Lists() && v.req.Operation != engine.Delete {
+		return true
+	}
+	if pluginOf(v) != nil && name != "list" { // a plugin's fields are unknown
+		return true
+	}
+	return slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name })
+}
+
 // narrowsList reports whether a parameter can only omit names from a list. A plugin might give a filter's name another meaning.
 func narrowsList(v *visit, name string) bool {
-	return name == "after" || name == "limit" || pluginOf(v) == nil && (name == "exclude_deleted" || name == "allowed_client_id")
+	switch name {
+	case "after", "limit":
+		return true
+	case "exclude_deleted", "allowed_client_id":
+		return pluginOf(v) == nil
+	}
+	return false
 }
 
 // typedParameter looks up a parameter's type and aliases in the route's fields.
@@ -62,7 +84,8 @@ func typedParameter(fields []engine.Field, name string, value json.RawMessage) p
 	for _, f := range fields {
 		switch {
 		case f.Name == name:
-			p.Type, p.Zero = f.Type, f.IsZeroWord(value)
+			p.Type = f.Type
+			p.Zero = f.IsZeroWord(value)
 			if f.Of != "" {
 				p.Same = append(p.Same, f.Of)
 			}

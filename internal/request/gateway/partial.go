@@ -37,26 +37,34 @@ func withProgress(err error, effects *storage.Effects) error {
 		return err
 	}
 
-	committed, unknown, external := effects.Committed.Load(), effects.Unknown.Load(), effects.External.Load()
-	if err == nil || committed+unknown == 0 && !external {
+	committed := effects.Committed.Load()
+	unknown := effects.Unknown.Load()
+	external := effects.External.Load()
+	hadNoEffect := committed+unknown == 0 && !external
+	if err == nil || hadNoEffect {
 		return err
 	}
 
 	out := &PartialError{Err: err, Committed: committed+unknown > 0}
-	own, _ := errors.AsType[*engine.Error](err)
-	if own == nil && errors.Is(err, storage.ErrUnknownOutcome) {
+	engineErr, _ := errors.AsType[*engine.Error](err)
+	if engineErr == nil && errors.Is(err, storage.ErrUnknownOutcome) {
 		unknown-- // the error itself reports this one
 	}
-	if own == nil || own.Kind == engine.Internal || own == errContended || own == errNoMount {
+	isGeneric := engineErr == nil || engineErr.Kind == engine.Internal || engineErr == errContended || engineErr == errNoMount
+	if isGeneric {
 		out.Progress = describeProgress(committed, unknown, external)
 	}
 
-	// These two causes are dropped, because a standby repeats the request after them.
-	notLeader, sealed := errors.Is(err, storage.ErrNotLeader), errors.Is(err, barrier.ErrSealed)
+	sealed := errors.Is(err, barrier.ErrSealed)
+	standbyWouldRepeat := sealed || errors.Is(err, storage.ErrNotLeader)
+	if !out.Committed || !standbyWouldRepeat {
+		return out
+	}
+
+	// Drop the cause, so that a standby does not repeat a request that has written to storage.
 	switch {
-	case !out.Committed || !notLeader && !sealed:
-	case own != nil:
-		out.Err = &engine.Error{Kind: own.Kind, Text: own.Text}
+	case engineErr != nil:
+		out.Err = &engine.Error{Kind: engineErr.Kind, Text: engineErr.Text}
 	case sealed:
 		out.Err = engine.Errorf(engine.Unavailable, "Vault is sealed")
 	default:

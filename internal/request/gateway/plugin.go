@@ -38,11 +38,19 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 	}
 	if cause != nil {
 		route = &engine.Route{Path: "{path...}", External: true, FreeForm: true}
-		if v.Mount.Entry.Auth() && (v.req.Token == "" || rest == "login" || strings.HasPrefix(rest, "login/")) {
-			route.Public, cause = true, engine.Errorf(engine.Upstream, "the plugin of %s is not running: see the server's log for the reason", v.Mount.Entry.Path)
+		mayBeLogin := v.req.Token == "" || rest == "login" || strings.HasPrefix(rest, "login/")
+		if v.Mount.Entry.Auth() && mayBeLogin {
+			route.Public = true
+			cause = engine.Errorf(engine.Upstream,
+				"the plugin of %s is not running: see the server's log for the reason", v.Mount.Entry.Path)
 		}
+
 		fail := func(context.Context, *engine.Request) (*engine.Response, error) { return nil, cause }
-		route.Read, route.Write, route.Delete, route.List, route.Patch = fail, fail, fail, fail, fail
+		route.Read = fail
+		route.Write = fail
+		route.Delete = fail
+		route.List = fail
+		route.Patch = fail
 	}
 
 	if v.req.Head { // a plugin's read may create a secret
@@ -61,7 +69,10 @@ func describeToPlugin(v *visit, out *engine.Request) {
 		name = http.CanonicalHeaderKey(name)
 		values := slices.DeleteFunc(slices.Clone(v.req.Header[name]), func(value string) bool {
 			isBearer := name == "Authorization" && strings.HasPrefix(strings.ToLower(value), "bearer ")
-			return name == "X-Vault-Token" || isBearer || v.req.Token != "" && strings.Contains(value, v.req.Token)
+			if name == "X-Vault-Token" || isBearer {
+				return true
+			}
+			return v.req.Token != "" && strings.Contains(value, v.req.Token)
 		})
 		if len(values) > 0 {
 			out.Header[name] = values
@@ -113,8 +124,9 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 		return nil, nonRetryable(err)
 	}
 
-	if resp.LeaseID != "" { // with an act, the lease is withdrawn if the response cannot be audited
-		resp.act, resp.acted = func(context.Context) error { return nil }, func() {}
+	if resp.LeaseID != "" { // if act is set, the lease is withdrawn when the response cannot be audited
+		resp.act = func(context.Context) error { return nil }
+		resp.acted = func() {}
 	}
 	return resp, nil
 }
@@ -127,25 +139,35 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 		return g.commitResult(ctx, &v)
 	}
 
-	auth, leased := v.Mount.Entry.Auth(), result.Lease != nil && len(result.Lease.Revoke) > 0
-	switch {
-	case result.Grant != nil && (!auth || !v.route.Public):
-		return nil, engine.Errorf(engine.Upstream, "no token was issued: only an auth method plugin can issue tokens, and only on an unauthenticated path")
-	case leased && (auth || v.Token == nil):
-		return nil, engine.Errorf(engine.Upstream, "no secret was issued: only a secrets engine plugin can issue leases, and only on an authenticated path")
-	case result.WrapTTL > 0 && (v.Wrap.TTL == 0 || result.WrapTTL < v.Wrap.TTL):
+	isAuthMount := v.Mount.Entry.Auth()
+	mayIssueToken := isAuthMount && v.route.Public
+	if result.Grant != nil && !mayIssueToken {
+		return nil, engine.Errorf(engine.Upstream,
+			"no token was issued: only an auth method plugin can issue tokens, and only on an unauthenticated path")
+	}
+
+	leased := result.Lease != nil && len(result.Lease.Revoke) > 0
+	mayIssueLease := !isAuthMount && v.Token != nil
+	if leased && !mayIssueLease {
+		return nil, engine.Errorf(engine.Upstream,
+			"no secret was issued: only a secrets engine plugin can issue leases, and only on an authenticated path")
+	}
+
+	isStricter := v.Wrap.TTL == 0 || result.WrapTTL < v.Wrap.TTL
+	if result.WrapTTL > 0 && isStricter {
 		v.Wrap.TTL = result.WrapTTL
 	}
 
 	if leased || result.Grant != nil || v.Wrap.TTL > 0 {
 		m, err := committer{g, v.Namespace, v.Mount.Entry.UUID}.mount(ctx, v.Tx)
-		if err == errNoMount || err == nil && m.Entry.Path != v.Mount.Entry.Path {
-			err = engine.Errorf(engine.NotFound, "%s was disabled or moved while its plugin served the request", v.Mount.Entry.Path)
-		}
-		if err == nil {
-			err = v.stillThere(ctx)
+		moved := err == nil && m.Entry.Path != v.Mount.Entry.Path
+		if err == errNoMount || moved {
+			return nil, engine.Errorf(engine.NotFound, "%s was disabled or moved while its plugin served the request", v.Mount.Entry.Path)
 		}
 		if err != nil {
+			return nil, err
+		}
+		if err := v.stillThere(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -173,7 +195,8 @@ func (l *leaseIssuer) revokeUnrecorded(ctx context.Context, v *visit, result *en
 	defer cancel()
 	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
 	if err := v.Mount.Engine.(engine.Revoker).Revoke(ctx, req, result.Lease.Revoke); err != nil {
-		l.logger.Error("a secret's lease was not stored, and the plugin failed to revoke the secret: remove the secret from the plugin's external system",
+		l.logger.Error("a secret's lease was not stored, and the plugin failed to revoke the secret: "+
+			"remove the secret from the plugin's external system",
 			"path", v.Here.Path+v.path, "request_id", v.req.ID, "error", err)
 	}
 }
@@ -185,7 +208,8 @@ func nonRetryable(err error) error {
 		return e
 	}
 
-	return engine.Errorf(engine.Upstream, "the plugin served the request, but the result could not be stored (%v): check what the plugin changed before you try again", err)
+	return engine.Errorf(engine.Upstream, "the plugin served the request, but the result could not be stored (%v): "+
+		"check what the plugin changed before you try again", err)
 }
 
 func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
@@ -203,10 +227,11 @@ func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
 func (g *Gateway) MountAt(ctx context.Context, namespace, path string) (m *mount.Mounted) {
 	_ = retry(ctx, func() error {
 		v, err := g.places.locate(ctx, &Request{Namespace: namespace, Path: path})
-		if err == nil {
-			m, _, _ = v.Routing.Find(v.path)
+		if err != nil {
+			return err
 		}
-		return err
+		m, _, _ = v.Routing.Find(v.path)
+		return nil
 	})
 	return m
 }

@@ -28,15 +28,19 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	}
 
 	rules, err := l.quotas.Rules(ctx, l.store)
-	if err != nil || !rules.Has(quota.RateLimit) || rules.Config.Exempt(v.Here.Path+v.path) {
+	if err != nil {
 		return err
 	}
+	if !rules.Has(quota.RateLimit) || rules.Config.Exempt(v.Here.Path+v.path) {
+		return nil
+	}
 
-	mount, role := "", func() string { return v.role(ctx, params) }
+	mount := ""
 	if v.Mount != nil {
 		mount = v.Mount.Entry.Path
 	}
-	if v.route == nil || v.route.Login == nil && !v.route.Public {
+	role := func() string { return v.role(ctx, params) }
+	if !v.mayNameRole() {
 		role = nil
 	}
 	rule := rules.Match(quota.RateLimit, v.Here.Path, mount, v.path, role)
@@ -60,10 +64,14 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 
 // turnAway returns the error for a missing or unavailable namespace. The request still counts, to rate-limit guessing of names.
 func (l *rateLimits) turnAway(ctx context.Context, v *visit, cause error) error {
-	if _, answered := errors.AsType[*engine.Error](cause); !answered || v == nil {
+	if _, isClientError := errors.AsType[*engine.Error](cause); !isClientError || v == nil {
 		return cause
 	}
-	return cmp.Or(l.check(ctx, v, nil), cause)
+
+	if err := l.check(ctx, v, nil); err != nil {
+		return err
+	}
+	return cause
 }
 
 // client returns the key under which the request is counted, and its rate.
@@ -75,19 +83,20 @@ func (l *rateLimits) client(ctx context.Context, v *visit, rule *quota.Rule) (st
 		}
 	}
 
-	rate := rule.Rate
+	secondaryRate := rule.Rate
+	if rule.SecondaryRate > 0 {
+		secondaryRate = rule.SecondaryRate
+	}
+
 	switch rule.GroupBy {
 	case quota.ByNone:
-		return "", rate
+		return "", rule.Rate
 	case quota.ByEntityThenNone:
-		ip = ""
-		fallthrough
+		return "", secondaryRate
 	case quota.ByEntityThenIP:
-		if rule.SecondaryRate > 0 {
-			rate = rule.SecondaryRate
-		}
+		return ip, secondaryRate
 	}
-	return ip, rate
+	return ip, rule.Rate
 }
 
 // entity returns the caller's entity ID, or "". Authorization happens later.
@@ -98,7 +107,10 @@ func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 
 	own := *v
 	own.Tx = storage.Begin(l.store) // these reads must not make the request conflict
-	if err := l.places.authenticateCaller(ctx, &own); err != nil || own.Token.EntityID == "" {
+	if err := l.places.authenticateCaller(ctx, &own); err != nil {
+		return ""
+	}
+	if own.Token.EntityID == "" {
 		return ""
 	}
 
@@ -107,6 +119,14 @@ func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 		return own.Token.EntityID
 	}
 	return caller.Entity.ID
+}
+
+// mayNameRole reports whether v may be a login, to which a quota for one role can apply.
+func (v *visit) mayNameRole() bool {
+	if v.route == nil {
+		return false
+	}
+	return v.route.Login != nil || v.route.Public
 }
 
 // role returns the role that a login names, or "" if it is missing or malformed.

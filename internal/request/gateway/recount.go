@@ -35,11 +35,13 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 		return 0, err
 	}
 
-	due, any := false, rules.Has(quota.LeaseCount)
+	due := false
 	for _, rule := range rules.All {
-		due = due || rule.Type == quota.LeaseCount && !rule.Counted
+		if rule.Type == quota.LeaseCount && !rule.Counted {
+			due = true
+		}
 	}
-	if !any || !due {
+	if !rules.Has(quota.LeaseCount) || !due {
 		return r.quotas.Sweep(ctx, r.store)
 	}
 
@@ -47,12 +49,19 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	if err != nil {
 		return moved, err
 	}
-	err = retry(ctx, func() error {
+	return moved, r.markCounted(ctx, rules)
+}
+
+// markCounted records that the lease-count quotas in counted are up to date.
+// A quota stays due if it has been replaced since, or if the number of quotas has changed.
+func (r *recounter) markCounted(ctx context.Context, counted *quota.Rules) error {
+	return retry(ctx, func() error {
 		tx := storage.Begin(r.store)
-		err := r.quotas.Change(ctx, tx, func(now *quota.Rules) error {
-			for i := range now.All {
-				if old, ok := rules.Find(now.All[i].Type, now.All[i].Name); ok && now.All[i].Type == quota.LeaseCount {
-					now.All[i].Counted = old.ID == now.All[i].ID && len(now.All) == len(rules.All)
+		err := r.quotas.Change(ctx, tx, func(current *quota.Rules) error {
+			for i := range current.All {
+				rule := &current.All[i]
+				if old, ok := counted.Find(rule.Type, rule.Name); ok && rule.Type == quota.LeaseCount {
+					rule.Counted = old.ID == rule.ID && len(current.All) == len(counted.All)
 				}
 			}
 			return nil
@@ -62,22 +71,26 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 		}
 		return tx.Commit(ctx)
 	})
-	return moved, err
 }
 
 // recountAll recounts every token and lease, each in its own transaction.
 func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
-	one := func(do func(tx *storage.Tx) (bool, error)) error {
+	commitIfChanged := func(recount func(tx *storage.Tx) (bool, error)) error {
 		return retry(ctx, func() error {
 			tx := storage.Begin(r.store)
-			did, err := do(tx)
-			if err == nil && did {
-				err = tx.Commit(ctx)
+			changed, err := recount(tx)
+			if err != nil {
+				return err
 			}
-			if err == nil && did {
-				moved++
+			if !changed {
+				return nil
 			}
-			return err
+
+			if err := tx.Commit(ctx); err != nil {
+				return err
+			}
+			moved++
+			return nil
 		})
 	}
 
@@ -87,9 +100,10 @@ func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 	}
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		for id, err := range r.places.root.Tokens.At(n.ID).IDs(ctx, r.store) {
-			if err == nil {
-				err = one(func(tx *storage.Tx) (bool, error) { return r.recountToken(ctx, tx, tree, n, id) })
+			if err != nil {
+				return moved, err
 			}
+			err = commitIfChanged(func(tx *storage.Tx) (bool, error) { return r.recountToken(ctx, tx, tree, n, id) })
 			if err != nil {
 				return moved, err
 			}
@@ -106,9 +120,10 @@ func (r *recounter) recountAll(ctx context.Context) (moved int, err error) {
 			if n == nil {
 				continue
 			}
-			if err == nil {
-				err = one(func(tx *storage.Tx) (bool, error) { return r.recountLease(ctx, tx, n, it.ID) })
+			if err != nil {
+				return moved, err
 			}
+			err = commitIfChanged(func(tx *storage.Tx) (bool, error) { return r.recountLease(ctx, tx, n, it.ID) })
 			if err != nil {
 				return moved, err
 			}
@@ -133,8 +148,11 @@ func (r *recounter) recountToken(
 	if errors.Is(err, token.ErrInvalid) {
 		return false, nil
 	}
-	if err != nil || !t.Counts() {
+	if err != nil {
 		return false, err
+	}
+	if !t.Counts() {
+		return false, nil
 	}
 
 	m := p.Routing.ByUUID(t.Mount)
@@ -143,8 +161,11 @@ func (r *recounter) recountToken(
 	}
 
 	mark, moved, err := r.reassignMark(ctx, tx, t.Quota, n.Path, m.Entry.Path, t.Path, t.Role)
-	if err != nil || !moved {
+	if err != nil {
 		return false, err
+	}
+	if !moved {
+		return false, nil
 	}
 	return true, p.Tokens.Mark(tx, t, mark)
 }
@@ -160,8 +181,11 @@ func (r *recounter) recountLease(ctx context.Context, tx *storage.Tx, n *namespa
 	}
 
 	rec, _, err := lease.Open(n.ID).Get(ctx, tx, id)
-	if err != nil || rec == nil {
+	if err != nil {
 		return false, err
+	}
+	if rec == nil {
+		return false, nil
 	}
 
 	m := routing.ByUUID(rec.Mount)
@@ -170,8 +194,11 @@ func (r *recounter) recountLease(ctx context.Context, tx *storage.Tx, n *namespa
 	}
 
 	mark, moved, err := r.reassignMark(ctx, tx, rec.Quota, n.Path, m.Entry.Path, pathOf(id), "")
-	if err != nil || !moved {
+	if err != nil {
 		return false, err
+	}
+	if !moved {
+		return false, nil
 	}
 
 	freeQuota(r.quotas, tx, rec)
@@ -183,8 +210,11 @@ func (r *recounter) reassignMark(
 	ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string,
 ) (mark string, moved bool, err error) {
 	rule, err := r.counter.rule(ctx, tx, ns, mount, path, role)
-	if err != nil || quota.Holds(have, rule) {
+	if err != nil {
 		return have, false, err
+	}
+	if quota.Holds(have, rule) {
+		return have, false, nil
 	}
 
 	if rule != nil {

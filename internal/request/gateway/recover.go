@@ -60,7 +60,8 @@ func (v snapshotVisit) checkAccess() error {
 }
 
 // errConstrained refuses a recover that would bypass parameter constraints, because it has no parameters to check.
-var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, and a recover operation would bypass those restrictions. "+
+var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, "+
+	"and a recover operation would bypass those restrictions. "+
 	"Instead, read the value from the snapshot and write it back")
 
 // recoverSource returns the mount-relative path and the parameters of v's source. It authorizes the source of a copy.
@@ -69,7 +70,8 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 		return v.engReq, nil
 	}
 	if !recovery.Copies {
-		return nil, engine.Invalidf("a role can only be recovered under its own name. To copy the role, read it from the snapshot and write it under the new name")
+		return nil, engine.Invalidf("a role can only be recovered under its own name. " +
+			"To copy the role, read it from the snapshot and write it under the new name")
 	}
 
 	here, path := v.Tree.Resolve(v.req.Namespace, v.req.Snapshot.SourcePath)
@@ -77,7 +79,9 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	source.Mount = nil
 	rest, params := match(&source)
 	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
-		return nil, engine.Invalidf("the source and the destination must be the same kind of item, and both must be on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
+		return nil, engine.Invalidf("the source and the destination must be the same kind of item, "+
+			"and both must be on the mount %s. "+
+			"To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
 	}
 
 	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
@@ -86,9 +90,13 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	}
 
 	// Check the source as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a version constraint.
-	source.req.Operation, source.req.Snapshot.SourcePath, source.Wrap.TTL = engine.Update, path, 0
+	source.req.Operation = engine.Update
+	source.req.Snapshot.SourcePath = path
+	source.Wrap.TTL = 0
 	err := snapshotVisit{visit: &source}.checkAccess()
-	v.allowed, v.Sudo = err == nil, v.Sudo && source.Sudo
+
+	v.allowed = err == nil
+	v.Sudo = v.Sudo && source.Sudo
 	return source.engReq, err
 }
 
@@ -190,8 +198,11 @@ func (v snapshotVisit) earlierMount(ctx context.Context) (string, error) {
 	}
 
 	prefix, err := v.snapshotPrefix(ctx, snapshot)
-	if err != nil || prefix == v.Mount.Prefix {
+	if err != nil {
 		return "", err
+	}
+	if prefix == v.Mount.Prefix {
+		return "", nil
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(prefix))), nil
 }

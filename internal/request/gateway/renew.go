@@ -32,12 +32,14 @@ func (r *LeaseRevoker) Renew(
 	}
 	if e, ok := m.Engine.(engine.LeaseRenewer); ok {
 		storage.MarkExternal(ctx)
-		got, err := e.RenewLease(ctx, leaseRequest(tx, in.Here.ID, m, rec, increment, memo), engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
+		req := leaseRequest(tx, in.Here.ID, m, rec, increment, memo)
+		got, err := e.RenewLease(ctx, req, engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
 		if err != nil {
 			return nil, err
 		}
 
-		if rec.Renewable = got.Renewable; m.Entry.Plugin != nil {
+		rec.Renewable = got.Renewable
+		if m.Entry.Plugin != nil {
 			rec.Revoke = got.Revoke
 		}
 		if got.MaxTTL > 0 {
@@ -58,7 +60,8 @@ func leaseRequest(
 	tx *storage.Tx, ns string, m *mount.Mounted, rec *lease.Lease, increment time.Duration, memo *engine.Memo,
 ) *engine.Request {
 	req := EngineRequest(tx, ns, m)
-	if req.Memo = memo; m.Entry.Plugin != nil {
+	req.Memo = memo
+	if m.Entry.Plugin != nil {
 		req.Server = engine.Origin{LeaseID: rec.ID, Issued: rec.IssuedAt(), Increment: increment}
 	}
 	return req

@@ -16,8 +16,12 @@ import (
 // Without them, the login stays pending, and gets no token until the client sends them to sys/mfa/validate.
 func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec token.Spec) (pending bool, err error) {
 	namespaces := v.Line()
-	if enforced, err := l.factors.HasEnforcements(ctx, v.Tx, namespaces); err != nil || !enforced {
+	enforced, err := l.factors.HasEnforcements(ctx, v.Tx, namespaces)
+	if err != nil {
 		return false, err
+	}
+	if !enforced {
+		return false, nil
 	}
 
 	caller, err := v.Realm.Identities.Caller(ctx, v.Tx, spec.EntityID)
@@ -29,8 +33,11 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 		Type:     v.Mount.Entry.Type,
 		Caller:   caller,
 	})
-	if err != nil || len(requirements) == 0 {
+	if err != nil {
 		return false, err
+	}
+	if len(requirements) == 0 {
+		return false, nil
 	}
 
 	if codes := mfa.ParseHeaderCodes(v.req.Header); len(codes) > 0 {
@@ -57,7 +64,8 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 		return false, err
 	}
 
-	out.MFA, out.Empty = newMFARequirement(id, requirements), false
+	out.MFA = newMFARequirement(id, requirements)
+	out.Empty = false
 	out.Warnings = append(out.Warnings, "This login needs a second factor: send the MFA code to sys/mfa/validate.")
 	return true, nil
 }

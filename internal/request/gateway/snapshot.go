@@ -20,7 +20,8 @@ type SnapshotRef struct {
 
 // UnsupportedInSnapshot is the error for a path that does not support snapshots.
 var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for this path and operation, and the live data was not touched. " +
-	"You can read and recover KV secrets, cubbyholes, roles and ACL policies from a snapshot. For anything else, restore the snapshot on another server")
+	"You can read and recover KV secrets, cubbyholes, roles and ACL policies from a snapshot. " +
+	"For anything else, restore the snapshot on another server")
 
 // snapshotVisit is an attempt at a request that names a snapshot.
 type snapshotVisit struct {
@@ -67,7 +68,13 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 		return nil, err
 	}
 
-	old := visit{Call: call.Call{Tx: storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)), Place: v.Place, Namespace: v.Namespace, Mount: v.Mount, Token: v.Token}}
+	old := visit{Call: call.Call{
+		Tx:        storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)),
+		Place:     v.Place,
+		Namespace: v.Namespace,
+		Mount:     v.Mount,
+		Token:     v.Token,
+	}}
 	req := &engine.Request{
 		Operation: engine.Read,
 		Path:      path,
@@ -87,8 +94,12 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 
 // snapshotPrefix returns the snapshot's storage prefix for v's mount. It matches by UUID, so the mount may have moved since.
 func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnapshot.Snapshot) (string, error) {
-	if found, err := hasKeys(ctx, snapshot, v.Mount.Prefix); err != nil || found {
+	found, err := hasKeys(ctx, snapshot, v.Mount.Prefix)
+	if err != nil {
 		return v.Mount.Prefix, err
+	}
+	if found {
+		return v.Mount.Prefix, nil
 	}
 
 	tx := storage.Begin(snapshot)
@@ -111,14 +122,16 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot *loadedsnaps
 
 	old, ok := table.Find(v.Mount.Entry.Path)
 	if !ok {
-		return "", v.notInSnapshot("the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
+		return "", v.notInSnapshot("the snapshot has no mount at %s. "+
+			"To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
 	}
 
 	// The current mount's policies were not written for its predecessor, which may have had a different owner.
 	// Likewise, a new namespace's administrator must not grant access to an old namespace of the same name.
 	if !v.Sudo || tree.ByID(v.Home.Here.ID) == nil {
 		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
-			"Access to the earlier mount's data requires sudo on the path that you requested. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
+			"Access to the earlier mount's data requires sudo on the path that you requested. "+
+			"Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
 	}
 
 	if v.system() {
@@ -138,13 +151,16 @@ func (v snapshotVisit) notInSnapshot(format, path string) error {
 // checkPredecessor returns an error unless v's mount can stand in for old, which had the same path in the snapshot.
 func (v snapshotVisit) checkPredecessor(ctx context.Context, snapshot *loadedsnapshot.Snapshot, old *mount.Entry) error {
 	inUse, err := hasLiveData(ctx, v.Tx.Store(), snapshot, old.UUID)
-	switch now := v.Mount.Entry; {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch now := v.Mount.Entry; {
 	case v.Routing.Has(old.UUID) || inUse:
 		return engine.Invalidf("the mount %s has been moved since the snapshot was taken: use the mount's current path", old.Path)
 	case old.Type != now.Type:
-		return engine.Invalidf("the mount at %s has type %s in the snapshot, but a different type now: enable a mount of the original type at that path", old.Path, old.Type)
+		return engine.Invalidf("the mount at %s has type %s in the snapshot, but a different type now: "+
+			"enable a mount of the original type at that path", old.Path, old.Type)
 	case old.Options["version"] == "2" && now.Options["version"] != "2":
 		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
 	}
@@ -158,15 +174,22 @@ func hasLiveData(ctx context.Context, live storage.Store, snapshot *loadedsnapsh
 		return false, nil
 	}
 
-	if disabled, err := mount.Disabled(ctx, live, uuid); err != nil || disabled {
+	disabled, err := mount.Disabled(ctx, live, uuid)
+	if err != nil {
 		return false, err
+	}
+	if disabled {
+		return false, nil
 	}
 
 	found, err := hasKeys(ctx, live, mount.DataPrefix(uuid))
-	if err == nil && !found {
+	if err != nil {
+		return false, err
+	}
+	if !found {
 		snapshot.DeletedMounts.Store(uuid, nil)
 	}
-	return found, err
+	return found, nil
 }
 
 func hasKeys(ctx context.Context, s storage.Store, prefix string) (bool, error) {

@@ -87,14 +87,18 @@ func refuseUnsupported(v *visit) error {
 	if err := refuseMistakenRecover(v); err != nil {
 		return err
 	}
-	if v.route.FreeForm || len(v.ignored) == 0 && len(v.query()) == 0 {
+	if v.route.FreeForm {
+		return nil
+	}
+	if len(v.ignored) == 0 && len(v.query()) == 0 {
 		return nil
 	}
 
 	mountType := v.Mount.Entry.Type
 	route := mountType + "/" + v.route.Path
 	for _, p := range unsupportedParameters() {
-		if p.mountTypes != nil && !slices.Contains(p.mountTypes, mountType) && !slices.Contains(p.mountTypes, route) {
+		applies := p.mountTypes == nil || slices.Contains(p.mountTypes, mountType) || slices.Contains(p.mountTypes, route)
+		if !applies {
 			continue
 		}
 

@@ -29,7 +29,12 @@ type visit struct {
 
 // consumeTokenUse uses up one use of the caller's token in tx, if its uses are limited.
 func (v *visit) consumeTokenUse(ctx context.Context, tx *storage.Tx, t *token.Token) error {
-	if t == nil || v.route != nil && v.route.Path == call.Preflight && v.system() {
+	if t == nil {
+		return nil
+	}
+
+	isPreflight := v.route != nil && v.route.Path == call.Preflight && v.system()
+	if isPreflight {
 		return nil
 	}
 	return v.Home.Tokens.Use(ctx, tx, t)
@@ -44,12 +49,21 @@ func (v *visit) runBesideHook(ctx context.Context, resp *Response) error {
 
 // standbyCanServe reports whether the response depends only on storage, so that a standby can serve it.
 func (v *visit) standbyCanServe() bool {
-	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system()) && !v.unwrapsByCubbyhole()
+	if !v.engReq.Operation.Reads() || v.Wrap.TTL != 0 || v.route.External {
+		return false
+	}
+	if !v.route.AnyNode && v.system() {
+		return false
+	}
+	return !v.unwrapsByCubbyhole()
 }
 
 // isLoginOrRenewal reports whether the handler has served a step of a login, or has issued or renewed a token.
 func isLoginOrRenewal(v *visit) bool {
-	return v.Auth != nil || v.route.Public && strings.HasPrefix(v.Mount.Entry.Path, "auth/")
+	if v.Auth != nil {
+		return true
+	}
+	return v.route.Public && strings.HasPrefix(v.Mount.Entry.Path, "auth/")
 }
 
 func (v *visit) system() bool { return v.Mount.System }
@@ -64,17 +78,17 @@ func (v *visit) storageView() storage.View {
 
 // markPersonalData records that the calling token has data on a personal mount, so that the data is deleted with the token.
 func (v *visit) markPersonalData(ctx context.Context) error {
-	switch v.engReq.Operation {
-	case engine.Create, engine.Update, engine.Patch:
-		if v.Mount.Personal {
-			elsewhere := ""
-			if v.Home.Here != v.Here {
-				elsewhere = v.Mount.Prefix
-			}
-			return v.Home.Tokens.Fill(ctx, v.Tx, v.Token.ID, elsewhere)
-		}
+	op := v.engReq.Operation
+	writes := op == engine.Create || op == engine.Update || op == engine.Patch
+	if !writes || !v.Mount.Personal {
+		return nil
 	}
-	return nil
+
+	foreignPrefix := "" // of a mount outside the token's namespace
+	if v.Home.Here != v.Here {
+		foreignPrefix = v.Mount.Prefix
+	}
+	return v.Home.Tokens.Fill(ctx, v.Tx, v.Token.ID, foreignPrefix)
 }
 
 // caller returns what engines may know about the caller.
