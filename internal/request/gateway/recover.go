@@ -108,7 +108,8 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	for name := range v.req.Query {
 		if name != "recover_snapshot_id" && name != "read_snapshot_id" {
 			return engine.Invalidf(
-				"a recover operation takes its options from the JSON body: remove %.40q from the query; the live data was not touched", name)
+				"a recover operation takes its options from the JSON body: remove %.40q from the query; the live data was not touched",
+				name)
 		}
 	}
 
@@ -119,7 +120,8 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 	for _, name := range others {
 		if !slices.Contains(recovery.Fields, name) {
 			return engine.Invalidf(
-				"a recover operation takes its values from the snapshot: remove %.40q from the request; the live data was not touched", name)
+				"a recover operation takes its values from the snapshot: remove %.40q from the request; the live data was not touched",
+				name)
 		}
 	}
 

@@ -51,9 +51,20 @@ type LeaseRevoker struct {
 }
 
 // NewLeaseRevoker takes an unsealed barrier and the root namespace's token store. quotas and registry may be nil.
-func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
-	r := &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
-		failures: registry.Counter("expire.lease_expiration.error"), settled: map[string]bool{}, acting: map[string]chan struct{}{}}
+func NewLeaseRevoker(
+	store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store,
+	quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
+	r := &LeaseRevoker{
+		store:    store,
+		mounts:   mounts,
+		plugins:  plugins,
+		tokens:   tokens,
+		quotas:   quotas,
+		logger:   logger,
+		failures: registry.Counter("expire.lease_expiration.error"),
+		settled:  map[string]bool{},
+		acting:   map[string]chan struct{}{},
+	}
 	r.stopped, r.stop = context.WithCancelCause(context.Background())
 	r.scheduler = newScheduler(store, r, logger, "cannot revoke some leases; will retry")
 	return r
@@ -91,10 +102,12 @@ const (
 func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Context) (bool, error)) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
+
 	for pause := settleStep; ; pause = timing.NextBackoff(pause, settleStep, settlePause) {
 		if over, err := done(ctx); over || err != nil {
 			return over
 		}
+
 		r.wake()
 		if !timing.Sleep(ctx, pause) {
 			return false
@@ -157,6 +170,7 @@ func (r *LeaseRevoker) blockRevocation(id string) (done func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.acting[id] = over
+
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -173,6 +187,7 @@ func (r *LeaseRevoker) awaitCreation(ctx context.Context, id string) {
 	if over == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
 	select {
@@ -188,6 +203,7 @@ func (r *LeaseRevoker) deleteStaleItem(ctx context.Context, ns string, it lease.
 	if err != nil || rec != nil && rec.Due == it.At {
 		return err
 	}
+
 	tx.Delete(it.Key())
 	return tx.Commit(ctx)
 }
@@ -198,6 +214,7 @@ func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due
 	if rec := r.groups.revokeLease(ctx, r, ns, id, due, how); rec != nil {
 		return rec, nil
 	}
+
 	var memo engine.Memo
 	var rec *lease.Lease
 	err := storage.RetryUpTo(ctx, storage.MaxAttempts, func() (err error) {
@@ -211,13 +228,16 @@ func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due
 }
 
 // revokeAndCommit revokes a lease and commits the outcome. It may run again after a conflict, because the engine's Revoke is idempotent.
-func (r *LeaseRevoker) revokeAndCommit(ctx context.Context, ns, id string, due int64, how lease.Revocation, memo *engine.Memo) (*lease.Lease, error) {
+func (r *LeaseRevoker) revokeAndCommit(
+	ctx context.Context, ns, id string, due int64, how lease.Revocation, memo *engine.Memo,
+) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	tx := storage.Begin(r.store)
 	rec, _, err := book.Get(ctx, tx, id)
 	if err != nil || rec == nil || due != 0 && rec.Due != due {
 		return nil, err
 	}
+
 	cause := r.revoke(ctx, tx, ns, rec, memo)
 	switch {
 	case ctx.Err() != nil:
@@ -276,6 +296,7 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	if !ok {
 		return fmt.Errorf("the engine at %s cannot revoke leases", m.Entry.Path)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
 	storage.MarkExternal(ctx)
@@ -292,6 +313,7 @@ func (r *LeaseRevoker) deleteLease(ctx context.Context, ns, id string) (found bo
 		if found = rec != nil; !found {
 			return err
 		}
+
 		lease.Open(ns).Remove(tx, rec)
 		freeQuota(r.quotas, tx, rec)
 		return tx.Commit(ctx)
@@ -307,6 +329,7 @@ func (r *LeaseRevoker) endSoon(ctx context.Context, ns, id string) error {
 		if err != nil || rec == nil {
 			return err
 		}
+
 		if err := lease.Open(ns).Expire(tx, rec); err != nil {
 			return err
 		}

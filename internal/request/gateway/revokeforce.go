@@ -29,6 +29,7 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	if err == nil {
 		err = f.tryAll(ctx, p.pending)
 	}
+
 	// These removals are reported even if storage cannot be read any more.
 	for _, id := range p.remaining() {
 		if cause, ok := f.dropped[id]; ok {
@@ -37,6 +38,7 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	}
 	p.failed = slices.DeleteFunc(p.failed, func(l failure) bool { return f.dropped[l.id] != "" })
 	p.pending = slices.DeleteFunc(p.pending, func(id string) bool { return f.dropped[id] != "" })
+
 	if unread := p.update(context.WithoutCancel(ctx)); err == nil {
 		err = unread
 	}
@@ -46,6 +48,7 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, p.result(err)
 	}
+
 	if len(p.dropped) == 0 {
 		return nil, nil
 	}
@@ -78,10 +81,12 @@ func (f *forcedRevocation) tryAll(ctx context.Context, ids []string) error {
 			bySystem[system] = append(bySystem[system], id)
 		}
 	}
+
 	errs := make(chan error)
 	for _, ids := range bySystem {
 		go func() { errs <- f.trySystem(ctx, ids) }()
 	}
+
 	failed := forEachConcurrently(tokens, func(id string) error { return f.revokeToken(ctx, id) })
 	for range bySystem {
 		if err := <-errs; err != nil {
@@ -97,12 +102,14 @@ func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
 	defer cancel(nil)
 	hung := time.AfterFunc(hungLimit, func() { cancel(errHung) })
 	defer hung.Stop()
+
 	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
 		rec, err := f.revoker.endDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
 		if err == nil || time.Since(start) < promptRefusal {
 			hung.Reset(hungLimit)
 		}
+
 		if engineFailed(rec, err) || errors.Is(err, errHung) {
 			return f.drop(ctx, id, err.Error())
 		}
@@ -114,6 +121,7 @@ func (f *forcedRevocation) revokeToken(ctx context.Context, id string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	return retry(ctx, func() error {
 		tx := storage.Begin(f.revoker.store)
 		if err := f.revoker.QueueRevocation(ctx, tx, f.ns, id); err != nil {
@@ -128,6 +136,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	forget := f.revoker.abandoned.add(id, cause) // first, so that no request mistakes the missing lease for a revoked one
 	// A cancelled commit could still succeed, and would then be missing from the log and the counts.
 	found, err := f.revoker.deleteLease(context.WithoutCancel(ctx), f.ns, id)
@@ -135,6 +144,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 		forget()
 		return err
 	}
+
 	time.AfterFunc(2*waitLimit, forget)
 	if errors.Is(err, storage.ErrUnknownOutcome) {
 		f.revoker.logger.Warn("may have removed a lease by force; its credentials may still work", "lease_id", id, "error", cause)
@@ -142,6 +152,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 	if err != nil {
 		return err
 	}
+
 	f.revoker.logger.Warn("removed a lease by force; its credentials may still work", "lease_id", id, "error", cause)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -165,13 +176,16 @@ type abandonedLease struct {
 func (a *abandonedLeases) add(id, cause string) (forget func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.byID == nil {
 		a.byID = map[string]abandonedLease{}
 	}
 	a.byID[id] = abandonedLease{cause, a.byID[id].requests + 1}
+
 	return func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
+
 		l := a.byID[id]
 		l.requests--
 		if a.byID[id] = l; l.requests == 0 {

@@ -38,6 +38,7 @@ func (g *groupCommit) revokeLease(ctx context.Context, r *LeaseRevoker, ns, id s
 	if _, ok := m.Engine.(engine.GroupRevoker); !ok {
 		return nil
 	}
+
 	member := &groupMember{ctx, id, due, how, make(chan *lease.Lease, 1)}
 	g.mu.Lock()
 	if g.waiting == nil {
@@ -46,6 +47,7 @@ func (g *groupCommit) revokeLease(ctx context.Context, r *LeaseRevoker, ns, id s
 	waiting, running := g.waiting[rec.Mount]
 	g.waiting[rec.Mount] = append(waiting, member)
 	g.mu.Unlock()
+
 	if !running {
 		go g.run(r, ns, rec.Mount) // exits when the queue is empty
 	}
@@ -60,6 +62,7 @@ func (g *groupCommit) run(r *LeaseRevoker, ns, mount string) {
 			revoked, err = commitGroup(ctx, r, ns, group)
 			return err
 		})
+
 		for i, member := range group {
 			if err == nil {
 				member.done <- revoked[i]
@@ -72,6 +75,7 @@ func (g *groupCommit) run(r *LeaseRevoker, ns, mount string) {
 func (g *groupCommit) next(mount string) []*groupMember {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	waiting := g.waiting[mount]
 	n := min(len(waiting), leaseBatch)
 	if g.waiting[mount] = waiting[n:]; n == 0 {
@@ -92,9 +96,11 @@ func commitGroup(ctx context.Context, r *LeaseRevoker, ns string, group []*group
 		if rec == nil || member.due != 0 && rec.Due != member.due {
 			continue
 		}
+
 		if err := r.revoke(ctx, tx, ns, rec, new(engine.Memo)); err != nil {
 			return nil, err
 		}
+
 		book.Remove(tx, rec)
 		freeQuota(r.quotas, tx, rec)
 		if member.how.Essential {

@@ -25,6 +25,7 @@ func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64
 		if !found {
 			break
 		}
+
 		other := running.(*attemptResult)
 		select {
 		case <-other.done:
@@ -35,6 +36,7 @@ func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64
 			return other.rec, other.err
 		}
 	}
+
 	defer close(own.done)
 	defer r.inFlight.Delete(id)
 	own.rec, own.err = r.attemptRevocation(ctx, ns, id, due, how)
@@ -47,6 +49,7 @@ func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
+
 	result := &attemptResult{done: make(chan struct{})}
 	r.mu.Lock()
 	if r.stopped.Err() != nil {
@@ -60,6 +63,7 @@ func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease
 		result.rec, result.err = r.revokeLease(ctx, ns, id, 0, how)
 	})
 	r.mu.Unlock()
+
 	select {
 	case <-result.done:
 		if result.err != nil && r.stopped.Err() != nil { // the call was cancelled, which is not the external system's failure

@@ -31,14 +31,17 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 			}
 		}
 	}
+
 	return func(ctx context.Context) ([]string, error) {
 		ctx, cancel := p.limitWait(ctx)
 		defer cancel()
+
 		if p.requeueFailed(ctx) == nil { // otherwise the stored errors may be stale, so all leases count as pending
 			ctx, stop := context.WithTimeout(ctx, watchLimit)
 			defer stop()
 			_ = p.await(ctx, watchLimit) // however the wait ends, the request has succeeded
 		}
+
 		if p.revoked() == p.total {
 			return nil, nil
 		}
@@ -54,6 +57,7 @@ func (p *progress) requeueFailed(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+
 		err := retry(ctx, func() error {
 			tx := storage.Begin(store)
 			for _, id := range ids {
@@ -91,6 +95,7 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 			return false, err
 		}
 	}
+
 	left := e.Plugin != nil && !r.plugins.Retire(ns, e)
 	for _, err := range lease.Open(ns).Queue(ctx, r.store, e.UUID) {
 		if err != nil {
@@ -99,6 +104,7 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 		left = true
 		break
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.settled[e.UUID] = true; !left {
@@ -131,6 +137,7 @@ func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix
 	if uuid == "" {
 		return "", nil
 	}
+
 	routing, err := r.mounts.Routing(ctx, tx, ns)
 	if errors.Is(err, mount.ErrNoNamespace) {
 		return "", nil
@@ -138,6 +145,7 @@ func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix
 	if err != nil {
 		return "", err
 	}
+
 	if m := routing.ByUUID(uuid); m != nil && strings.HasPrefix(m.Entry.Path, prefix) {
 		return m.Entry.Path, nil
 	}
@@ -152,6 +160,7 @@ func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 		if err != nil {
 			return err
 		}
+
 		rec, _, err := book.Get(ctx, tx, it.ID)
 		if err != nil {
 			return err
@@ -159,9 +168,11 @@ func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 		if rec == nil || rec.Over(time.Now()) {
 			continue
 		}
+
 		if err := book.Expire(tx, rec); err != nil {
 			return err
 		}
+
 		if n++; n%leaseBatch == 0 {
 			if err := tx.Commit(ctx); err != nil {
 				return err // the next sweep starts over, a second later

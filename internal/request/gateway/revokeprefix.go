@@ -35,6 +35,7 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	if rec != nil || tok != "" {
 		return selection{ns: ns}.revokeOrQueue(ctx, r, tx, id)
 	}
+
 	last, err := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
 	if err == nil && last != "" {
 		lease.OpenRequests(ns).QueueRevocation(tx, withTrailingSlash(id))
@@ -48,6 +49,7 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
+
 		ns, prefix := later[0], later[1]
 		requests := lease.OpenRequests(ns)
 		request, err := requests.PrefixRequest(ctx, r.store, prefix)
@@ -96,6 +98,7 @@ func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx
 	if err != nil {
 		return "", err
 	}
+
 	n := 0
 	for id, err := range lease.Open(s.ns).Under(ctx, r.store, s.prefix, after) {
 		if err != nil {
@@ -104,10 +107,12 @@ func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx
 		if n == leaseBatch {
 			return last, nil
 		}
+
 		last, n = id, n+1
 		if current != "" && strings.HasPrefix(id, current) {
 			continue
 		}
+
 		selected, err := s.selects(ctx, r, id)
 		if err == nil && selected {
 			err = s.revokeOrQueue(ctx, r, tx, id)
@@ -132,10 +137,12 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 	case rec != nil && rec.Over(now) && rec.Error == "":
 		return false, nil
 	}
+
 	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
 	if newer, err := lease.OpenRequests(s.ns).WrittenSince(ctx, r.store, id, *s.request); err != nil || !newer {
 		return true, err
 	}
+
 	if rec != nil {
 		return !rec.Over(now) && !rec.IssuedAt().After(s.request.Time), nil
 	}

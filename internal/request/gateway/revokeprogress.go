@@ -49,6 +49,7 @@ func (p *progress) revoked() int { return p.total - len(p.pending) - len(p.faile
 func (p *progress) update(ctx context.Context) error {
 	book, store := lease.Open(p.ns), p.revoker.store
 	p.stale = true
+
 	var request lease.PrefixRequest
 	if p.prefix != nil {
 		var err error
@@ -56,6 +57,7 @@ func (p *progress) update(ctx context.Context) error {
 			return err
 		}
 	}
+
 	var pending []string
 	var failed, dropped []failure
 	for _, id := range p.remaining() {
@@ -73,6 +75,7 @@ func (p *progress) update(ctx context.Context) error {
 			}
 		}
 	}
+
 	p.pending, p.failed, p.dropped = pending, failed, append(p.dropped, dropped...)
 	p.stale = false
 	return nil
@@ -97,6 +100,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 		if p.revoked() > before {
 			advanced = time.Now()
 		}
+
 		switch {
 		case len(p.pending) == 0:
 			return nil
@@ -105,6 +109,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 		case time.Since(advanced) >= stall:
 			return errStalled
 		}
+
 		p.revoker.wake()
 		timing.Sleep(ctx, pause+4*time.Since(start)) // polling many leases must not slow their revocation
 	}
@@ -116,12 +121,14 @@ func (p *progress) result(cause error) error {
 	if p.revoked() == p.total {
 		return nil
 	}
+
 	kind := engine.Upstream
 	text := p.describeCounts()
 	if cause != nil {
 		kind = interruptionKind(cause)
 		text += " The request stopped waiting because " + interruption(cause) + "."
 	}
+
 	text += " " + p.describeRemaining()
 	switch {
 	case len(p.remaining()) == 0:
@@ -143,7 +150,8 @@ func (p *progress) partialError(err, cause error) error {
 }
 
 func lostLeadership(err error) bool {
-	return errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) || errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrUnknownOutcome)
+	return errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) ||
+		errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrUnknownOutcome)
 }
 
 func (p *progress) describeCounts() string {
@@ -157,7 +165,9 @@ func (p *progress) describeCounts() string {
 	if len(p.pending) == 1 {
 		verb = "is"
 	}
-	return fmt.Sprintf("revoked %s%d of %d %s; %d failed, and %s%d %s pending.", atLeast, p.revoked(), p.total, noun, len(p.failed), atMost, len(p.pending), verb)
+
+	return fmt.Sprintf("revoked %s%d of %d %s; %d failed, and %s%d %s pending.",
+		atLeast, p.revoked(), p.total, noun, len(p.failed), atMost, len(p.pending), verb)
 }
 
 func (p *progress) describeRemaining() string {
@@ -179,6 +189,7 @@ func describeFailures(failures []failure) string {
 	for i, f := range failures {
 		ids[i] = f.id
 	}
+
 	cause := strings.TrimSuffix(failures[0].cause, ".")
 	if !strings.HasSuffix(cause, lease.Ellipsis) {
 		cause += "."

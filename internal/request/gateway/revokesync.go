@@ -29,12 +29,14 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	if tok != "" {
 		return nil, r.QueueRevocation(ctx, tx, ns, id)
 	}
+
 	p := &progress{revoker: r, ns: ns, forced: how.Force}
 	if rec != nil {
 		// The request revokes a single lease itself, so that it does not wait behind the mount's backlog.
 		p.add(id)
 		return func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
 	}
+
 	p.prefix = new(withTrailingSlash(id))
 	for id, err := range book.Under(ctx, r.store, *p.prefix, "") {
 		if err != nil {
@@ -52,11 +54,13 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	if p.forced {
 		return p.removeFailed(ctx)
 	}
+
 	id := p.pending[0]
 	rec, err := p.revoker.endDetached(ctx, p.ns, id, how)
 	if cause, ok := p.revoker.abandoned.cause(id); ok && rec == nil {
 		return nil, p.partialError(engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause), nil)
 	}
+
 	switch {
 	case err == nil:
 		return nil, nil
@@ -78,6 +82,7 @@ func (p *progress) awaitPrefix(ctx context.Context) ([]string, error) {
 	if !p.forced {
 		return nil, p.result(p.await(ctx, waitLimit))
 	}
+
 	if err := p.await(ctx, forceStallLimit); err != nil && !errors.Is(err, errStalled) {
 		return nil, p.result(err)
 	}

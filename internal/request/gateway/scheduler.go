@@ -86,6 +86,7 @@ func (s *scheduler) sweep(ctx context.Context, queues []lease.MountQueue) (start
 func (s *scheduler) startScan(ctx context.Context, mq lease.MountQueue) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	q := s.queues[mq]
 	if q == nil {
 		q = &activeQueue{MountQueue: mq, pools: map[string]*workerPool{}, claimed: map[string]bool{}}
@@ -94,9 +95,11 @@ func (s *scheduler) startScan(ctx context.Context, mq lease.MountQueue) bool {
 	if q.scanning {
 		return false
 	}
+
 	q.scanning = true
 	s.running.Go(func() {
 		s.scanNew(ctx, q)
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		q.scanning = false
@@ -120,6 +123,7 @@ func (s *scheduler) scanNew(ctx context.Context, q *activeQueue) {
 		after = lease.DueKey(previous.Add(-commitLag).Unix(), q.Kind, "")
 	}
 	s.scan(ctx, q, after, func(*workerPool) bool { return false })
+
 	if !previous.IsZero() && previous.Unix() != q.scanned.Unix() {
 		n := 0
 		q.recheck = s.scan(ctx, q, q.recheck, func(*workerPool) bool { n++; return n == queuePage })
@@ -137,6 +141,7 @@ func (s *scheduler) scan(ctx context.Context, q *activeQueue, after string, stop
 			s.logger.Error("cannot read a mount's queue; will retry", "mount", q.Mount, "error", err)
 			break
 		}
+
 		full := s.dispatch(ctx, q, it, after)
 		if after = it.Key(); stop(full) {
 			return after
@@ -160,6 +165,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 	if q.claimed[it.ID] { // by a concurrent scan
 		return nil
 	}
+
 	p := q.pools[system]
 	if p == nil {
 		p = &workerPool{system: system}
@@ -171,6 +177,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 		}
 		return p
 	}
+
 	q.claimed[it.ID] = true
 	p.pending = append(p.pending, it)
 	if p.workers < atOnce {
@@ -183,6 +190,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for ctx.Err() == nil && (len(p.pending) > 0 || p.overflowed) {
 		if len(p.pending) == 0 {
 			after := p.resume
@@ -192,17 +200,20 @@ func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool
 			s.mu.Lock()
 			continue
 		}
+
 		it := p.pending[0]
 		p.pending = p.pending[1:]
 		s.mu.Unlock()
 		err := s.run(ctx, q, it)
 		s.mu.Lock()
 		delete(q.claimed, it.ID)
+
 		if err != nil && ctx.Err() == nil && time.Since(p.logged) >= time.Minute { // an outage fails thousands of items
 			p.logged = time.Now()
 			s.logger.Warn(s.failure, "mount", q.Mount, "error", err)
 		}
 	}
+
 	if p.workers--; p.workers == 0 {
 		delete(q.pools, p.system)
 		s.dropIfIdle(q)

@@ -52,7 +52,8 @@ func (v snapshotVisit) admit() error {
 		return v.admitRecover(recovery)
 	case op == engine.Update && supported && v.Mount.Entry.Type == "kv":
 		return engine.Invalidf(
-			"to recover a KV version 2 secret and its metadata, use the path %sdata/PATH; the live data was not touched", v.Mount.Entry.Path)
+			"to recover a KV version 2 secret and its metadata, use the path %sdata/PATH; the live data was not touched",
+			v.Mount.Entry.Path)
 	}
 	return UnsupportedInSnapshot
 }

@@ -40,12 +40,14 @@ func (s *Stuck) countLeases(ctx context.Context, store storage.Store) error {
 	if err != nil {
 		return err
 	}
+
 	for _, err := range lease.AllIrrevocable(ctx, store, queues) {
 		if err != nil {
 			return err
 		}
 		s.IrrevocableLeases++
 	}
+
 	for _, q := range queues {
 		for _, err := range lease.DueAfter(ctx, store, q.Kind, "", time.Now().Add(-overdueAfter)) {
 			if err != nil {
@@ -62,12 +64,14 @@ func (s *Stuck) countRotations(ctx context.Context, store storage.Store, mounts 
 	if err != nil {
 		return err
 	}
+
 	now := time.Now()
 	for _, q := range queues {
 		for it, err := range lease.DueAfter(ctx, store, q.Kind, "", now.Add(retryHorizon)) {
 			if err != nil {
 				return err
 			}
+
 			status, err := rotationStatus(ctx, store, mounts, q, it.ID)
 			if err != nil {
 				return err
@@ -81,7 +85,9 @@ func (s *Stuck) countRotations(ctx context.Context, store storage.Store, mounts 
 }
 
 // rotationStatus returns nil if the work item id is not a rotation, or if its mount is disabled.
-func rotationStatus(ctx context.Context, store storage.Store, mounts *mount.Manager, q lease.MountQueue, id string) (*engine.RotationStatus, error) {
+func rotationStatus(
+	ctx context.Context, store storage.Store, mounts *mount.Manager, q lease.MountQueue, id string,
+) (*engine.RotationStatus, error) {
 	tx := storage.Begin(store)
 	routing, err := mounts.Routing(ctx, tx, q.Namespace)
 	if errors.Is(err, mount.ErrNoNamespace) {
@@ -90,6 +96,7 @@ func rotationStatus(ctx context.Context, store storage.Store, mounts *mount.Mana
 	if err != nil {
 		return nil, err
 	}
+
 	if m := routing.ByUUID(q.Mount); m != nil {
 		if e, ok := m.Engine.(engine.Rotator); ok {
 			return e.RotationStatus(ctx, EngineRequest(tx, q.Namespace, m), id)
