@@ -104,8 +104,9 @@ func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Contex
 	defer cancel()
 
 	for pause := settleStep; ; pause = timing.NextBackoff(pause, settleStep, settlePause) {
-		if over, err := done(ctx); over || err != nil {
-			return over
+		finished, err := done(ctx)
+		if finished || err != nil {
+			return finished
 		}
 
 		r.wake()
@@ -138,10 +139,13 @@ func (r *LeaseRevoker) Wait() {
 
 // systemOf names the external system that revoking rec calls. Leases of different mounts never share a name.
 func (r *LeaseRevoker) systemOf(ctx context.Context, ns string, rec *lease.Lease) string {
-	if m, _ := r.mounts.ByUUID(ctx, storage.Begin(r.store), ns, rec.Mount); m != nil { // the revocation reports any error
-		if e, ok := m.Engine.(engine.MultiSystem); ok {
-			return rec.Mount + "/" + e.LeaseSystem(rec.Revoke)
-		}
+	m, _ := r.mounts.ByUUID(ctx, storage.Begin(r.store), ns, rec.Mount) // the revocation reports any error
+	if m == nil {
+		return rec.Mount
+	}
+
+	if e, ok := m.Engine.(engine.MultiSystem); ok {
+		return rec.Mount + "/" + e.LeaseSystem(rec.Revoke)
 	}
 	return rec.Mount
 }
@@ -158,40 +162,43 @@ func (r *LeaseRevoker) system(ctx context.Context, q lease.MountQueue, it lease.
 // process implements queueHandler.
 func (r *LeaseRevoker) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
 	rec, err := r.revokeLease(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
-	if err == nil && rec == nil {
+	if err != nil {
+		return err
+	}
+	if rec == nil {
 		return r.deleteStaleItem(ctx, q.Namespace, it)
 	}
-	return err
+	return nil
 }
 
 // blockRevocation blocks the revocation of the lease id until done is called: the engine would find no secret to revoke yet.
 func (r *LeaseRevoker) blockRevocation(id string) (done func()) {
-	over := make(chan struct{})
+	created := make(chan struct{})
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.acting[id] = over
+	r.acting[id] = created
 
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		delete(r.acting, id)
-		close(over)
+		close(created)
 	}
 }
 
 // awaitCreation waits until the secret of the lease id is created, for at most revokeTimeout.
 func (r *LeaseRevoker) awaitCreation(ctx context.Context, id string) {
 	r.mu.Lock()
-	over := r.acting[id]
+	created := r.acting[id]
 	r.mu.Unlock()
-	if over == nil {
+	if created == nil {
 		return
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
 	select {
-	case <-over:
+	case <-created:
 	case <-ctx.Done():
 	}
 }
@@ -200,8 +207,11 @@ func (r *LeaseRevoker) awaitCreation(ctx context.Context, id string) {
 func (r *LeaseRevoker) deleteStaleItem(ctx context.Context, ns string, it lease.Item) error {
 	tx := storage.Begin(r.store)
 	rec, _, err := lease.Open(ns).Get(ctx, tx, it.ID)
-	if err != nil || rec != nil && rec.Due == it.At {
+	if err != nil {
 		return err
+	}
+	if rec != nil && rec.Due == it.At {
+		return nil
 	}
 
 	tx.Delete(it.Key())
@@ -234,46 +244,75 @@ func (r *LeaseRevoker) revokeAndCommit(
 	book := lease.Open(ns)
 	tx := storage.Begin(r.store)
 	rec, _, err := book.Get(ctx, tx, id)
-	if err != nil || rec == nil || due != 0 && rec.Due != due {
+	if err != nil {
 		return nil, err
+	}
+	if rec == nil || isRescheduled(rec, due) {
+		return nil, nil
 	}
 
 	cause := r.revoke(ctx, tx, ns, rec, memo)
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
-	case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
+	}
+	if errors.Is(cause, storage.ErrConflict) { // not a failure of the external system
 		return nil, cause
-	case cause != nil: // discard the engine's writes
+	}
+	if cause != nil {
 		r.failures.Add(1)
-		tx = storage.Begin(r.store)
-		if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {
-			return nil, err
-		}
+		return r.commitFailure(ctx, book, id, due, cause)
 	}
-	switch {
-	case cause != nil && due == 0:
-		err = book.RequestFailed(tx, rec, cause)
-	case cause != nil:
-		err = book.RecordFailure(tx, rec, cause)
-	default:
-		book.Remove(tx, rec)
-		freeQuota(r.quotas, tx, rec)
-		if how.Essential {
-			tx.MarkEssential()
-		}
+
+	book.Remove(tx, rec)
+	freeQuota(r.quotas, tx, rec)
+	if how.Essential {
+		tx.MarkEssential()
 	}
-	if err == nil {
-		err = tx.Commit(ctx)
-	}
+
+	err = tx.Commit(ctx)
 	if errors.Is(err, storage.ErrConflict) {
 		return nil, err
 	}
-	if err == nil && cause != nil {
-		err = fmt.Errorf("failed to revoke %q: %w", id, cause)
-		if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
-			err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}
-		}
+	return rec, err
+}
+
+// isRescheduled reports whether rec is no longer queued for the time due. A due of 0 matches any time.
+func isRescheduled(rec *lease.Lease, due int64) bool {
+	return due != 0 && rec.Due != due
+}
+
+// commitFailure records that the engine failed to revoke the lease id, and returns the error to report.
+// It uses a new transaction, to discard the engine's writes.
+func (r *LeaseRevoker) commitFailure(ctx context.Context, book *lease.Book, id string, due int64, cause error) (*lease.Lease, error) {
+	tx := storage.Begin(r.store)
+	rec, _, err := book.Get(ctx, tx, id)
+	if err != nil {
+		return nil, err
+	}
+	if rec == nil {
+		return nil, nil
+	}
+
+	if due == 0 { // a client's request
+		err = book.RequestFailed(tx, rec, cause)
+	} else {
+		err = book.RecordFailure(tx, rec, cause)
+	}
+	if err != nil {
+		return rec, err
+	}
+
+	err = tx.Commit(ctx)
+	if errors.Is(err, storage.ErrConflict) {
+		return nil, err
+	}
+	if err != nil {
+		return rec, err
+	}
+
+	err = fmt.Errorf("failed to revoke %q: %w", id, cause)
+	if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
+		return rec, &engine.Error{Kind: engine.Upstream, Text: err.Error()}
 	}
 	return rec, err
 }
@@ -310,8 +349,12 @@ func (r *LeaseRevoker) deleteLease(ctx context.Context, ns, id string) (found bo
 	err = retry(ctx, func() error {
 		tx := storage.Begin(r.store)
 		rec, _, err := lease.Open(ns).Get(ctx, tx, id)
-		if found = rec != nil; !found {
+		found = rec != nil
+		if err != nil {
 			return err
+		}
+		if !found {
+			return nil
 		}
 
 		lease.Open(ns).Remove(tx, rec)
@@ -326,8 +369,11 @@ func (r *LeaseRevoker) endSoon(ctx context.Context, ns, id string) error {
 	return retry(ctx, func() error {
 		tx := storage.Begin(r.store)
 		rec, _, err := lease.Open(ns).Get(ctx, tx, id)
-		if err != nil || rec == nil {
+		if err != nil {
 			return err
+		}
+		if rec == nil {
+			return nil
 		}
 
 		if err := lease.Open(ns).Expire(tx, rec); err != nil {

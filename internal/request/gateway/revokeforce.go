@@ -25,10 +25,7 @@ var errHung = fmt.Errorf("the external system revoked no lease for %v", hungLimi
 // removeFailed removes the leases that have failed. It tries each pending lease once, and removes that too if it fails.
 func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	f := &forcedRevocation{revoker: p.revoker, ns: p.ns, dropped: map[string]string{}}
-	err := forEachConcurrently(p.failed, func(l failure) error { return f.drop(ctx, l.id, l.cause) })
-	if err == nil {
-		err = f.tryAll(ctx, p.pending)
-	}
+	err := f.run(ctx, p.failed, p.pending)
 
 	// These removals are reported even if storage cannot be read any more.
 	for _, id := range p.remaining() {
@@ -39,8 +36,9 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	p.failed = slices.DeleteFunc(p.failed, func(l failure) bool { return f.dropped[l.id] != "" })
 	p.pending = slices.DeleteFunc(p.pending, func(id string) bool { return f.dropped[id] != "" })
 
-	if unread := p.update(context.WithoutCancel(ctx)); err == nil {
-		err = unread
+	updateErr := p.update(context.WithoutCancel(ctx))
+	if err == nil {
+		err = updateErr
 	}
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -52,7 +50,8 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	if len(p.dropped) == 0 {
 		return nil, nil
 	}
-	return []string{fmt.Sprintf("Removed %d of %d leases without revoking them. Their credentials may still work, so delete those yourself. The server's log lists every lease. %s",
+	return []string{fmt.Sprintf("Removed %d of %d leases without revoking them. "+
+		"Their credentials may still work, so delete those yourself. The server's log lists every lease. %s",
 		len(p.dropped), p.total, describeFailures(p.dropped))}, nil
 }
 
@@ -65,15 +64,27 @@ type forcedRevocation struct {
 	dropped map[string]string // why each removed lease was not revoked, by ID
 }
 
+// run removes the failed leases, and then tries the pending ones.
+func (f *forcedRevocation) run(ctx context.Context, failed []failure, pending []string) error {
+	err := forEachConcurrently(failed, func(l failure) error { return f.drop(ctx, l.id, l.cause) })
+	if err != nil {
+		return err
+	}
+	return f.tryAll(ctx, pending)
+}
+
 // tryAll handles all systems concurrently, so that the waits for those that hang do not add up.
 func (f *forcedRevocation) tryAll(ctx context.Context, ids []string) error {
 	r := f.revoker
 	bySystem := map[string][]string{}
 	var tokens []string
 	for _, id := range ids {
-		switch rec, tok, err := lease.Open(f.ns).Get(ctx, r.store, id); {
-		case err != nil:
+		rec, tok, err := lease.Open(f.ns).Get(ctx, r.store, id)
+		if err != nil {
 			return err
+		}
+
+		switch {
 		case tok != "":
 			tokens = append(tokens, id)
 		case rec != nil:
@@ -188,8 +199,10 @@ func (a *abandonedLeases) add(id, cause string) (forget func()) {
 
 		l := a.byID[id]
 		l.requests--
-		if a.byID[id] = l; l.requests == 0 {
+		if l.requests == 0 {
 			delete(a.byID, id)
+		} else {
+			a.byID[id] = l
 		}
 	}
 }

@@ -78,22 +78,25 @@ func (g *groupCommit) next(mount string) []*groupMember {
 
 	waiting := g.waiting[mount]
 	n := min(len(waiting), leaseBatch)
-	if g.waiting[mount] = waiting[n:]; n == 0 {
+	if n == 0 {
 		delete(g.waiting, mount)
+	} else {
+		g.waiting[mount] = waiting[n:]
 	}
 	return waiting[:n]
 }
 
 // commitGroup returns the record of each member, or nil for a lease that is gone or due at another time.
 func commitGroup(ctx context.Context, r *LeaseRevoker, ns string, group []*groupMember) ([]*lease.Lease, error) {
-	book, tx := lease.Open(ns), storage.Begin(r.store)
+	book := lease.Open(ns)
+	tx := storage.Begin(r.store)
 	revoked := make([]*lease.Lease, len(group))
 	for i, member := range group {
 		rec, _, err := book.Get(ctx, tx, member.id)
 		if err != nil {
 			return nil, err
 		}
-		if rec == nil || member.due != 0 && rec.Due != member.due {
+		if rec == nil || isRescheduled(rec, member.due) {
 			continue
 		}
 

@@ -43,7 +43,7 @@ func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64
 	return own.rec, own.err
 }
 
-// endDetached is end for a request: ctx limits only the wait. An external system may keep running a cancelled call,
+// endDetached is revokeLease for a request: ctx limits only the wait. An external system may keep running a cancelled call,
 // and the sweeper's attempt would then overlap it.
 func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease.Revocation) (*lease.Lease, error) {
 	if ctx.Err() != nil {
@@ -79,5 +79,8 @@ func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease
 func (r *LeaseRevoker) untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	unregister := context.AfterFunc(r.stopped, func() { cancel(errStopped) })
-	return ctx, func() { unregister(); cancel(nil) }
+	return ctx, func() {
+		unregister()
+		cancel(nil)
+	}
 }

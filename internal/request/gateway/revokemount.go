@@ -36,7 +36,8 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 		ctx, cancel := p.limitWait(ctx)
 		defer cancel()
 
-		if p.requeueFailed(ctx) == nil { // otherwise the stored errors may be stale, so all leases count as pending
+		// After an error, the leases' stored errors may be stale, so all leases count as pending.
+		if err := p.requeueFailed(ctx); err == nil {
 			ctx, stop := context.WithTimeout(ctx, watchLimit)
 			defer stop()
 			_ = p.await(ctx, watchLimit) // however the wait ends, the request has succeeded
@@ -52,22 +53,15 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 
 // requeueFailed clears the errors of previously failed leases, and makes those leases due now.
 func (p *progress) requeueFailed(ctx context.Context) error {
-	book, store := lease.Open(p.ns), p.revoker.store
 	for ids := range slices.Chunk(p.pending, leaseBatch) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 
 		err := retry(ctx, func() error {
-			tx := storage.Begin(store)
+			tx := storage.Begin(p.revoker.store)
 			for _, id := range ids {
-				rec, _, err := book.Get(ctx, store, id) // outside tx, which would conflict with the sweeper's work on the other leases
-				if rec != nil && rec.Error != "" {
-					if rec, _, err = book.Get(ctx, tx, id); rec != nil {
-						err = lease.OpenRequests(p.ns).Requeue(tx, rec)
-					}
-				}
-				if err != nil {
+				if err := p.requeueIfFailed(ctx, tx, id); err != nil {
 					return err
 				}
 			}
@@ -80,49 +74,82 @@ func (p *progress) requeueFailed(ctx context.Context) error {
 	return nil
 }
 
+func (p *progress) requeueIfFailed(ctx context.Context, tx *storage.Tx, id string) error {
+	// Read outside tx first, or tx would conflict with the sweeper's work on the other leases.
+	book := lease.Open(p.ns)
+	rec, _, err := book.Get(ctx, p.revoker.store, id)
+	if err != nil {
+		return err
+	}
+	if rec == nil || rec.Error == "" {
+		return nil
+	}
+
+	rec, _, err = book.Get(ctx, tx, id)
+	if err != nil {
+		return err
+	}
+	if rec == nil {
+		return nil
+	}
+	return lease.OpenRequests(p.ns).Requeue(tx, rec)
+}
+
 // Settle implements mount.Settle: it revokes the tokens and leases of a disabled mount.
 // It reports whether none is left, and the mount's plugin has finished its work.
 func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bool, error) {
 	r.mu.Lock()
-	told := r.settled[e.UUID]
+	queued := r.settled[e.UUID]
 	r.mu.Unlock()
-	if e.Auth() && !told {
-		if err := (selection{ns: ns, prefix: e.Path, mount: e.UUID}).endAll(ctx, r, nil); err != nil {
-			return false, err
-		}
-	} else if !told {
-		if err := r.endQueue(ctx, ns, e.UUID); err != nil {
+	if !queued {
+		if err := r.revokeIssuedBy(ctx, ns, e); err != nil {
 			return false, err
 		}
 	}
 
-	left := e.Plugin != nil && !r.plugins.Retire(ns, e)
+	done := true
+	if e.Plugin != nil {
+		done = r.plugins.Retire(ns, e)
+	}
 	for _, err := range lease.Open(ns).Queue(ctx, r.store, e.UUID) {
 		if err != nil {
 			return false, err
 		}
-		left = true
+		done = false // a lease is left
 		break
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.settled[e.UUID] = true; !left {
+	if done {
 		delete(r.settled, e.UUID)
 		r.mounts.Dismiss(e.UUID)
+	} else {
+		r.settled[e.UUID] = true
 	}
-	return !left, nil
+	return done, nil
+}
+
+// revokeIssuedBy revokes the tokens of an auth method, or queues the leases of a secrets engine.
+func (r *LeaseRevoker) revokeIssuedBy(ctx context.Context, ns string, e mount.Entry) error {
+	if e.Auth() {
+		return selection{ns: ns, prefix: e.Path, mount: e.UUID}.endAll(ctx, r, nil)
+	}
+	return r.endQueue(ctx, ns, e.UUID)
 }
 
 // SweepMoved revokes the leases and tokens that moved mounts issued at their old paths.
 func (r *LeaseRevoker) SweepMoved(ctx context.Context) (n int, err error) {
 	for m, err := range lease.AllMoved(ctx, r.store) {
-		if err == nil {
-			err = selection{ns: m.Namespace, prefix: m.Path, mount: m.Mount}.endAll(ctx, r, func(tx *storage.Tx) error {
-				m.Remove(tx)
-				return nil
-			})
+		if err != nil {
+			return n, err
 		}
+
+		atOldPath := selection{ns: m.Namespace, prefix: m.Path, mount: m.Mount}
+		err = atOldPath.endAll(ctx, r, func(tx *storage.Tx) error {
+			m.Remove(tx)
+			return nil
+		})
 		if err != nil {
 			return n, err
 		}
@@ -155,7 +182,8 @@ func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix
 // endQueue queues all unexpired leases of a mount for revocation.
 func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 	book := lease.Open(ns)
-	tx, n := storage.Begin(r.store), 0
+	tx := storage.Begin(r.store)
+	n := 0
 	for it, err := range book.Queue(ctx, r.store, uuid) {
 		if err != nil {
 			return err
@@ -173,7 +201,8 @@ func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 			return err
 		}
 
-		if n++; n%leaseBatch == 0 {
+		n++
+		if n%leaseBatch == 0 {
 			if err := tx.Commit(ctx); err != nil {
 				return err // the next sweep starts over, a second later
 			}

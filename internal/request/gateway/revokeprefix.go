@@ -36,11 +36,15 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		return selection{ns: ns}.revokeOrQueue(ctx, r, tx, id)
 	}
 
-	last, err := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
-	if err == nil && last != "" {
-		lease.OpenRequests(ns).QueueRevocation(tx, withTrailingSlash(id))
+	underPrefix := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}
+	last, err := underPrefix.endBatch(ctx, r, tx, "")
+	if err != nil {
+		return err
 	}
-	return err
+	if last != "" {
+		lease.OpenRequests(ns).QueueRevocation(tx, underPrefix.prefix)
+	}
+	return nil
 }
 
 // SweepLater finishes what QueueRevocation left over.
@@ -53,15 +57,21 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		ns, prefix := later[0], later[1]
 		requests := lease.OpenRequests(ns)
 		request, err := requests.PrefixRequest(ctx, r.store, prefix)
-		if err == nil {
-			err = selection{ns: ns, prefix: prefix, request: &request}.endAll(ctx, r, func(tx *storage.Tx) error {
-				current, err := requests.PrefixRequest(ctx, tx, prefix)
-				if current.Version == request.Version { // a newer request needs a sweep of its own
-					lease.Open(ns).EndedAll(tx, prefix)
-				}
-				return err
-			})
+		if err != nil {
+			return n, err
 		}
+
+		underPrefix := selection{ns: ns, prefix: prefix, request: &request}
+		err = underPrefix.endAll(ctx, r, func(tx *storage.Tx) error {
+			current, err := requests.PrefixRequest(ctx, tx, prefix)
+			if err != nil {
+				return err
+			}
+			if current.Version == request.Version { // a newer request needs a sweep of its own
+				lease.Open(ns).EndedAll(tx, prefix)
+			}
+			return nil
+		})
 		if err != nil {
 			return n, err
 		}
@@ -85,8 +95,11 @@ func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*sto
 			}
 			return nil
 		})
-		if err != nil || last == "" {
+		if err != nil {
 			return err
+		}
+		if last == "" {
+			return nil
 		}
 		after = last
 	}
@@ -94,7 +107,7 @@ func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*sto
 
 // endBatch handles up to leaseBatch IDs, starting after the ID after. It returns the last ID of a full batch, or "" at the end.
 func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, after string) (last string, err error) {
-	current, err := r.pathBelow(ctx, tx, s.ns, s.prefix, s.mount)
+	currentPath, err := r.pathBelow(ctx, tx, s.ns, s.prefix, s.mount)
 	if err != nil {
 		return "", err
 	}
@@ -108,16 +121,20 @@ func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx
 			return last, nil
 		}
 
-		last, n = id, n+1
-		if current != "" && strings.HasPrefix(id, current) {
+		last = id
+		n++
+		if currentPath != "" && strings.HasPrefix(id, currentPath) {
 			continue
 		}
 
 		selected, err := s.selects(ctx, r, id)
-		if err == nil && selected {
-			err = s.revokeOrQueue(ctx, r, tx, id)
-		}
 		if err != nil {
+			return "", err
+		}
+		if !selected {
+			continue
+		}
+		if err := s.revokeOrQueue(ctx, r, tx, id); err != nil {
 			return "", err
 		}
 	}
@@ -127,23 +144,39 @@ func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx
 // selects reports whether id is still to be revoked or queued. It reads outside the batch's transaction, which would
 // otherwise conflict with the sweeper's work on every lease that is already queued.
 func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (bool, error) {
-	book, now := lease.Open(s.ns), time.Now()
-	rec, tok, err := book.Get(ctx, r.store, id)
-	switch {
-	case err != nil || rec == nil && tok == "":
+	now := time.Now()
+	rec, tok, err := lease.Open(s.ns).Get(ctx, r.store, id)
+	if err != nil {
 		return false, err
-	case s.request == nil:
-		return rec == nil || !rec.Over(now) && (s.mount == "" || rec.Mount == s.mount), nil
-	case rec != nil && rec.Over(now) && rec.Error == "":
+	}
+	if rec == nil && tok == "" {
+		return false, nil
+	}
+
+	isLease := rec != nil
+	if s.request == nil {
+		if !isLease {
+			return true, nil
+		}
+		matchesMount := s.mount == "" || rec.Mount == s.mount
+		return matchesMount && !rec.Over(now), nil
+	}
+
+	alreadyQueued := isLease && rec.Over(now) && rec.Error == ""
+	if alreadyQueued {
 		return false, nil
 	}
 
 	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
-	if newer, err := lease.OpenRequests(s.ns).WrittenSince(ctx, r.store, id, *s.request); err != nil || !newer {
+	newer, err := lease.OpenRequests(s.ns).WrittenSince(ctx, r.store, id, *s.request)
+	if err != nil {
 		return true, err
 	}
+	if !newer {
+		return true, nil
+	}
 
-	if rec != nil {
+	if isLease {
 		return !rec.Over(now) && !rec.IssuedAt().After(s.request.Time), nil
 	}
 	created, err := token.CreatedAt(ctx, storage.Begin(r.store), r.tokens.At(s.ns), tok)
@@ -153,13 +186,18 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 // revokeOrQueue revokes the token id, or queues the lease id.
 func (s selection) revokeOrQueue(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
 	rec, tok, err := lease.Open(s.ns).Get(ctx, tx, id)
+	if err != nil {
+		return err
+	}
+
 	switch {
 	case rec != nil:
 		return lease.OpenRequests(s.ns).Requeue(tx, rec)
 	case tok != "":
-		_, err = r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tok, s.mount)
+		_, err := r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tok, s.mount)
+		return err
 	}
-	return err
+	return nil
 }
 
 func pathOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '/'))] }

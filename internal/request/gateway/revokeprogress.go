@@ -41,19 +41,24 @@ type progress struct {
 
 type failure struct{ id, cause string }
 
-func (p *progress) add(id string) { p.pending, p.total = append(p.pending, id), p.total+1 }
+func (p *progress) add(id string) {
+	p.pending = append(p.pending, id)
+	p.total++
+}
 
 func (p *progress) revoked() int { return p.total - len(p.pending) - len(p.failed) - len(p.dropped) }
 
 // update reads the leases that were not revoked yet. After an error, the counts are unchanged.
 func (p *progress) update(ctx context.Context) error {
-	book, store := lease.Open(p.ns), p.revoker.store
+	book := lease.Open(p.ns)
+	store := p.revoker.store
 	p.stale = true
 
 	var request lease.PrefixRequest
 	if p.prefix != nil {
 		var err error
-		if request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, *p.prefix); err != nil {
+		request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, *p.prefix)
+		if err != nil {
 			return err
 		}
 	}
@@ -62,9 +67,11 @@ func (p *progress) update(ctx context.Context) error {
 	var failed, dropped []failure
 	for _, id := range p.remaining() {
 		rec, tok, err := book.Get(ctx, store, id)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+
+		switch {
 		case rec != nil && rec.Error != "" && request.Version == 0: // until all are queued, an error may predate the request
 			failed = append(failed, failure{id, rec.Error})
 		case rec != nil || tok != "":
@@ -76,7 +83,9 @@ func (p *progress) update(ctx context.Context) error {
 		}
 	}
 
-	p.pending, p.failed, p.dropped = pending, failed, append(p.dropped, dropped...)
+	p.pending = pending
+	p.failed = failed
+	p.dropped = append(p.dropped, dropped...)
 	p.stale = false
 	return nil
 }
@@ -93,7 +102,8 @@ func (p *progress) remaining() []string {
 func (p *progress) await(ctx context.Context, stall time.Duration) error {
 	advanced := time.Now()
 	for pause := time.Millisecond; ; pause = timing.NextBackoff(pause, time.Millisecond, 5*settlePause) {
-		start, before := time.Now(), p.revoked()
+		start := time.Now()
+		before := p.revoked()
 		if err := p.update(context.WithoutCancel(ctx)); err != nil {
 			return err
 		}
@@ -130,12 +140,12 @@ func (p *progress) result(cause error) error {
 	}
 
 	text += " " + p.describeRemaining()
-	switch {
-	case len(p.remaining()) == 0:
-	case p.forced:
-		text += " The remaining leases were not removed. To remove them, repeat the request"
-	default:
-		text += " " + keepsRetrying
+	if len(p.remaining()) > 0 {
+		if p.forced {
+			text += " The remaining leases were not removed. To remove them, repeat the request"
+		} else {
+			text += " " + keepsRetrying
+		}
 	}
 	return p.partialError(engine.Errorf(kind, "%s", text), cause)
 }
@@ -143,7 +153,11 @@ func (p *progress) result(cause error) error {
 // partialError returns err as a *PartialError, even if this request wrote nothing: the sweeper worked on its behalf.
 func (p *progress) partialError(err, cause error) error {
 	out := &PartialError{Err: err, Committed: true}
-	if cause != nil && (p.revoker.stopped.Err() != nil || lostLeadership(cause)) {
+	if cause == nil {
+		return out
+	}
+
+	if p.revoker.stopped.Err() != nil || lostLeadership(cause) {
 		out.Failover = &Failover{Forced: p.forced, Removed: len(p.dropped)}
 	}
 	return out
@@ -155,13 +169,15 @@ func lostLeadership(err error) bool {
 }
 
 func (p *progress) describeCounts() string {
-	atLeast, atMost, noun, verb := "", "", "leases", "are"
+	atLeast, atMost := "", ""
 	if p.stale {
 		atLeast, atMost = "at least ", "at most "
 	}
+	noun := "leases"
 	if p.total == 1 {
 		noun = "lease"
 	}
+	verb := "are"
 	if len(p.pending) == 1 {
 		verb = "is"
 	}
@@ -173,7 +189,8 @@ func (p *progress) describeCounts() string {
 func (p *progress) describeRemaining() string {
 	var parts []string
 	if len(p.dropped) > 0 {
-		parts = append(parts, fmt.Sprintf("Removed %d by force, without revoking them. Their credentials may still work, and the server's log lists them.", len(p.dropped)))
+		parts = append(parts, fmt.Sprintf("Removed %d by force, without revoking them. "+
+			"Their credentials may still work, and the server's log lists them.", len(p.dropped)))
 	}
 	if len(p.failed) > 0 {
 		parts = append(parts, describeFailures(p.failed))

@@ -34,7 +34,8 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	if rec != nil {
 		// The request revokes a single lease itself, so that it does not wait behind the mount's backlog.
 		p.add(id)
-		return func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
+		revoke := func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }
+		return revoke, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
 	}
 
 	p.prefix = new(withTrailingSlash(id))
@@ -44,7 +45,7 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		}
 		p.add(id)
 	}
-	return func(ctx context.Context) ([]string, error) { return p.awaitPrefix(ctx) }, r.QueueRevocation(ctx, tx, ns, id)
+	return p.awaitPrefix, r.QueueRevocation(ctx, tx, ns, id)
 }
 
 // revokeOne revokes the only lease of p.
@@ -58,16 +59,20 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	id := p.pending[0]
 	rec, err := p.revoker.endDetached(ctx, p.ns, id, how)
 	if cause, ok := p.revoker.abandoned.cause(id); ok && rec == nil {
-		return nil, p.partialError(engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause), nil)
+		removed := engine.Errorf(engine.Upstream, "another request removed the lease %q by force. "+
+			"Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause)
+		return nil, p.partialError(removed, nil)
 	}
-
-	switch {
-	case err == nil:
-		return nil, nil
-	case engineFailed(rec, err):
-		return nil, p.partialError(engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying), nil)
+	if engineFailed(rec, err) {
+		failed := engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying)
+		return nil, p.partialError(failed, nil)
 	}
-	return nil, p.partialError(engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err)), err)
+	if err != nil {
+		unconfirmed := engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. "+
+			"The server continues it in the background", id, interruption(err))
+		return nil, p.partialError(unconfirmed, err)
+	}
+	return nil, nil
 }
 
 // engineFailed reports whether the results of LeaseRevoker.revokeLease mean that the engine was called and failed.
@@ -94,7 +99,11 @@ func (p *progress) limitWait(ctx context.Context) (context.Context, context.Canc
 	ctx, cancelDeadline := beforeDeadline(ctx)
 	ctx, cancelLimit := context.WithTimeoutCause(ctx, waitLimit, errWaitLimit)
 	ctx, cancel := p.revoker.untilStopped(ctx)
-	return ctx, func() { cancel(); cancelLimit(); cancelDeadline() }
+	return ctx, func() {
+		cancel()
+		cancelLimit()
+		cancelDeadline()
+	}
 }
 
 // beforeDeadline returns a context that ends shortly before ctx, so that there is time to audit and send the response.
@@ -103,5 +112,7 @@ func beforeDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	if !ok {
 		return context.WithCancel(ctx)
 	}
-	return context.WithDeadline(ctx, deadline.Add(-min(time.Second, time.Until(deadline)/4)))
+
+	margin := min(time.Second, time.Until(deadline)/4)
+	return context.WithDeadline(ctx, deadline.Add(-margin))
 }

@@ -65,6 +65,8 @@ type workerPool struct {
 	logged     time.Time
 }
 
+func (p *workerPool) hasWork() bool { return len(p.pending) > 0 || p.overflowed }
+
 func newScheduler(store storage.Store, handler queueHandler, logger hclog.Logger, failure string) *scheduler {
 	return &scheduler{store: store, handler: handler, logger: logger, failure: failure, queues: map[lease.MountQueue]*activeQueue{}}
 }
@@ -76,7 +78,11 @@ func (s *scheduler) sweep(ctx context.Context, queues []lease.MountQueue) (start
 		if err != nil {
 			return started, err
 		}
-		if len(due) > 0 && s.startScan(ctx, mq) {
+		if len(due) == 0 {
+			continue
+		}
+
+		if isNew := s.startScan(ctx, mq); isNew {
 			started++
 		}
 	}
@@ -118,15 +124,21 @@ func (s *scheduler) dropIfIdle(q *activeQueue) {
 // scanNew dispatches the items that became due since the last scan. It also rechecks one page of older items a second.
 // That finds items that were added with a time in the past, or that a storage error left in the queue.
 func (s *scheduler) scanNew(ctx context.Context, q *activeQueue) {
-	previous, after := q.scanned, ""
-	if q.scanned = time.Now(); !previous.IsZero() {
+	previous := q.scanned
+	q.scanned = time.Now()
+
+	after := ""
+	if !previous.IsZero() {
 		after = lease.DueKey(previous.Add(-commitLag).Unix(), q.Kind, "")
 	}
 	s.scan(ctx, q, after, func(*workerPool) bool { return false })
 
 	if !previous.IsZero() && previous.Unix() != q.scanned.Unix() {
 		n := 0
-		q.recheck = s.scan(ctx, q, q.recheck, func(*workerPool) bool { n++; return n == queuePage })
+		q.recheck = s.scan(ctx, q, q.recheck, func(*workerPool) bool {
+			n++
+			return n == queuePage
+		})
 	}
 }
 
@@ -143,7 +155,8 @@ func (s *scheduler) scan(ctx context.Context, q *activeQueue, after string, stop
 		}
 
 		full := s.dispatch(ctx, q, it, after)
-		if after = it.Key(); stop(full) {
+		after = it.Key()
+		if stop(full) {
 			return after
 		}
 	}
@@ -191,8 +204,8 @@ func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	for ctx.Err() == nil && (len(p.pending) > 0 || p.overflowed) {
-		if len(p.pending) == 0 {
+	for ctx.Err() == nil && p.hasWork() {
+		if len(p.pending) == 0 { // refill it from storage
 			after := p.resume
 			p.overflowed = false
 			s.mu.Unlock()
@@ -214,7 +227,8 @@ func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool
 		}
 	}
 
-	if p.workers--; p.workers == 0 {
+	p.workers--
+	if p.workers == 0 {
 		delete(q.pools, p.system)
 		s.dropIfIdle(q)
 	}
@@ -222,8 +236,12 @@ func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool
 
 // run processes an item, unless it has left the queue since it was read.
 func (s *scheduler) run(ctx context.Context, q *activeQueue, it lease.Item) error {
-	if version, err := s.store.Version(ctx, it.Key()); err != nil || version == 0 {
+	version, err := s.store.Version(ctx, it.Key())
+	if err != nil {
 		return err
+	}
+	if version == 0 {
+		return nil
 	}
 	return s.handler.process(ctx, q.MountQueue, it)
 }

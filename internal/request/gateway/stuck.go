@@ -76,7 +76,12 @@ func (s *Stuck) countRotations(ctx context.Context, store storage.Store, mounts 
 			if err != nil {
 				return err
 			}
-			if status != nil && (status.Failed || it.At <= now.Add(-overdueAfter).Unix()) {
+			if status == nil {
+				continue
+			}
+
+			isOverdue := it.At <= now.Add(-overdueAfter).Unix()
+			if status.Failed || isOverdue {
 				s.FailingRotations++
 			}
 		}
@@ -97,10 +102,12 @@ func rotationStatus(
 		return nil, err
 	}
 
-	if m := routing.ByUUID(q.Mount); m != nil {
-		if e, ok := m.Engine.(engine.Rotator); ok {
-			return e.RotationStatus(ctx, EngineRequest(tx, q.Namespace, m), id)
-		}
+	m := routing.ByUUID(q.Mount)
+	if m == nil {
+		return nil, nil
+	}
+	if e, ok := m.Engine.(engine.Rotator); ok {
+		return e.RotationStatus(ctx, EngineRequest(tx, q.Namespace, m), id)
 	}
 	return nil, nil
 }
