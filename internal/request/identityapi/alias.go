@@ -28,6 +28,7 @@ func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
 	if exists && (id != a.ExternalID || issuer != a.Issuer) {
 		return engine.Invalidf("an alias's external_id and issuer cannot be changed: delete the alias, and create a new one")
 	}
+
 	a.ExternalID, a.Issuer = id, issuer
 	return cmp.Or(identity.CheckExternal("external_id", id), identity.CheckExternal("issuer", issuer))
 }
@@ -51,11 +52,33 @@ func entityAliasRoutes() []engine.Route {
 		if base == "persona" {
 			fields = param.Fields[personaInput]()
 		}
+
 		all = append(all, []engine.Route{
-			{Path: base, Help: "Create or update an entity alias.", Fields: fields, Answers: engine.Answers{engine.Update: engine.Maybe{Data: aliasMade{}}}, Write: call.Handle(writeAlias)},
-			{Path: base + "/id", Help: "List the entity aliases.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listAliases), List: call.Handle(listAliases)},
-			{Path: base + "/id/{id}", Help: "Read, update or delete an entity alias.", Fields: fields, AnyNode: true,
-				Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: engine.Maybe{Data: aliasMade{}}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readAlias), Write: call.Handle(writeAlias), Delete: call.Handle(deleteAlias)},
+			{
+				Path:    base,
+				Help:    "Create or update an entity alias.",
+				Fields:  fields,
+				Answers: engine.Answers{engine.Update: engine.Maybe{Data: aliasMade{}}},
+				Write:   call.Handle(writeAlias),
+			},
+			{
+				Path:    base + "/id",
+				Help:    "List the entity aliases.",
+				AnyNode: true,
+				Answers: listed(entityAliasListed{}),
+				Read:    call.Handle(listAliases),
+				List:    call.Handle(listAliases),
+			},
+			{
+				Path:    base + "/id/{id}",
+				Help:    "Read, update or delete an entity alias.",
+				Fields:  fields,
+				AnyNode: true,
+				Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: engine.Maybe{Data: aliasMade{}}, engine.Delete: engine.Nothing{}},
+				Read:    call.Handle(readAlias),
+				Write:   call.Handle(writeAlias),
+				Delete:  call.Handle(deleteAlias),
+			},
 		}...)
 	}
 	return all
@@ -69,6 +92,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if in.Custom == nil {
 		in.Custom = in.Metadata
 	}
+
 	owner, a, err := aliasToWrite(ctx, c, &in.aliasInput)
 	if err != nil {
 		return nil, err
@@ -76,6 +100,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err := in.takeExternal(&a, owner != nil); err != nil {
 		return nil, err
 	}
+
 	before := a
 	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
 	if in.Custom != nil {
@@ -89,6 +114,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err := checkAccessor(c.Routing, a.Accessor); err != nil {
 		return nil, err
 	}
+
 	into := cmp.Or(in.CanonicalID, in.Entity)
 	if into == "" && owner != nil {
 		into = owner.ID
@@ -96,6 +122,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if owner != nil && into == owner.ID && a.Name == before.Name && a.Accessor == before.Accessor && maps.Equal(a.Custom, before.Custom) {
 		return nil, nil // nothing changed
 	}
+
 	if into == "" {
 		e := identity.NewEntity("")
 		if err := c.Identities.PutEntity(ctx, c.Tx, nil, e); err != nil {
@@ -106,6 +133,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err := c.Identities.PutAlias(ctx, c.Tx, into, a); err != nil {
 		return nil, err
 	}
+
 	if owner != nil && owner.ID != into {
 		to, err := c.Identities.Entity(ctx, c.Tx, into)
 		if err != nil {
@@ -136,10 +164,12 @@ func aliasToWrite(ctx context.Context, c *call.Call, in *aliasInput) (*identity.
 	case in.Accessor == "":
 		return nil, identity.Alias{}, engine.Invalidf("missing mount_accessor")
 	}
+
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, in.Accessor, in.Name)
 	if err != nil || e == nil {
 		return nil, identity.NewAlias(in.Accessor, in.Name), err
 	}
+
 	a, _ := e.In(in.Accessor)
 	return e, a, nil
 }
@@ -153,6 +183,7 @@ func readAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	if e == nil {
 		return nil, engine.ErrNotFound
 	}
+
 	a, _ := e.Find(id)
 	return readAliasResponse(c, e.ID, a), nil
 }
@@ -168,6 +199,7 @@ func listAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.
 		if err != nil || e == nil {
 			return nil, err
 		}
+
 		a, _ := e.Find(id)
 		return listedAlias(c.Routing, e.ID, a), nil
 	})

@@ -23,12 +23,51 @@ func groupRoutes() []engine.Route {
 	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
 	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
+
 	return []engine.Route{
-		{Path: "group", Help: "Create a group, or update one by ID or name.", Fields: byID, Answers: made, Write: call.Handle(writeGroup)},
-		{Path: "group/id", Help: "List the groups by ID.", AnyNode: true, Answers: listed(groupListed{}), Read: call.Handle(listGroups), List: call.Handle(listGroups)},
-		{Path: "group/id/{id}", Help: "Read, update or delete a group by ID.", Fields: byID, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByID)), Write: call.Handle(writeGroup), Delete: call.Handle(deleteGroup(groupByID))},
-		{Path: "group/name", Help: "List the groups by name.", AnyNode: true, Answers: names(), Read: call.Handle(listGroupNames), List: call.Handle(listGroupNames)},
-		{Path: "group/name/{name...}", Help: "Read, write or delete a group by name.", Fields: byName, Answers: one, AnyNode: true, Read: call.Handle(readGroup(groupByName)), Write: call.Handle(writeGroupByName), Delete: call.Handle(deleteGroup(groupByName))},
+		{
+			Path:    "group",
+			Help:    "Create a group, or update one by ID or name.",
+			Fields:  byID,
+			Answers: made,
+			Write:   call.Handle(writeGroup),
+		},
+		{
+			Path:    "group/id",
+			Help:    "List the groups by ID.",
+			AnyNode: true,
+			Answers: listed(groupListed{}),
+			Read:    call.Handle(listGroups),
+			List:    call.Handle(listGroups),
+		},
+		{
+			Path:    "group/id/{id}",
+			Help:    "Read, update or delete a group by ID.",
+			Fields:  byID,
+			Answers: one,
+			AnyNode: true,
+			Read:    call.Handle(readGroup(groupByID)),
+			Write:   call.Handle(writeGroup),
+			Delete:  call.Handle(deleteGroup(groupByID)),
+		},
+		{
+			Path:    "group/name",
+			Help:    "List the groups by name.",
+			AnyNode: true,
+			Answers: names(),
+			Read:    call.Handle(listGroupNames),
+			List:    call.Handle(listGroupNames),
+		},
+		{
+			Path:    "group/name/{name...}",
+			Help:    "Read, write or delete a group by name.",
+			Fields:  byName,
+			Answers: one,
+			AnyNode: true,
+			Read:    call.Handle(readGroup(groupByName)),
+			Write:   call.Handle(writeGroupByName),
+			Delete:  call.Handle(deleteGroup(groupByName)),
+		},
 	}
 }
 
@@ -66,6 +105,7 @@ func writeGroupByName(ctx context.Context, c *call.Call, req *engine.Request) (*
 	if err != nil {
 		return nil, err
 	}
+
 	if id := req.Data.String("id"); id != "" && (g == nil || g.ID != id) {
 		return nil, engine.Invalidf("the name %q does not match the group ID %q: to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
 	}
@@ -77,6 +117,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 	if err != nil {
 		return nil, err
 	}
+
 	g, err := in.group(old, name)
 	if err != nil {
 		return nil, err
@@ -85,6 +126,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 	if err := c.Identities.PutGroup(ctx, c.Tx, old, g); err != nil {
 		return nil, err
 	}
+
 	if in.Entities != nil && !g.External {
 		if err := c.Identities.SetMembers(ctx, c.Tx, g, *in.Entities); err != nil {
 			return nil, err
@@ -99,6 +141,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 			return &engine.Response{Warnings: []string{"No member was removed, because an external group gets its members from logins. To remove a member's access before its next login, disable or delete its entity."}}, nil
 		}
 	}
+
 	if old != nil {
 		return nil, nil
 	}
@@ -118,6 +161,7 @@ func (in *groupInput) group(old *identity.Group, name string) (*identity.Group, 
 	default:
 		g = old.Clone()
 	}
+
 	if g.External && in.Entities != nil && len(*in.Entities) > 0 {
 		return nil, engine.Invalidf("an external group gets its members from logins: leave member_entity_ids out, or use an internal group")
 	}
@@ -145,15 +189,19 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	alias := map[string]any{}
 	if g.Alias != nil {
 		alias = describeAlias(c.Routing, g.ID, *g.Alias)
 	}
-	return &engine.Response{Data: map[string]any{
-		"alias": alias, "creation_time": formatTime(g.Created), "id": g.ID, "last_update_time": formatTime(g.Updated), "member_entity_ids": nullableList(members),
-		"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
-		"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
-	}}, nil
+
+	return &engine.Response{
+		Data: map[string]any{
+			"alias": alias, "creation_time": formatTime(g.Created), "id": g.ID, "last_update_time": formatTime(g.Updated), "member_entity_ids": nullableList(members),
+			"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
+			"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
+		},
+	}, nil
 }
 
 // nullableList returns null for an empty list, as Vault does. Terraform would report [] as a change.
@@ -189,6 +237,7 @@ func listGroups(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 		if err != nil || g == nil {
 			return nil, err
 		}
+
 		members, err := c.Identities.Members(ctx, tx, id)
 		if err != nil {
 			return nil, err

@@ -20,10 +20,31 @@ type groupAliasInput struct {
 func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{
-		{Path: "group-alias", Help: "Create or update the alias of an external group. If you create an alias without canonical_id, a new group is created for it.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
-		{Path: "group-alias/id", Help: "List the group aliases.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
-		{Path: "group-alias/id/{id}", Help: "Read, update or delete a group alias.", Fields: fields, AnyNode: true,
-			Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readGroupAlias), Write: call.Handle(writeGroupAlias), Delete: call.Handle(deleteGroupAlias)},
+		{
+			Path:    "group-alias",
+			Help:    "Create or update the alias of an external group. If you create an alias without canonical_id, a new group is created for it.",
+			Fields:  fields,
+			Answers: engine.Answers{engine.Update: aliasMade{}},
+			Write:   call.Handle(writeGroupAlias),
+		},
+		{
+			Path:    "group-alias/id",
+			Help:    "List the group aliases.",
+			AnyNode: true,
+			Answers: listed(entityAliasListed{}),
+			Read:    call.Handle(listGroupAliases),
+			List:    call.Handle(listGroupAliases),
+		},
+		{
+			Path:    "group-alias/id/{id}",
+			Help:    "Read, update or delete a group alias.",
+			Fields:  fields,
+			AnyNode: true,
+			Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}},
+			Read:    call.Handle(readGroupAlias),
+			Write:   call.Handle(writeGroupAlias),
+			Delete:  call.Handle(deleteGroupAlias),
+		},
 	}
 }
 
@@ -32,6 +53,7 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err != nil {
 		return nil, err
 	}
+
 	var g *identity.Group
 	switch {
 	case in.ID != "":
@@ -46,6 +68,7 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err != nil {
 		return nil, err
 	}
+
 	a, into := identity.NewAlias(in.Accessor, in.Name), in.CanonicalID
 	if g != nil {
 		a, into = *g.Alias, cmp.Or(into, g.ID)
@@ -53,10 +76,12 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if g != nil && in.ID == "" && into != g.ID { // moving it would silently take the group's policies from its members
 		return nil, engine.Invalidf("group alias name %q is already in use by the group %s: to move the alias, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
 	}
+
 	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
 	if err := checkAccessor(c.Routing, a.Accessor); err != nil {
 		return nil, err
 	}
+
 	if into == "" {
 		own := identity.NewGroup("", true)
 		if err := c.Identities.PutGroup(ctx, c.Tx, nil, own); err != nil {

@@ -23,12 +23,14 @@ func queryOf(data engine.Data) (*query, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	given := 0
 	for _, by := range []string{q.ID, q.Name, q.AliasID, q.AliasName} {
 		if by != "" {
 			given++
 		}
 	}
+
 	switch {
 	case given > 1:
 		return nil, engine.Invalidf("specify exactly one of id, name, alias_id and alias_name")
@@ -44,8 +46,20 @@ func queryOf(data engine.Data) (*query, error) {
 func lookupRoutes() []engine.Route {
 	fields := param.Fields[query]()
 	return []engine.Route{
-		{Path: "lookup/entity", Help: "Find an entity by its ID or name, or by an alias.", Fields: fields, Answers: engine.Answers{engine.Update: engine.Maybe{Data: entityInfo{}}}, Write: call.Handle(lookupEntity)},
-		{Path: "lookup/group", Help: "Find a group by its ID or name, or by its alias.", Fields: fields, Answers: engine.Answers{engine.Update: engine.Maybe{Data: groupInfo{}}}, Write: call.Handle(lookupGroup)},
+		{
+			Path:    "lookup/entity",
+			Help:    "Find an entity by its ID or name, or by an alias.",
+			Fields:  fields,
+			Answers: engine.Answers{engine.Update: engine.Maybe{Data: entityInfo{}}},
+			Write:   call.Handle(lookupEntity),
+		},
+		{
+			Path:    "lookup/group",
+			Help:    "Find a group by its ID or name, or by its alias.",
+			Fields:  fields,
+			Answers: engine.Answers{engine.Update: engine.Maybe{Data: groupInfo{}}},
+			Write:   call.Handle(lookupGroup),
+		},
 	}
 }
 
@@ -54,6 +68,7 @@ func lookupEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
+
 	var e *identity.Entity
 	switch {
 	case q.ID != "":
@@ -76,6 +91,7 @@ func lookupGroup(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if err != nil {
 		return nil, err
 	}
+
 	var g *identity.Group
 	switch {
 	case q.ID != "":

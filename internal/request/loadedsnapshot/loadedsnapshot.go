@@ -90,11 +90,14 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 }
 
 // Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, the status is Loading.
-func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Duration, open func(context.Context) (io.ReadCloser, error)) (Status, error) {
+func (s *Slot) Fetch(
+	ctx context.Context, schedule, url string, wait time.Duration, open func(context.Context) (io.ReadCloser, error),
+) (Status, error) {
 	e, err := s.reserve(schedule, url)
 	if err != nil {
 		return Status{}, err
 	}
+
 	done := make(chan error, 1)
 	go func() { // an unload stops it
 		r, err := open(e.ctx)
@@ -104,6 +107,7 @@ func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Durati
 		}
 		done <- s.recordFailure(e, err)
 	}()
+
 	select {
 	case err = <-done:
 	case <-time.After(wait):
@@ -116,17 +120,21 @@ func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Durati
 func (s *Slot) reserve(schedule, url string) (*entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch {
 	case s.closed:
 		return nil, storage.ErrNotLeader
 	case s.current != nil && s.current.status.Status != Failed:
-		return nil, engine.Invalidf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %s" first`, s.current.status.ID)
+		return nil, engine.Invalidf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %s" first`,
+			s.current.status.ID)
 	}
+
 	s.drop()
 	t, err := newTable(s.config.Dir)
 	if err != nil {
 		return nil, err
 	}
+
 	id, now := uuid.NewString(), time.Now().UTC()
 	e := &entry{table: t, status: Status{ID: id, Status: Loading, Schedule: schedule, URL: url, CreatedAt: now.Format(time.RFC3339), ExpiresAt: now.Add(lifetime).Format(time.RFC3339)}}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
@@ -138,6 +146,7 @@ func (s *Slot) reserve(schedule, url string) (*entry, error) {
 // unpackEntry unpacks r into e, and marks e ready.
 func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	opened, meta, err := s.config.unpack(e.ctx, r, e.table)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current != e {
@@ -146,6 +155,7 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = &Snapshot{Store: opened, Namespaces: namespace.NewForest(nil)}, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
 	s.logger.Info("a snapshot was loaded", "snapshot_id", e.status.ID, "taken_at", e.status.TakenAt)
 	return nil
@@ -159,6 +169,7 @@ func (s *Slot) recordFailure(e *entry, err error) error {
 	if _, ok := errors.AsType[*engine.Error](err); !ok {
 		err = engine.Invalidf("the snapshot could not be loaded: %v", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.status.Status, e.status.Error = Failed, err.Error()
@@ -172,6 +183,7 @@ func (s *Slot) result(e *entry, err error) (Status, error) {
 		s.Unload(e.status.ID)
 		return Status{}, err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return e.status, nil
@@ -191,6 +203,7 @@ func (s *Slot) Status() (Status, bool) {
 func (s *Slot) Open(id string) (*Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch e := s.current; {
 	case e == nil || e.status.ID != id:
 		return nil, errNotLoaded
@@ -228,6 +241,7 @@ func (s *Slot) drop() {
 	if e.status.Status == Ready {
 		s.logger.Info("a snapshot was unloaded", "snapshot_id", e.status.ID)
 	}
+
 	s.current = nil
 	e.expiry.Stop()
 	e.cancel()

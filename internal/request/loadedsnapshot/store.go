@@ -34,6 +34,7 @@ func (s store) Get(_ context.Context, key string) (storage.Entry, error) {
 	if r == nil {
 		return storage.Entry{}, readError(err)
 	}
+
 	value := make([]byte, r.Size())
 	if _, err := io.ReadFull(r, value); err != nil {
 		return storage.Entry{}, readError(err)
@@ -112,6 +113,7 @@ func (s subtree) Keys(ctx context.Context, prefix, after string) iter.Seq2[strin
 		if !ok {
 			return
 		}
+
 		for key, err := range s.Store.Keys(ctx, s.stored+rest, s.stored+strings.TrimPrefix(after, s.shown)) {
 			if !yield(s.shown+strings.TrimPrefix(key, s.stored), err) {
 				return

@@ -39,9 +39,11 @@ func newTable(dir string) (*table, error) {
 func (t *table) add(key string, value []byte) error {
 	entry := binary.BigEndian.AppendUint64(make([]byte, 0, indexEntry), t.size)
 	entry = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(entry, uint32(len(key))), uint32(len(value)))
+
 	_, indexErr := t.indexW.Write(entry)
 	_, keyErr := t.dataW.WriteString(key)
 	_, valueErr := t.dataW.Write(value)
+
 	t.count, t.size = t.count+1, t.size+uint64(len(key)+len(value))
 	return errors.Join(indexErr, keyErr, valueErr)
 }
@@ -59,10 +61,12 @@ func (t *table) record(i int) (string, *io.SectionReader, error) {
 	if _, err := t.index.ReadAt(entry[:], int64(i)*indexEntry); err != nil {
 		return "", nil, err
 	}
+
 	offset, keySize, valueSize := binary.BigEndian.Uint64(entry[:]), uint64(binary.BigEndian.Uint32(entry[8:])), uint64(binary.BigEndian.Uint32(entry[12:]))
 	if offset > t.size || keySize+valueSize > t.size-offset {
 		return "", nil, errors.New("the index is corrupt")
 	}
+
 	key := make([]byte, keySize)
 	_, err := t.data.ReadAt(key, int64(offset))
 	return string(key), io.NewSectionReader(t.data, int64(offset+keySize), int64(valueSize)), err
@@ -86,6 +90,7 @@ func (t *table) find(key string) (*io.SectionReader, error) {
 	if err != nil || i == t.count {
 		return nil, err
 	}
+
 	k, value, err := t.record(i)
 	if err != nil || k != key {
 		return nil, err

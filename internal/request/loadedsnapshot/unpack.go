@@ -44,6 +44,7 @@ func (c Config) unpack(ctx context.Context, r io.Reader, t *table) (storage.Stor
 	if err != nil {
 		return nil, snapshot.Meta{}, err
 	}
+
 	opened, err := c.unseal(ctx, store{t})
 	return opened, checked.Meta, err
 }
@@ -72,11 +73,13 @@ func (c Config) unseal(ctx context.Context, s store) (storage.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := c.Decrypt(barrier.RootKeyPath, box.Value)
 	if err != nil {
 		return nil, fmt.Errorf("loaded: decrypt the snapshot's root key: %w", err)
 	}
 	defer clear(root)
+
 	b := barrier.New(s)
 	return b, b.Unseal(ctx, root)
 }

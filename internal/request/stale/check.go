@@ -51,6 +51,7 @@ func (m *Monitor) Check(ctx context.Context) error {
 	if err := m.Recorder.Flush(ctx); err != nil {
 		return err
 	}
+
 	mounts, err := m.listMounts(ctx)
 	if err != nil {
 		return err
@@ -59,6 +60,7 @@ func (m *Monitor) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	counts := map[series]int{}
 	for _, ref := range mounts {
 		err = cmp.Or(err, m.checkMount(ctx, ref, tracked.Since[ref.uuid], counts)) // one failure does not hide the other mounts
@@ -73,6 +75,7 @@ func (m *Monitor) EmitGauges(emit metrics.Emit) {
 	if counts == nil {
 		return
 	}
+
 	for s, n := range *counts {
 		emit("kv.stale_secrets", float64(n), metrics.Label{Name: "namespace", Value: s.namespace},
 			metrics.Label{Name: "mount_point", Value: s.mount}, metrics.Label{Name: "reason", Value: string(s.reason)})
@@ -84,6 +87,7 @@ func (m *Monitor) listMounts(ctx context.Context) (mounts []mountRef, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, n := range append([]*namespace.Namespace{tree.Root()}, tree.Below(tree.Root(), false)...) {
 		routing, err := m.Mounts.Routing(ctx, storage.Begin(m.Store), n.ID)
 		if errors.Is(err, mount.ErrNoNamespace) {
@@ -92,6 +96,7 @@ func (m *Monitor) listMounts(ctx context.Context) (mounts []mountRef, err error)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, mounted := range kvMounts(routing) {
 			mounts = append(mounts, mountRef{n, mounted.Entry.UUID, mounted.Entry.Path})
 		}
@@ -115,11 +120,19 @@ func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day
 	if mounted == nil {
 		return err
 	}
+
 	namespaceLabel, mountLabel := cmp.Or(strings.TrimSuffix(ref.namespace.Path, "/"), "root"), ref.path
 	if len(counts) >= maxSeries {
 		namespaceLabel, mountLabel = "other", "other"
 	}
-	q := kv.StaleQuery{Now: time.Now(), UnreadDays: defaultUnreadDays, ExpiresWithin: defaultExpiresWithin, TrackedSince: since, MayRead: func(string) bool { return true }}
+
+	q := kv.StaleQuery{
+		Now:           time.Now(),
+		UnreadDays:    defaultUnreadDays,
+		ExpiresWithin: defaultExpiresWithin,
+		TrackedSince:  since,
+		MayRead:       func(string) bool { return true },
+	}
 	req, b := engineRequest(tx, mounted), batch{monitor: m, mount: ref}
 	if err := kv.ScanStale(ctx, req, q, func(status kv.Status) error {
 		for _, f := range status.Findings {
@@ -132,6 +145,7 @@ func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day
 	}); err != nil {
 		return err
 	}
+
 	if err := kv.OrphanedUsage(ctx, req, func(name string) error {
 		return b.add(ctx, name, func(req *engine.Request) error { return kv.DeleteOrphanedUsage(ctx, req, name) })
 	}); err != nil {
@@ -153,6 +167,7 @@ func (b *batch) add(ctx context.Context, name string, write func(*engine.Request
 	if len(b.writes) < maxBatch && b.bytes < maxBatchBytes {
 		return nil
 	}
+
 	if err := b.commit(ctx); err != nil {
 		return err
 	}
@@ -163,17 +178,20 @@ func (b *batch) add(ctx context.Context, name string, write func(*engine.Request
 func (b *batch) commit(ctx context.Context) error {
 	writes := b.writes
 	b.writes, b.bytes = nil, 0
+
 	return commit(ctx, b.monitor.Store, func(tx *storage.Tx) error {
 		mounted, err := b.monitor.findMount(ctx, tx, b.mount.namespace.ID, b.mount.uuid)
 		if mounted == nil {
 			return err
 		}
+
 		req := engineRequest(tx, mounted)
 		for _, write := range writes {
 			if err := write(req); err != nil {
 				return err
 			}
 		}
+
 		tx.OnApplied(func(version uint64) {
 			for _, emitted := range req.Events() {
 				e := events.New(emitted, b.mount.namespace.Path, mounted.Mount, "secret", version)

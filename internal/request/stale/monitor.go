@@ -33,6 +33,7 @@ func (m *Monitor) StoreReport(ctx context.Context, report Report) error {
 			return err
 		}
 	}
+
 	today := engine.DayOf(time.Now())
 	return commit(ctx, m.Store, func(tx *storage.Tx) error {
 		for _, read := range report.Reads {
@@ -57,6 +58,7 @@ func (m *Monitor) findMount(ctx context.Context, tx *storage.Tx, namespaceID, uu
 	if err != nil {
 		return nil, err
 	}
+
 	if mounted := routing.ByUUID(uuid); mounted != nil && kv.IsEngine(mounted.Engine) {
 		return mounted, nil
 	}

@@ -61,7 +61,13 @@ type Recorder struct {
 
 // NewRecorder returns a Recorder that passes its reports to store.
 func NewRecorder(store func(context.Context, Report) error) *Recorder {
-	return &Recorder{store: store, seed: maphash.MakeSeed(), wake: make(chan struct{}, 1), flushing: make(chan struct{}, 1), pending: map[SecretID]engine.Day{}}
+	return &Recorder{
+		store:    store,
+		seed:     maphash.MakeSeed(),
+		wake:     make(chan struct{}, 1),
+		flushing: make(chan struct{}, 1),
+		pending:  map[SecretID]engine.Day{},
+	}
 }
 
 // Record adds the secret that req has read. A repeat on the same day costs one map lookup.
@@ -72,10 +78,12 @@ func (r *Recorder) Record(req *engine.Request, now time.Time) {
 		read  engine.SecretRead
 	}{req.Mount.UUID, req.SecretRead})
 	day := engine.DayOf(now)
+
 	r.mu.RLock()
 	_, seen := r.seen[hash]
 	seen = seen && r.day == day
 	r.mu.RUnlock()
+
 	if !seen {
 		r.add(Read{SecretID{req.Namespace, req.Mount.UUID, strings.Clone(req.SecretRead.Name)}, day}, hash)
 	}
@@ -84,9 +92,11 @@ func (r *Recorder) Record(req *engine.Request, now time.Time) {
 func (r *Recorder) add(read Read, hash uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !r.enqueue(read) {
 		return
 	}
+
 	if r.seen == nil || r.day != read.Day || len(r.seen) >= maxSeen {
 		r.day, r.seen = read.Day, map[uint64]struct{}{}
 	}
@@ -96,6 +106,7 @@ func (r *Recorder) add(read Read, hash uint64) {
 // enqueue reports whether there was room. The caller holds r.mu.
 func (r *Recorder) enqueue(read Read) bool {
 	r.scheduleFlush()
+
 	previous, queued := r.pending[read.SecretID]
 	if !queued {
 		if r.pendingBytes >= maxPendingBytes {
@@ -132,6 +143,7 @@ func (r *Recorder) Run(ctx context.Context, logger hclog.Logger) {
 			return
 		case <-r.wake:
 		}
+
 		if !timing.Sleep(ctx, flushDelay) {
 			return
 		}
@@ -149,6 +161,7 @@ func (r *Recorder) Flush(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	for reads, gap := r.takePending(); len(reads) > 0 || gap; gap = false {
 		n, size := 0, 0
 		for ; n < min(len(reads), maxBatch) && size < maxBatchBytes; n++ {
@@ -168,6 +181,7 @@ func (r *Recorder) takePending() (reads []Read, gap bool) {
 	pending, gap := r.pending, r.gap
 	r.pending, r.pendingBytes, r.gap = map[SecretID]engine.Day{}, 0, false
 	r.mu.Unlock()
+
 	reads = make([]Read, 0, len(pending))
 	for id, day := range pending {
 		reads = append(reads, Read{id, day})

@@ -44,8 +44,18 @@ func (m *Monitor) Routes() []engine.Route {
 		Path: "kv/stale", Help: "List the KV secrets that have expired, are due for rotation, or have not been read recently. The list also includes secrets that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
-			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},
-			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that will expire within this duration."},
+			{
+				Name:    "unread_days",
+				Type:    engine.Int,
+				Default: int64(defaultUnreadDays),
+				Help:    "Report secrets that were not read for this many days. 0 turns this off.",
+			},
+			{
+				Name:    "expires_within",
+				Type:    engine.Duration,
+				Default: defaultExpiresWithin,
+				Help:    "Report certificates that will expire within this duration.",
+			},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of entries, up to 10000."},
 		},
 		Answers: engine.Answers{engine.Read: staleSecrets{}},
@@ -63,10 +73,12 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	case unreadDays < 0:
 		return nil, engine.Invalidf("unread_days must not be negative")
 	}
+
 	mounts, path, err := selectMounts(c, strings.Trim(req.Data.String("path"), "/"))
 	if err != nil {
 		return nil, err
 	}
+
 	if err := m.Recorder.Flush(ctx); err != nil { // a pending read or gap would change the result
 		return nil, err
 	}
@@ -74,6 +86,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
+
 	q := kv.StaleQuery{Path: path, Now: time.Now(), UnreadDays: unreadDays, ExpiresWithin: req.Data.Duration("expires_within")}
 	out := staleSecrets{Secrets: []staleSecret{}, Counts: map[string]int{}, TrackedSince: map[string]string{}}
 	today := engine.DayOf(q.Now)
@@ -83,10 +96,12 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 		q.TrackedSince = tracked.start(mounted.Entry.UUID, today)
 		q.MayRead = func(path string) bool { return c.ACL.Follows(c.Prefix + mountPath + path) } // readable without response wrapping
 		q.MayList = func(path string) bool { return c.SeesInList(ctx, mountPath+path) }
+
 		out.TrackedSince[mountPath] = q.TrackedSince.String()
 		if unreadDays > 0 && int64(today-q.TrackedSince) <= unreadDays {
 			tooRecent = append(tooRecent, fmt.Sprintf("%s (since %s)", mountPath, q.TrackedSince))
 		}
+
 		if err := kv.ScanStale(ctx, engineRequest(c.Tx, mounted), q, func(status kv.Status) error {
 			out.add(mountPath, status, int(limit))
 			return nil
@@ -94,6 +109,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 			return nil, err
 		}
 	}
+
 	out.truncate(int(limit))
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
@@ -121,18 +137,24 @@ func (s *staleSecrets) truncate(limit int) {
 	if s.Truncated = s.Total > limit; !s.Truncated {
 		return
 	}
+
 	urgency := []kv.Reason{kv.Expired, kv.CertificateExpired, kv.CertificateExpiring, kv.RotationDue, kv.InvalidSetting, kv.Unread}
-	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int { return slices.Index(urgency, a.Reason) - slices.Index(urgency, b.Reason) })
+	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int {
+		return slices.Index(urgency, a.Reason) - slices.Index(urgency, b.Reason)
+	})
 	s.Secrets = s.Secrets[:limit]
 	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int { return cmp.Compare(a.Path, b.Path) })
 }
 
 // selectMounts returns the mounts to scan, and the rest of path. A mount that the caller cannot access looks like a missing one.
 func selectMounts(c *call.Call, path string) ([]*mount.Mounted, string, error) {
-	visible := slices.DeleteFunc(kvMounts(c.Routing), func(m *mount.Mounted) bool { return !c.ACL.AllowsUnder(c.Prefix + m.Entry.Path) })
+	visible := slices.DeleteFunc(kvMounts(c.Routing), func(m *mount.Mounted) bool {
+		return !c.ACL.AllowsUnder(c.Prefix + m.Entry.Path)
+	})
 	if path == "" {
 		return visible, "", nil
 	}
+
 	mounted, rest, _ := c.Routing.Find(path)
 	if !slices.Contains(visible, mounted) {
 		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path. To select a namespace, use -namespace instead of a path prefix", path)

@@ -41,10 +41,12 @@ func (m *Monitor) extendTracking(ctx context.Context, mounts []mountRef) (next t
 		if err != nil {
 			return err
 		}
+
 		next = tracking{today, map[string]engine.Day{}}
 		for _, ref := range mounts {
 			next.Since[ref.uuid] = stored.start(ref.uuid, today)
 		}
+
 		if maps.Equal(next.Since, stored.Since) && (stored.Through == today || len(mounts) == 0) {
 			return nil
 		}
