@@ -24,13 +24,18 @@ type aliasInput struct {
 
 // takeExternal sets the external ID and issuer of a new alias. They cannot change later.
 func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
-	id, issuer := cmp.Or(in.ExternalID, a.ExternalID), cmp.Or(in.Issuer, a.Issuer)
-	if exists && (id != a.ExternalID || issuer != a.Issuer) {
+	id := cmp.Or(in.ExternalID, a.ExternalID)
+	issuer := cmp.Or(in.Issuer, a.Issuer)
+	changes := id != a.ExternalID || issuer != a.Issuer
+	if exists && changes {
 		return engine.Invalidf("an alias's external_id and issuer cannot be changed: delete the alias, and create a new one")
 	}
 
 	a.ExternalID, a.Issuer = id, issuer
-	return cmp.Or(identity.CheckExternal("external_id", id), identity.CheckExternal("issuer", issuer))
+	if err := identity.CheckExternal("external_id", id); err != nil {
+		return err
+	}
+	return identity.CheckExternal("issuer", issuer)
 }
 
 // personaInput is the input of the legacy identity/persona path.
@@ -102,12 +107,14 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	}
 
 	before := a
-	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
+	a.Name = cmp.Or(in.Name, a.Name)
+	a.Accessor = cmp.Or(in.Accessor, a.Accessor)
 	if in.Custom != nil {
 		if err := auth.CheckMetadata("custom_metadata", *in.Custom); err != nil {
 			return nil, err
 		}
-		if a.Custom = *in.Custom; len(a.Custom) == 0 {
+		a.Custom = *in.Custom
+		if len(a.Custom) == 0 {
 			a.Custom = nil
 		}
 	}
@@ -115,27 +122,29 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 		return nil, err
 	}
 
-	into := cmp.Or(in.CanonicalID, in.Entity)
-	if into == "" && owner != nil {
-		into = owner.ID
+	entityID := cmp.Or(in.CanonicalID, in.Entity)
+	if entityID == "" && owner != nil {
+		entityID = owner.ID
 	}
-	if owner != nil && into == owner.ID && a.Name == before.Name && a.Accessor == before.Accessor && maps.Equal(a.Custom, before.Custom) {
+	sameOwner := owner != nil && entityID == owner.ID
+	sameLogin := a.Name == before.Name && a.Accessor == before.Accessor
+	if sameOwner && sameLogin && maps.Equal(a.Custom, before.Custom) {
 		return nil, nil // nothing changed
 	}
 
-	if into == "" {
+	if entityID == "" {
 		e := identity.NewEntity("")
 		if err := c.Identities.PutEntity(ctx, c.Tx, nil, e); err != nil {
 			return nil, err
 		}
-		into = e.ID
+		entityID = e.ID
 	}
-	if err := c.Identities.PutAlias(ctx, c.Tx, into, a); err != nil {
+	if err := c.Identities.PutAlias(ctx, c.Tx, entityID, a); err != nil {
 		return nil, err
 	}
 
-	if owner != nil && owner.ID != into {
-		to, err := c.Identities.Entity(ctx, c.Tx, into)
+	if owner != nil && owner.ID != entityID {
+		to, err := c.Identities.Entity(ctx, c.Tx, entityID)
 		if err != nil {
 			return nil, err
 		}
@@ -143,7 +152,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 			return nil, err
 		}
 	}
-	return &engine.Response{Data: map[string]any{"id": a.ID, "canonical_id": into}}, nil
+	return &engine.Response{Data: map[string]any{"id": a.ID, "canonical_id": entityID}}, nil
 }
 
 // aliasToWrite finds an alias and its entity, by ID or by name and mount. For an unknown name, it returns a new alias and no entity.
@@ -166,8 +175,11 @@ func aliasToWrite(ctx context.Context, c *call.Call, in *aliasInput) (*identity.
 	}
 
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, in.Accessor, in.Name)
-	if err != nil || e == nil {
-		return nil, identity.NewAlias(in.Accessor, in.Name), err
+	if err != nil {
+		return nil, identity.Alias{}, err
+	}
+	if e == nil {
+		return nil, identity.NewAlias(in.Accessor, in.Name), nil
 	}
 
 	a, _ := e.In(in.Accessor)
@@ -196,8 +208,11 @@ func listAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.
 	ids, err := c.Identities.EntityAliasIDs(ctx, c.Tx)
 	return keysResponse(ids, err, func(id string) (map[string]any, error) {
 		e, err := c.Identities.EntityByAlias(ctx, c.Tx, id)
-		if err != nil || e == nil {
+		if err != nil {
 			return nil, err
+		}
+		if e == nil {
+			return nil, nil
 		}
 
 		a, _ := e.Find(id)

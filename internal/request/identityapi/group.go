@@ -20,7 +20,9 @@ type groupInput struct {
 // https://developer.hashicorp.com/vault/api-docs/secret/identity/group
 func groupRoutes() []engine.Route {
 	rest := param.Fields[groupInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}}, rest...)
+	matchingID := engine.Field{Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}
+	byID := append([]engine.Field{idField, nameField}, rest...)
+	byName := append([]engine.Field{foldedField, matchingID}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
 	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
 
@@ -87,15 +89,17 @@ func writeGroup(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	id, name := req.Data.String("id"), req.Data.String("name")
 	switch {
 	case id != "":
-		if g, err = groupByID(ctx, c, req); err == nil && g == nil {
-			err = engine.Invalidf("invalid group ID")
-		}
+		g, err = groupByID(ctx, c, req)
 	case name != "":
 		g, err = c.Identities.GroupByName(ctx, c.Tx, name)
 	}
 	if err != nil {
 		return nil, err
 	}
+	if id != "" && g == nil {
+		return nil, engine.Invalidf("invalid group ID")
+	}
+
 	return putGroup(ctx, c, req, g, name)
 }
 
@@ -106,8 +110,11 @@ func writeGroupByName(ctx context.Context, c *call.Call, req *engine.Request) (*
 		return nil, err
 	}
 
-	if id := req.Data.String("id"); id != "" && (g == nil || g.ID != id) {
-		return nil, engine.Invalidf("the name %q does not match the group ID %q: to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
+	id := req.Data.String("id")
+	matchesID := g != nil && g.ID == id
+	if id != "" && !matchesID {
+		return nil, engine.Invalidf("the name %q does not match the group ID %q: "+
+			"to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
 	}
 	return putGroup(ctx, c, req, g, name)
 }
@@ -138,7 +145,8 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 			return nil, err
 		}
 		if len(members) > 0 {
-			return &engine.Response{Warnings: []string{"No member was removed, because an external group gets its members from logins. To remove a member's access before its next login, disable or delete its entity."}}, nil
+			return &engine.Response{Warnings: []string{"No member was removed, because an external group gets its members from logins. " +
+				"To remove a member's access before its next login, disable or delete its entity."}}, nil
 		}
 	}
 
@@ -156,7 +164,7 @@ func (in *groupInput) group(old *identity.Group, name string) (*identity.Group, 
 		return nil, engine.Invalidf("group type %q is neither internal nor external", in.Type)
 	case old == nil:
 		g = identity.NewGroup(name, in.Type == "external")
-	case in.Type != "" && (in.Type == "external") != old.External:
+	case in.Type != "" && in.Type != groupType(old):
 		return nil, engine.Invalidf("group type cannot be changed")
 	default:
 		g = old.Clone()
@@ -222,8 +230,11 @@ func groupType(g *identity.Group) string {
 func deleteGroup(find groupFinder) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		g, err := find(ctx, c, req)
-		if err != nil || g == nil {
+		if err != nil {
 			return nil, err
+		}
+		if g == nil {
+			return nil, nil
 		}
 		return nil, c.Identities.DeleteGroup(ctx, c.Tx, g)
 	}
@@ -234,8 +245,11 @@ func listGroups(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 	ids, err := c.Identities.GroupIDs(ctx, tx)
 	return keysResponse(ids, err, func(id string) (map[string]any, error) {
 		g, err := c.Identities.Group(ctx, tx, id)
-		if err != nil || g == nil {
+		if err != nil {
 			return nil, err
+		}
+		if g == nil {
+			return nil, nil
 		}
 
 		members, err := c.Identities.Members(ctx, tx, id)

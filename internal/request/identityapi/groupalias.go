@@ -57,42 +57,47 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	var g *identity.Group
 	switch {
 	case in.ID != "":
-		if g, err = c.Identities.GroupByAlias(ctx, c.Tx, in.ID); err == nil && g == nil {
-			err = engine.Invalidf("invalid group alias ID")
-		}
+		g, err = c.Identities.GroupByAlias(ctx, c.Tx, in.ID)
 	case in.Name == "":
-		err = engine.Invalidf("missing alias name")
+		return nil, engine.Invalidf("missing alias name")
 	case in.Accessor != "":
 		g, err = c.Identities.GroupByLogin(ctx, c.Tx, in.Accessor, in.Name)
 	}
 	if err != nil {
 		return nil, err
 	}
+	if in.ID != "" && g == nil {
+		return nil, engine.Invalidf("invalid group alias ID")
+	}
 
-	a, into := identity.NewAlias(in.Accessor, in.Name), in.CanonicalID
+	a := identity.NewAlias(in.Accessor, in.Name)
+	groupID := in.CanonicalID
 	if g != nil {
-		a, into = *g.Alias, cmp.Or(into, g.ID)
-	}
-	if g != nil && in.ID == "" && into != g.ID { // moving it would silently take the group's policies from its members
-		return nil, engine.Invalidf("group alias name %q is already in use by the group %s: to move the alias, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
+		a = *g.Alias
+		groupID = cmp.Or(groupID, g.ID)
+		if in.ID == "" && groupID != g.ID { // moving it would silently take the group's policies from its members
+			return nil, engine.Invalidf("group alias name %q is already in use by the group %s: "+
+				"to move the alias, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
+		}
 	}
 
-	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
+	a.Name = cmp.Or(in.Name, a.Name)
+	a.Accessor = cmp.Or(in.Accessor, a.Accessor)
 	if err := checkAccessor(c.Routing, a.Accessor); err != nil {
 		return nil, err
 	}
 
-	if into == "" {
+	if groupID == "" {
 		own := identity.NewGroup("", true)
 		if err := c.Identities.PutGroup(ctx, c.Tx, nil, own); err != nil {
 			return nil, err
 		}
-		into = own.ID
+		groupID = own.ID
 	}
-	if err := c.Identities.PutGroupAlias(ctx, c.Tx, into, a); err != nil {
+	if err := c.Identities.PutGroupAlias(ctx, c.Tx, groupID, a); err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: map[string]any{"id": a.ID, "canonical_id": into}}, nil
+	return &engine.Response{Data: map[string]any{"id": a.ID, "canonical_id": groupID}}, nil
 }
 
 func readGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -114,8 +119,11 @@ func listGroupAliases(ctx context.Context, c *call.Call, _ *engine.Request) (*en
 	ids, err := c.Identities.GroupAliasIDs(ctx, c.Tx)
 	return keysResponse(ids, err, func(id string) (map[string]any, error) {
 		g, err := c.Identities.GroupByAlias(ctx, c.Tx, id)
-		if err != nil || g == nil {
+		if err != nil {
 			return nil, err
+		}
+		if g == nil {
+			return nil, nil
 		}
 		return listedAlias(c.Routing, g.ID, *g.Alias), nil
 	})

@@ -80,8 +80,11 @@ func lookupEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	default:
 		e, err = c.Identities.EntityByLogin(ctx, c.Tx, q.Accessor, q.AliasName)
 	}
-	if err != nil || e == nil {
-		return nil, err // 204: nothing was found
+	if err != nil {
+		return nil, err
+	}
+	if e == nil {
+		return nil, nil // 204: nothing was found
 	}
 	return showEntity(ctx, c, e)
 }
@@ -103,8 +106,11 @@ func lookupGroup(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	default:
 		g, err = c.Identities.GroupByLogin(ctx, c.Tx, q.Accessor, q.AliasName)
 	}
-	if err != nil || g == nil {
+	if err != nil {
 		return nil, err
+	}
+	if g == nil {
+		return nil, nil
 	}
 	return showGroup(ctx, c, g)
 }

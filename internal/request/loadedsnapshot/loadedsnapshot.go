@@ -29,7 +29,8 @@ const (
 
 // errNotLoaded is not a NotFound: clients would report that the snapshot lacks the path.
 var errNotLoaded = engine.Invalidf("no snapshot with this ID is loaded; the live data was not touched. " +
-	`A snapshot is unloaded after 72 hours, or earlier on a seal, restore, restart or change of the active node. Load the snapshot again with "vault operator raft snapshot load"`)
+	"A snapshot is unloaded after 72 hours, or earlier on a seal, restore, restart or change of the active node. " +
+	`Load the snapshot again with "vault operator raft snapshot load"`)
 
 // Config holds a Slot's dependencies.
 type Config struct {
@@ -101,10 +102,13 @@ func (s *Slot) Fetch(
 	done := make(chan error, 1)
 	go func() { // an unload stops it
 		r, err := open(e.ctx)
-		if err == nil {
-			err = s.unpackEntry(e, r)
-			_ = r.Close() // it was only read
+		if err != nil {
+			done <- s.recordFailure(e, err)
+			return
 		}
+
+		err = s.unpackEntry(e, r)
+		_ = r.Close() // it was only read
 		done <- s.recordFailure(e, err)
 	}()
 
@@ -135,8 +139,16 @@ func (s *Slot) reserve(schedule, url string) (*entry, error) {
 		return nil, err
 	}
 
-	id, now := uuid.NewString(), time.Now().UTC()
-	e := &entry{table: t, status: Status{ID: id, Status: Loading, Schedule: schedule, URL: url, CreatedAt: now.Format(time.RFC3339), ExpiresAt: now.Add(lifetime).Format(time.RFC3339)}}
+	id := uuid.NewString()
+	now := time.Now().UTC()
+	e := &entry{table: t, status: Status{
+		ID:        id,
+		Status:    Loading,
+		Schedule:  schedule,
+		URL:       url,
+		CreatedAt: now.Format(time.RFC3339),
+		ExpiresAt: now.Add(lifetime).Format(time.RFC3339),
+	}}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.expiry = time.AfterFunc(lifetime, func() { s.Unload(id) })
 	s.current = e
@@ -150,13 +162,17 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current != e {
-		return engine.Invalidf("the snapshot did not finish loading, because it was unloaded or the active node changed: load the snapshot again")
+		return engine.Invalidf("the snapshot did not finish loading, because it was unloaded or the active node changed: " +
+			"load the snapshot again")
 	}
 	if err != nil {
 		return err
 	}
 
-	e.store, e.status.Status, e.status.ClusterID, e.status.TakenAt = &Snapshot{Store: opened, Namespaces: namespace.NewForest(nil)}, Ready, meta.ClusterID, meta.Created.UTC().Format(time.RFC3339)
+	e.store = &Snapshot{Store: opened, Namespaces: namespace.NewForest(nil)}
+	e.status.Status = Ready
+	e.status.ClusterID = meta.ClusterID
+	e.status.TakenAt = meta.Created.UTC().Format(time.RFC3339)
 	s.logger.Info("a snapshot was loaded", "snapshot_id", e.status.ID, "taken_at", e.status.TakenAt)
 	return nil
 }
@@ -179,7 +195,8 @@ func (s *Slot) recordFailure(e *entry, err error) error {
 
 // result returns the outcome of loading e. On error it unloads e, because the client already has the error.
 func (s *Slot) result(e *entry, err error) (Status, error) {
-	if err = s.recordFailure(e, err); err != nil {
+	if err != nil {
+		err = s.recordFailure(e, err)
 		s.Unload(e.status.ID)
 		return Status{}, err
 	}

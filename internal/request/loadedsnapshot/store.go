@@ -31,8 +31,11 @@ func readError(err error) error {
 // Get implements storage.Store.
 func (s store) Get(_ context.Context, key string) (storage.Entry, error) {
 	r, err := s.table.find(key)
-	if r == nil {
+	if err != nil {
 		return storage.Entry{}, readError(err)
+	}
+	if r == nil {
+		return storage.Entry{}, nil
 	}
 
 	value := make([]byte, r.Size())
@@ -44,8 +47,12 @@ func (s store) Get(_ context.Context, key string) (storage.Entry, error) {
 
 // Version implements storage.Store.
 func (s store) Version(_ context.Context, key string) (uint64, error) {
-	if r, err := s.table.find(key); r == nil {
+	r, err := s.table.find(key)
+	if err != nil {
 		return 0, readError(err)
+	}
+	if r == nil {
+		return 0, nil
 	}
 	return storage.Uncached, nil
 }
@@ -53,18 +60,31 @@ func (s store) Version(_ context.Context, key string) (uint64, error) {
 // Keys implements storage.Store.
 func (s store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		i, err := s.table.search(max(prefix, after))
-		for ; err == nil && i < s.table.count; i, err = i+1, ctx.Err() {
-			var key string
-			if key, _, err = s.table.record(i); err != nil {
-				break
-			}
-			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
-				return
-			}
-		}
+		first, err := s.table.search(max(prefix, after))
 		if err != nil {
 			yield("", readError(err))
+			return
+		}
+
+		for i := first; i < s.table.count; i++ {
+			key, _, err := s.table.record(i)
+			if err != nil {
+				yield("", readError(err))
+				return
+			}
+			if !strings.HasPrefix(key, prefix) {
+				return
+			}
+
+			if key != after {
+				if !yield(key, nil) {
+					return
+				}
+			}
+			if err := ctx.Err(); err != nil {
+				yield("", readError(err))
+				return
+			}
 		}
 	}
 }
@@ -114,7 +134,8 @@ func (s subtree) Keys(ctx context.Context, prefix, after string) iter.Seq2[strin
 			return
 		}
 
-		for key, err := range s.Store.Keys(ctx, s.stored+rest, s.stored+strings.TrimPrefix(after, s.shown)) {
+		storedAfter := s.stored + strings.TrimPrefix(after, s.shown)
+		for key, err := range s.Store.Keys(ctx, s.stored+rest, storedAfter) {
 			if !yield(s.shown+strings.TrimPrefix(key, s.stored), err) {
 				return
 			}

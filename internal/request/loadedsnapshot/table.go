@@ -38,13 +38,15 @@ func newTable(dir string) (*table, error) {
 // add appends a record. Keys must ascend.
 func (t *table) add(key string, value []byte) error {
 	entry := binary.BigEndian.AppendUint64(make([]byte, 0, indexEntry), t.size)
-	entry = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(entry, uint32(len(key))), uint32(len(value)))
+	entry = binary.BigEndian.AppendUint32(entry, uint32(len(key)))
+	entry = binary.BigEndian.AppendUint32(entry, uint32(len(value)))
 
 	_, indexErr := t.indexW.Write(entry)
 	_, keyErr := t.dataW.WriteString(key)
 	_, valueErr := t.dataW.Write(value)
 
-	t.count, t.size = t.count+1, t.size+uint64(len(key)+len(value))
+	t.count++
+	t.size += uint64(len(key) + len(value))
 	return errors.Join(indexErr, keyErr, valueErr)
 }
 
@@ -52,7 +54,8 @@ func (t *table) flush() error { return errors.Join(t.dataW.Flush(), t.indexW.Flu
 
 // close frees the disk space. Later reads fail with os.ErrClosed.
 func (t *table) close() {
-	_, _ = t.data.Close(), t.index.Close() // the contents are discarded
+	_ = t.data.Close() // the contents are discarded
+	_ = t.index.Close()
 }
 
 // record returns the key of record i, and a reader of its value.
@@ -62,7 +65,9 @@ func (t *table) record(i int) (string, *io.SectionReader, error) {
 		return "", nil, err
 	}
 
-	offset, keySize, valueSize := binary.BigEndian.Uint64(entry[:]), uint64(binary.BigEndian.Uint32(entry[8:])), uint64(binary.BigEndian.Uint32(entry[12:]))
+	offset := binary.BigEndian.Uint64(entry[:])
+	keySize := uint64(binary.BigEndian.Uint32(entry[8:]))
+	valueSize := uint64(binary.BigEndian.Uint32(entry[12:]))
 	if offset > t.size || keySize+valueSize > t.size-offset {
 		return "", nil, errors.New("the index is corrupt")
 	}
@@ -75,11 +80,12 @@ func (t *table) record(i int) (string, *io.SectionReader, error) {
 // search returns the position of the first key that is not less than key.
 func (t *table) search(key string) (i int, err error) {
 	i = sort.Search(t.count, func(i int) bool {
-		k, _, failed := t.record(i)
-		if failed != nil {
-			err = failed
+		k, _, readErr := t.record(i)
+		if readErr != nil {
+			err = readErr
+			return true
 		}
-		return failed != nil || k >= key
+		return k >= key
 	})
 	return i, err
 }
@@ -87,13 +93,19 @@ func (t *table) search(key string) (i int, err error) {
 // find returns a reader of the value of key, or nil.
 func (t *table) find(key string) (*io.SectionReader, error) {
 	i, err := t.search(key)
-	if err != nil || i == t.count {
+	if err != nil {
 		return nil, err
+	}
+	if i == t.count {
+		return nil, nil
 	}
 
 	k, value, err := t.record(i)
-	if err != nil || k != key {
+	if err != nil {
 		return nil, err
+	}
+	if k != key {
+		return nil, nil
 	}
 	return value, nil
 }

@@ -22,26 +22,35 @@ const (
 	diskCheckStep = 8 << 20   // bytes written between two checks
 )
 
-var errNoRoom = engine.Invalidf("the snapshot does not fit on the active node's disk, so nothing was loaded. The data directory needs free space for the snapshot plus %d MiB", diskReserve>>20)
+var errNoRoom = engine.Invalidf("the snapshot does not fit on the active node's disk, so nothing was loaded. "+
+	"The data directory needs free space for the snapshot plus %d MiB", diskReserve>>20)
 
 // unpack copies the snapshot in r into t, still encrypted. If this cluster's keys signed it, unpack returns a decrypting store.
 func (c Config) unpack(ctx context.Context, r io.Reader, t *table) (storage.Store, snapshot.Meta, error) {
 	var nextCheck uint64
 	checked, err := snapshot.Scan(r, func(key string, value []byte) error {
 		if t.size >= nextCheck {
-			if nextCheck = t.size + diskCheckStep; !c.hasRoom() {
+			nextCheck = t.size + diskCheckStep
+			if !c.hasRoom() {
 				return errNoRoom
 			}
 		}
-		return cmp.Or(ctx.Err(), t.add(key, value))
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return t.add(key, value)
 	})
 	if errors.Is(err, snapshot.ErrDamaged) {
-		err = engine.Invalidf("%v; nothing was loaded", err)
-	}
-	if err == nil {
-		err = cmp.Or(t.flush(), c.checkSignature(checked))
+		return nil, snapshot.Meta{}, engine.Invalidf("%v; nothing was loaded", err)
 	}
 	if err != nil {
+		return nil, snapshot.Meta{}, err
+	}
+
+	if err := t.flush(); err != nil {
+		return nil, snapshot.Meta{}, err
+	}
+	if err := c.checkSignature(checked); err != nil {
 		return nil, snapshot.Meta{}, err
 	}
 
@@ -57,13 +66,18 @@ func (c Config) hasRoom() bool {
 
 func (c Config) checkSignature(checked *snapshot.Checked) error {
 	sums, err := c.Decrypt(snapshot.SealPath, checked.Sealed)
-	switch {
-	case errors.Is(err, barrier.ErrCorrupt):
-		return engine.Invalidf("this cluster's keys did not sign the snapshot, so nothing was loaded. Restore the snapshot on another server, and read its data there")
-	case err == nil && subtle.ConstantTimeCompare(sums, checked.Sums) != 1:
+	if errors.Is(err, barrier.ErrCorrupt) {
+		return engine.Invalidf("this cluster's keys did not sign the snapshot, so nothing was loaded. " +
+			"Restore the snapshot on another server, and read its data there")
+	}
+	if err != nil {
+		return err
+	}
+
+	if subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
 		return engine.Invalidf("the snapshot was altered after it was taken; nothing was loaded")
 	}
-	return err
+	return nil
 }
 
 // unseal opens the snapshot's own keyring: after a restore, the live one may lack its newer keys.

@@ -61,12 +61,16 @@ func (m *Monitor) Check(ctx context.Context) error {
 		return err
 	}
 
+	var firstErr error
 	counts := map[series]int{}
 	for _, ref := range mounts {
-		err = cmp.Or(err, m.checkMount(ctx, ref, tracked.Since[ref.uuid], counts)) // one failure does not hide the other mounts
+		err := m.checkMount(ctx, ref, tracked.Since[ref.uuid], counts)
+		if firstErr == nil { // one failure does not hide the other mounts
+			firstErr = err
+		}
 	}
 	m.counts.Store(&counts)
-	return err
+	return firstErr
 }
 
 // EmitGauges emits the result of the last check.
@@ -117,11 +121,15 @@ func kvMounts(routing *mount.Routing) (mounts []*mount.Mounted) {
 func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day, counts map[series]int) error {
 	tx := storage.Begin(m.Store)
 	mounted, err := m.findMount(ctx, tx, ref.namespace.ID, ref.uuid)
-	if mounted == nil {
+	if err != nil {
 		return err
 	}
+	if mounted == nil {
+		return nil
+	}
 
-	namespaceLabel, mountLabel := cmp.Or(strings.TrimSuffix(ref.namespace.Path, "/"), "root"), ref.path
+	namespaceLabel := cmp.Or(strings.TrimSuffix(ref.namespace.Path, "/"), "root")
+	mountLabel := ref.path
 	if len(counts) >= maxSeries {
 		namespaceLabel, mountLabel = "other", "other"
 	}
@@ -133,8 +141,9 @@ func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day
 		TrackedSince:  since,
 		MayRead:       func(string) bool { return true },
 	}
-	req, b := engineRequest(tx, mounted), batch{monitor: m, mount: ref}
-	if err := kv.ScanStale(ctx, req, q, func(status kv.Status) error {
+	req := engineRequest(tx, mounted)
+	b := batch{monitor: m, mount: ref}
+	err = kv.ScanStale(ctx, req, q, func(status kv.Status) error {
 		for _, f := range status.Findings {
 			counts[series{namespaceLabel, mountLabel, f.Reason}]++
 		}
@@ -142,13 +151,15 @@ func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day
 			return nil
 		}
 		return b.add(ctx, status.Name, func(req *engine.Request) error { return kv.StoreStatus(ctx, req, status) })
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
-	if err := kv.OrphanedUsage(ctx, req, func(name string) error {
+	err = kv.OrphanedUsage(ctx, req, func(name string) error {
 		return b.add(ctx, name, func(req *engine.Request) error { return kv.DeleteOrphanedUsage(ctx, req, name) })
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	return b.commit(ctx)
@@ -163,7 +174,8 @@ type batch struct {
 }
 
 func (b *batch) add(ctx context.Context, name string, write func(*engine.Request) error) error {
-	b.writes, b.bytes = append(b.writes, write), b.bytes+len(name)
+	b.writes = append(b.writes, write)
+	b.bytes += len(name)
 	if len(b.writes) < maxBatch && b.bytes < maxBatchBytes {
 		return nil
 	}
@@ -181,8 +193,11 @@ func (b *batch) commit(ctx context.Context) error {
 
 	return commit(ctx, b.monitor.Store, func(tx *storage.Tx) error {
 		mounted, err := b.monitor.findMount(ctx, tx, b.mount.namespace.ID, b.mount.uuid)
-		if mounted == nil {
+		if err != nil {
 			return err
+		}
+		if mounted == nil {
+			return nil
 		}
 
 		req := engineRequest(tx, mounted)

@@ -38,10 +38,15 @@ func (m *Monitor) StoreReport(ctx context.Context, report Report) error {
 	return commit(ctx, m.Store, func(tx *storage.Tx) error {
 		for _, read := range report.Reads {
 			mounted, err := m.findMount(ctx, tx, read.Namespace, read.Mount)
-			if mounted != nil {
-				err = kv.StoreRead(ctx, engineRequest(tx, mounted), read.Name, min(read.Day, today+1)) // the sender's clock may be wrong
-			}
 			if err != nil {
+				return err
+			}
+			if mounted == nil {
+				continue
+			}
+
+			day := min(read.Day, today+1) // the sender's clock may be wrong
+			if err := kv.StoreRead(ctx, engineRequest(tx, mounted), read.Name, day); err != nil {
 				return err
 			}
 		}

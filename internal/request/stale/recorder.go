@@ -85,7 +85,8 @@ func (r *Recorder) Record(req *engine.Request, now time.Time) {
 	r.mu.RUnlock()
 
 	if !seen {
-		r.add(Read{SecretID{req.Namespace, req.Mount.UUID, strings.Clone(req.SecretRead.Name)}, day}, hash)
+		id := SecretID{Namespace: req.Namespace, Mount: req.Mount.UUID, Name: strings.Clone(req.SecretRead.Name)}
+		r.add(Read{id, day}, hash)
 	}
 }
 
@@ -93,7 +94,7 @@ func (r *Recorder) add(read Read, hash uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if !r.enqueue(read) {
+	if queued := r.enqueue(read); !queued {
 		return
 	}
 
@@ -162,24 +163,35 @@ func (r *Recorder) Flush(ctx context.Context) error {
 		return ctx.Err()
 	}
 
-	for reads, gap := r.takePending(); len(reads) > 0 || gap; gap = false {
-		n, size := 0, 0
-		for ; n < min(len(reads), maxBatch) && size < maxBatchBytes; n++ {
-			size += len(reads[n].Name)
-		}
+	reads, gap := r.takePending()
+	for len(reads) > 0 || gap {
+		n := batchLen(reads)
 		if err := r.store(ctx, Report{reads[:n], gap}); err != nil {
 			r.requeue(reads, gap)
 			return err
 		}
 		reads = reads[n:]
+		gap = false
 	}
 	return nil
+}
+
+// batchLen returns how many of the first reads go into one report.
+func batchLen(reads []Read) int {
+	n, size := 0, 0
+	for n < min(len(reads), maxBatch) && size < maxBatchBytes {
+		size += len(reads[n].Name)
+		n++
+	}
+	return n
 }
 
 func (r *Recorder) takePending() (reads []Read, gap bool) {
 	r.mu.Lock()
 	pending, gap := r.pending, r.gap
-	r.pending, r.pendingBytes, r.gap = map[SecretID]engine.Day{}, 0, false
+	r.pending = map[SecretID]engine.Day{}
+	r.pendingBytes = 0
+	r.gap = false
 	r.mu.Unlock()
 
 	reads = make([]Read, 0, len(pending))

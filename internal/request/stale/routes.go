@@ -41,7 +41,9 @@ type staleSecrets struct {
 // Routes returns the route of sys/kv/stale.
 func (m *Monitor) Routes() []engine.Route {
 	return []engine.Route{{
-		Path: "kv/stale", Help: "List the KV secrets that have expired, are due for rotation, or have not been read recently. The list also includes secrets that contain an expiring certificate.",
+		Path: "kv/stale",
+		Help: "List the KV secrets that have expired, are due for rotation, or have not been read recently. " +
+			"The list also includes secrets that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{
@@ -64,10 +66,12 @@ func (m *Monitor) Routes() []engine.Route {
 }
 
 func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	limit, unreadDays := req.Data.Int("limit"), req.Data.Int("unread_days")
+	limit := req.Data.Int("limit")
+	unreadDays := req.Data.Int("unread_days")
 	switch within := req.Data.Duration("expires_within"); {
 	case within > 0 && within < time.Hour: // such as 30, which means seconds
-		return nil, engine.Invalidf("expires_within must be 0 or at least an hour; a number without a unit means seconds, so add a unit, as in 30d")
+		return nil, engine.Invalidf("expires_within must be 0 or at least an hour; " +
+			"a number without a unit means seconds, so add a unit, as in 30d")
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	case unreadDays < 0:
@@ -102,10 +106,11 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 			tooRecent = append(tooRecent, fmt.Sprintf("%s (since %s)", mountPath, q.TrackedSince))
 		}
 
-		if err := kv.ScanStale(ctx, engineRequest(c.Tx, mounted), q, func(status kv.Status) error {
+		err := kv.ScanStale(ctx, engineRequest(c.Tx, mounted), q, func(status kv.Status) error {
 			out.add(mountPath, status, int(limit))
 			return nil
-		}); err != nil {
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -113,10 +118,13 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	out.truncate(int(limit))
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
-		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough in these mounts, so their unread secrets cannot be reported yet: %s", strings.Join(tooRecent, ", "))}
+		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough in these mounts, "+
+			"so their unread secrets cannot be reported yet: %s", strings.Join(tooRecent, ", "))}
 	}
 	if out.Checked == 0 {
-		resp.Warnings = append(resp.Warnings, `No secret was checked. Make sure that the path does not include the data/ segment or a "*" wildcard. The token needs the list and read capabilities on the secrets' metadata.`)
+		resp.Warnings = append(resp.Warnings, "No secret was checked. "+
+			`Make sure that the path does not include the data/ segment or a "*" wildcard. `+
+			"The token needs the list and read capabilities on the secrets' metadata.")
 	}
 	return resp, nil
 }
@@ -134,7 +142,8 @@ func (s *staleSecrets) add(mountPath string, status kv.Status, limit int) {
 
 // truncate keeps the most urgent entries, so that many unread secrets cannot hide an expired one.
 func (s *staleSecrets) truncate(limit int) {
-	if s.Truncated = s.Total > limit; !s.Truncated {
+	s.Truncated = s.Total > limit
+	if !s.Truncated {
 		return
 	}
 
@@ -157,7 +166,8 @@ func selectMounts(c *call.Call, path string) ([]*mount.Mounted, string, error) {
 
 	mounted, rest, _ := c.Routing.Find(path)
 	if !slices.Contains(visible, mounted) {
-		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path. To select a namespace, use -namespace instead of a path prefix", path)
+		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path. "+
+			"To select a namespace, use -namespace instead of a path prefix", path)
 	}
 	return []*mount.Mounted{mounted}, rest, nil
 }

@@ -27,7 +27,8 @@ func loadTracking(ctx context.Context, tx *storage.Tx) (t tracking, err error) {
 // an old copy or the clock was wrong, so tracking restarts today.
 func (t tracking) start(uuid string, today engine.Day) engine.Day {
 	since, ok := t.Since[uuid]
-	if !ok || today > t.Through+1 || today < t.Through-1 {
+	skippedDay := today > t.Through+1 || today < t.Through-1
+	if !ok || skippedDay {
 		return today
 	}
 	return since
@@ -47,7 +48,8 @@ func (m *Monitor) extendTracking(ctx context.Context, mounts []mountRef) (next t
 			next.Since[ref.uuid] = stored.start(ref.uuid, today)
 		}
 
-		if maps.Equal(next.Since, stored.Since) && (stored.Through == today || len(mounts) == 0) {
+		isCurrent := stored.Through == today || len(mounts) == 0
+		if isCurrent && maps.Equal(next.Since, stored.Since) {
 			return nil
 		}
 		return storage.PutJSON(tx, trackingKey, next)
@@ -59,9 +61,12 @@ func (m *Monitor) extendTracking(ctx context.Context, mounts []mountRef) (next t
 func RestartTracking(ctx context.Context, store storage.Store) error {
 	return commit(ctx, store, func(tx *storage.Tx) error {
 		version, err := tx.Version(ctx, trackingKey)
+		if err != nil {
+			return err
+		}
 		if version != 0 {
 			tx.Delete(trackingKey)
 		}
-		return err
+		return nil
 	})
 }
