@@ -12,9 +12,28 @@ import (
 func counterRoutes() []engine.Route {
 	never := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}}
 	return []engine.Route{
-		{Path: "internal/counters/entities", Help: "Count the entities.", Answers: engine.Answers{engine.Read: counted[entityCounter]{}}, AnyNode: true, Read: call.Handle(countEntities)},
-		{Path: "internal/counters/tokens", Help: "Count the service tokens.", Answers: engine.Answers{engine.Read: counted[tokenCounter]{}}, AnyNode: true, Read: call.Handle(countTokens)},
-		{Path: "internal/counters/{rest...}", Help: "Clients and requests are not counted.", Fields: []engine.Field{{Name: "rest", Help: "Any path."}}, Answers: never, Read: notCounted, Write: notCounted},
+		{
+			Path:    "internal/counters/entities",
+			Help:    "Count the entities.",
+			Answers: engine.Answers{engine.Read: counted[entityCounter]{}},
+			AnyNode: true,
+			Read:    call.Handle(countEntities),
+		},
+		{
+			Path:    "internal/counters/tokens",
+			Help:    "Count the service tokens.",
+			Answers: engine.Answers{engine.Read: counted[tokenCounter]{}},
+			AnyNode: true,
+			Read:    call.Handle(countTokens),
+		},
+		{
+			Path:    "internal/counters/{rest...}",
+			Help:    "Clients and requests are not counted.",
+			Fields:  []engine.Field{{Name: "rest", Help: "Any path."}},
+			Answers: never,
+			Read:    notCounted,
+			Write:   notCounted,
+		},
 	}
 }
 

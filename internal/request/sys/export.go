@@ -15,8 +15,14 @@ type ExportInput struct {
 // exportRoutes declare sys/storage/export for authorization, audit and help. Package httpapi serves the stream.
 func exportRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "storage/export", Help: "Export all of the cluster's data. The data is decrypted from storage, and then encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,
-		Fields: param.Fields[ExportInput](), Answers: engine.Answers{engine.Update: engine.Stream("application/octet-stream")}, Write: notStreamed,
+		Path:     "storage/export",
+		Help:     "Export all of the cluster's data. The data is decrypted from storage, and then encrypted to a PGP or age key.",
+		Sudo:     true,
+		RootOnly: true,
+		External: true,
+		Fields:   param.Fields[ExportInput](),
+		Answers:  engine.Answers{engine.Update: engine.Stream("application/octet-stream")},
+		Write:    notStreamed,
 	}}
 }
 

@@ -17,8 +17,10 @@ type HistoryFunc func(context.Context) history.Report
 // unlike sys/metrics, it names all members and sends a request to each.
 func metricsHistoryRoutes(collect HistoryFunc) []engine.Route {
 	return []engine.Route{{
-		Path: MetricsHistoryPath, Help: "Read the cluster's metrics for the last hour: requests, latency, errors, leases and replication lag.",
-		AnyNode: true, Answers: engine.Answers{engine.Read: history.Report{}},
+		Path:    MetricsHistoryPath,
+		Help:    "Read the cluster's metrics for the last hour: requests, latency, errors, leases and replication lag.",
+		AnyNode: true,
+		Answers: engine.Answers{engine.Read: history.Report{}},
 		Read: func(ctx context.Context, _ *engine.Request) (*engine.Response, error) {
 			if collect == nil {
 				return nil, engine.Invalidf("this server keeps no history of its metrics")

@@ -25,25 +25,35 @@ func (r mountRoutes) choosePlugin(ctx context.Context, c *call.Call, req *engine
 	if err != nil {
 		return err
 	}
+
 	chosen := mount.Plugin{Version: version, Backend: uuid.NewString()}
 	if e.Plugin != nil {
 		chosen.Backend = e.Plugin.Backend
 	}
 	e.Plugin = &chosen
-	_, err = engine.Once(req, "tried "+version, func() (bool, error) { return true, r.plugins.CheckStarts(ctx, *e) })
+
+	_, err = engine.Once(req, "tried "+version, func() (bool, error) {
+		return true, r.plugins.CheckStarts(ctx, *e)
+	})
 	return err
 }
 
 // enablePlugin adds the mount of a plugin to the table, and starts the plugin after the commit.
-func (r mountRoutes) enablePlugin(ctx context.Context, c *call.Call, req *engine.Request, table *mount.Table, e mount.Entry, version string) error {
+func (r mountRoutes) enablePlugin(
+	ctx context.Context, c *call.Call, req *engine.Request, table *mount.Table, e mount.Entry, version string,
+) error {
 	if err := table.Add(e); err != nil {
 		return err
 	}
+
 	added, _ := table.Find(e.Path)
 	if err := r.choosePlugin(ctx, c, req, added, version); err != nil {
 		return err
 	}
-	c.Settled = func(ctx context.Context) (bool, error) { return true, r.plugins.Start(ctx, c.Namespace, *added) }
+
+	c.Settled = func(ctx context.Context) (bool, error) {
+		return true, r.plugins.Start(ctx, c.Namespace, *added)
+	}
 	return nil
 }
 

@@ -22,11 +22,26 @@ type pluginPin struct {
 
 func (r pluginRoutes) pinRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "plugins/pins", Help: "List the pinned versions of plugins.", AnyNode: true, Answers: engine.Answers{engine.Read: pluginPins{}}, Read: call.Handle(r.listPins)},
-		{Path: "plugins/pins/{type}/{name}", Help: "Manage a plugin's pinned version. Each mount switches to that version when its plugin next starts.", AnyNode: true,
-			Fields:  append(param.Fields[pluginPath](), engine.Field{Name: "version", Help: "The plugin version to pin. It must be registered in the catalog."}),
+		{
+			Path:    "plugins/pins",
+			Help:    "List the pinned versions of plugins.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.Read: pluginPins{}},
+			Read:    call.Handle(r.listPins),
+		},
+		{
+			Path:    "plugins/pins/{type}/{name}",
+			Help:    "Manage a plugin's pinned version. Each mount switches to that version when its plugin next starts.",
+			AnyNode: true,
+			Fields: append(param.Fields[pluginPath](), engine.Field{
+				Name: "version",
+				Help: "The plugin version to pin. It must be registered in the catalog.",
+			}),
 			Answers: engine.Answers{engine.Read: pluginPin{}, engine.Update: engine.Envelope{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(r.readPin), Write: call.Handle(r.pin), Delete: call.Handle(r.unpin)},
+			Read:    call.Handle(r.readPin),
+			Write:   call.Handle(r.pin),
+			Delete:  call.Handle(r.unpin),
+		},
 	}
 }
 
@@ -45,6 +60,7 @@ func (r pluginRoutes) readPin(ctx context.Context, c *call.Call, req *engine.Req
 	if err != nil {
 		return nil, err
 	}
+
 	e, err := r.host.Catalog.Get(ctx, c.Tx, id)
 	if err != nil || e.Pinned == "" {
 		return nil, cmp.Or(err, engine.Errorf(engine.NotFound, "the %s has no pinned version", id))
@@ -57,6 +73,7 @@ func (r pluginRoutes) pin(ctx context.Context, c *call.Call, req *engine.Request
 	if err != nil || version == "" {
 		return nil, cmp.Or(err, engine.Invalidf("version is missing: name a registered version"))
 	}
+
 	return &engine.Response{Warnings: []string{"Running mounts keep their current plugin version until you reload the plugin."}}, r.setPin(ctx, c, req, version)
 }
 

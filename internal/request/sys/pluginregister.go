@@ -50,21 +50,25 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	if in.Image != "" || in.Runtime != "" || in.Download {
 		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and set command to the file's name")
 	}
+
 	if p.SHA256, err = hex.DecodeString(cmp.Or(in.SHA256, in.OldSHA256)); err != nil || len(p.SHA256) != sha256.Size {
 		return p, engine.Invalidf("sha256 must be the 64 hexadecimal digits that sha256sum prints for the plugin's file")
 	}
+
 	if p.Version, err = catalog.ParseVersion(in.Version); err != nil {
 		return p, err
 	}
 	if catalog.IsBuiltinVersion(p.Version) {
 		return p, engine.Invalidf("the version %s is reserved for built-in plugins: use a version without \"builtin\"", p.Version)
 	}
+
 	if p.Args, err = stringList("args", in.Args); err != nil {
 		return p, err
 	}
 	if p.Env, err = stringList("env", in.Env); err != nil {
 		return p, err
 	}
+
 	switch words := strings.Fields(in.Command); {
 	case len(words) == 0:
 		return p, engine.Invalidf("command is missing: set it to the name of the plugin's binary in plugin_directory")
@@ -109,6 +113,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	if err = cmp.Or(requireRoot(c), err, catalog.CheckName(id.Name), r.refuseBuiltin(id)); err != nil {
 		return nil, err
 	}
+
 	p, err := in.plugin()
 	if err == nil && id.Type != "" {
 		err = catalog.CheckType(id.Type)
@@ -116,6 +121,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	command, err := r.host.Catalog.Command(p)
 	if err == nil {
 		err = command.Verify()
@@ -123,6 +129,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	if err != nil {
 		return nil, engine.Invalidf("the plugin was not registered: %v", err)
 	}
+
 	var resp *engine.Response
 	reported, err := engine.Once(req, "description", func() (pluginmount.Description, error) { return r.host.Describe(ctx, id, command) })
 	switch {
@@ -133,6 +140,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	case p.Version != "" && reported.Version != "" && p.Version != reported.Version:
 		return nil, engine.Invalidf("the plugin reports the version %s, not %s: correct or omit the version parameter", reported.Version, p.Version)
 	}
+
 	id.Type, p.Version = cmp.Or(id.Type, reported.Type), cmp.Or(p.Version, reported.Version)
 	if err := r.refuseBuiltin(id); err != nil {
 		return nil, err
@@ -169,6 +177,7 @@ func (r pluginRoutes) remove(ctx context.Context, c *call.Call, req *engine.Requ
 	if err = cmp.Or(requireRoot(c), err, r.refuseBuiltin(id)); err != nil {
 		return err
 	}
+
 	if err := r.host.AwaitRetired(ctx, id); err != nil {
 		return err
 	}

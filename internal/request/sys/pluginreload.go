@@ -31,12 +31,29 @@ type reloaded struct {
 func (r pluginRoutes) reloadRoutes() []engine.Route {
 	answers := engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}
 	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: reloads are synchronous, so there is no status to report.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
-			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
-		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts. If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.", External: true,
-			Fields: param.Fields[reloadInput](), Answers: answers, Write: call.Handle(r.reloadBackend)},
-		{Path: "plugins/reload/{type}/{name}", Help: "Restart one plugin in this namespace and in all descendant namespaces.", External: true,
-			Fields: append(param.Fields[pluginPath](), param.Fields[reloadScope]()...), Answers: answers, Write: call.Handle(r.reloadTyped)},
+		{
+			Path:    "plugins/reload/backend/status",
+			Help:    "Kept for compatibility: reloads are synchronous, so there is no status to report.",
+			Fields:  []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
+			Answers: engine.Answers{engine.Read: engine.Never{}},
+			Read:    noReload,
+		},
+		{
+			Path:     "plugins/reload/backend",
+			Help:     "Restart the plugins of the given mounts. If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.",
+			External: true,
+			Fields:   param.Fields[reloadInput](),
+			Answers:  answers,
+			Write:    call.Handle(r.reloadBackend),
+		},
+		{
+			Path:     "plugins/reload/{type}/{name}",
+			Help:     "Restart one plugin in this namespace and in all descendant namespaces.",
+			External: true,
+			Fields:   append(param.Fields[pluginPath](), param.Fields[reloadScope]()...),
+			Answers:  answers,
+			Write:    call.Handle(r.reloadTyped),
+		},
 	}
 }
 
@@ -54,6 +71,7 @@ func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engi
 	case in.Plugin != "":
 		return r.reloadPlugin(ctx, c, req, catalog.ID{Name: in.Plugin})
 	}
+
 	var uuids []string
 	for _, path := range in.Mounts {
 		m := c.Routing.All()[strings.Trim(path, "/")+"/"]
@@ -79,6 +97,7 @@ func (r pluginRoutes) reloadTyped(ctx context.Context, c *call.Call, req *engine
 // reloadPlugin reloads a plugin by its name. wanted.Type may be "".
 func (r pluginRoutes) reloadPlugin(ctx context.Context, c *call.Call, req *engine.Request, wanted catalog.ID) (*engine.Response, error) {
 	matches := func(kind, name string) bool { return name == wanted.Name && (wanted.Type == "" || kind == wanted.Type) }
+
 	all, err := r.describeAll(ctx, c)
 	if err != nil {
 		return nil, err
@@ -86,6 +105,7 @@ func (r pluginRoutes) reloadPlugin(ctx context.Context, c *call.Call, req *engin
 	if !slices.ContainsFunc(all, func(p pluginInfo) bool { return matches(p.Type, p.Name) }) {
 		return nil, engine.Invalidf("there is no plugin %q: see sys/plugins/catalog", wanted.Name)
 	}
+
 	return r.reload(ctx, req, func(id catalog.ID, ns, _ string) bool {
 		n := c.Tree.ByID(ns)
 		return matches(id.Type, id.Name) && n != nil && c.Here.Holds(n)

@@ -9,8 +9,12 @@ import (
 // sanitizedRoutes serve this node's configuration, without secrets
 // (https://developer.hashicorp.com/vault/api-docs/system/config-state).
 func sanitizedRoutes(config map[string]any) []engine.Route {
-	return []engine.Route{{Path: "config/state/sanitized", Help: "Read this node's configuration, without any values that may be secret.", RootOnly: true, AnyNode: true,
-		Answers: engine.Answers{engine.Read: engine.TopLevel{Data: sanitizedConfig{}}},
+	return []engine.Route{{
+		Path:     "config/state/sanitized",
+		Help:     "Read this node's configuration, without any values that may be secret.",
+		RootOnly: true,
+		AnyNode:  true,
+		Answers:  engine.Answers{engine.Read: engine.TopLevel{Data: sanitizedConfig{}}},
 		Read: func(context.Context, *engine.Request) (*engine.Response, error) {
 			return &engine.Response{TopLevel: true, Data: config}, nil
 		}}}

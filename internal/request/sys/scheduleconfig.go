@@ -31,8 +31,16 @@ type snapshotPlan struct {
 }
 
 func parametersOf(p schedule.Plan) snapshotPlan {
-	in := snapshotPlan{StorageType: p.StorageType(), Interval: p.Interval, OnChange: p.OnChange, PathPrefix: p.PathPrefix, FilePrefix: p.FilePrefix,
-		Retain: int64(p.Retain), Thinning: p.Thinning, LocalMaxSpace: p.LocalMaxSpace}
+	in := snapshotPlan{
+		StorageType:   p.StorageType(),
+		Interval:      p.Interval,
+		OnChange:      p.OnChange,
+		PathPrefix:    p.PathPrefix,
+		FilePrefix:    p.FilePrefix,
+		Retain:        int64(p.Retain),
+		Thinning:      p.Thinning,
+		LocalMaxSpace: p.LocalMaxSpace,
+	}
 	if p.S3 != nil {
 		in.S3, in.Credentials = *p.S3, p.CredentialsSource()
 		in.Offsite = p.OffsiteEndpoint
@@ -41,7 +49,14 @@ func parametersOf(p schedule.Plan) snapshotPlan {
 }
 
 func (in snapshotPlan) plan() schedule.Plan {
-	p := schedule.Plan{Interval: in.Interval, OnChange: in.OnChange, PathPrefix: in.PathPrefix, FilePrefix: in.FilePrefix, Retain: int(in.Retain), Thinning: in.Thinning}
+	p := schedule.Plan{
+		Interval:   in.Interval,
+		OnChange:   in.OnChange,
+		PathPrefix: in.PathPrefix,
+		FilePrefix: in.FilePrefix,
+		Retain:     int(in.Retain),
+		Thinning:   in.Thinning,
+	}
 	if in.StorageType == schedule.AWSS3 {
 		p.S3 = &in.S3
 		p.OffsiteEndpoint = in.Offsite
@@ -66,6 +81,7 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	if err != nil {
 		return nil, err
 	}
+
 	in := snapshotPlan{Retain: 1, FilePrefix: "vault-snapshot"}
 	if exists {
 		in = parametersOf(old)
@@ -96,7 +112,9 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 }
 
 // checkStorage fails if p must not be saved with its bucket or directory. For a new schedule, old is the zero Plan.
-func (s scheduleRoutes) checkStorage(ctx context.Context, req *engine.Request, old, p schedule.Plan, allowShared bool) (warnings []string, err error) {
+func (s scheduleRoutes) checkStorage(
+	ctx context.Context, req *engine.Request, old, p schedule.Plan, allowShared bool,
+) (warnings []string, err error) {
 	inPlace := p.SharesPrefix(old)
 	if inPlace && p.S3 == nil {
 		return nil, nil
@@ -140,7 +158,8 @@ func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p sc
 	}
 
 	if !sameStorage(first.plan, p) {
-		return schedule.ProbeResult{}, errors.New("another request changed the schedule while this request was testing its storage: try again")
+		return schedule.ProbeResult{}, errors.New(
+			"another request changed the schedule while this request was testing its storage: try again")
 	}
 	return first.result, nil
 }
@@ -150,8 +169,14 @@ func (in *snapshotPlan) update(d engine.Data) error {
 	// The defaults are stored, so that turning on_change off later does not delete the history.
 	if in.OnChange == 0 && d.Duration("on_change") > 0 {
 		t, def := &in.Thinning, schedule.DefaultThinning()
-		*t = schedule.Thinning{Recent: cmp.Or(t.Recent, def.Recent), Hourly: cmp.Or(t.Hourly, def.Hourly), Daily: cmp.Or(t.Daily, def.Daily), Weekly: cmp.Or(t.Weekly, def.Weekly)}
+		*t = schedule.Thinning{
+			Recent: cmp.Or(t.Recent, def.Recent),
+			Hourly: cmp.Or(t.Hourly, def.Hourly),
+			Daily:  cmp.Or(t.Daily, def.Daily),
+			Weekly: cmp.Or(t.Weekly, def.Weekly),
+		}
 	}
+
 	// A secret key and a session token belong to one key ID.
 	if d.Has("aws_access_key_id") && strings.TrimSpace(d.String("aws_access_key_id")) != in.S3.AccessKeyID {
 		in.S3.SecretAccessKey, in.S3.SessionToken = "", ""

@@ -22,16 +22,66 @@ type scheduleRoutes struct {
 func (s scheduleRoutes) routes() []engine.Route {
 	const auto = "storage/raft/snapshot-auto/"
 	name := []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}}
+
 	return []engine.Route{
-		{Path: auto + "config", Help: "List the snapshot schedules.", Sudo: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listPlans)},
-		{Path: auto + "config/{name}", Help: "Read, write or delete a snapshot schedule.", Sudo: true, Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
-			Answers: engine.Answers{engine.Read: param.Answer[snapshotPlan]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(readPlan), Write: s.unlessTrial(call.Handle(s.writePlan)), Delete: call.Handle(deletePlan)},
-		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
-		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
-		{Path: auto + "run/{name}", Help: "Take a schedule's snapshot now, and wait until it is stored and verified.", Sudo: true, External: true, Fields: name, Answers: engine.Answers{engine.Update: takenSnapshot{}}, Write: s.unlessTrial(s.run)},
-		{Path: auto + "resume/{name}", Help: "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: s.unlessTrial(call.Handle(resumePlan))},
-		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
+		{
+			Path:    auto + "config",
+			Help:    "List the snapshot schedules.",
+			Sudo:    true,
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    call.Handle(listPlans),
+		},
+		{
+			Path:   auto + "config/{name}",
+			Help:   "Read, write or delete a snapshot schedule.",
+			Sudo:   true,
+			Fields: append(name[:1:1], param.Fields[snapshotPlan]()...),
+			Answers: engine.Answers{
+				engine.Read:   param.Answer[snapshotPlan]{},
+				engine.Update: engine.Nothing{},
+				engine.Delete: engine.Nothing{},
+			},
+			Read:   call.Handle(readPlan),
+			Write:  s.unlessTrial(call.Handle(s.writePlan)),
+			Delete: call.Handle(deletePlan),
+		},
+		{
+			Path:    auto + "status/{name}",
+			Help:    "Read the status of a snapshot schedule.",
+			Fields:  name,
+			Answers: engine.Answers{engine.Read: snapshotPlanStatus{}},
+			Read:    s.status,
+		},
+		{
+			Path:    auto + "snapshots/{name}",
+			Help:    "List the snapshots in a schedule's storage, newest first.",
+			Fields:  name,
+			Answers: engine.Answers{engine.Read: storedSnapshots{}},
+			Read:    call.Handle(s.snapshots),
+		},
+		{
+			Path:     auto + "run/{name}",
+			Help:     "Take a schedule's snapshot now, and wait until it is stored and verified.",
+			Sudo:     true,
+			External: true,
+			Fields:   name,
+			Answers:  engine.Answers{engine.Update: takenSnapshot{}},
+			Write:    s.unlessTrial(s.run),
+		},
+		{
+			Path:    auto + "resume/{name}",
+			Help:    "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.",
+			Sudo:    true,
+			Fields:  name,
+			Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Write:   s.unlessTrial(call.Handle(resumePlan)),
+		},
+		{
+			Path:    auto + "summary",
+			Help:    "Check whether there is a recent off-site backup.",
+			Answers: engine.Answers{engine.Read: backupSummary{}},
+			Read:    s.summary,
+		},
 	}
 }
 
@@ -124,7 +174,8 @@ func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.R
 	st, err := s.scheduler.SnapshotNow(ctx, name)
 	switch {
 	case errors.Is(err, schedule.ErrNoPlan):
-		return nil, engine.Errorf(engine.NotFound, "there is no snapshot schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules", name)
+		return nil, engine.Errorf(engine.NotFound,
+			"there is no snapshot schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules", name)
 	case errors.Is(err, storage.ErrNotLeader):
 		return nil, err // the next active node can take the snapshot
 	case err != nil && ctx.Err() != nil:
@@ -132,6 +183,7 @@ func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.R
 	case err != nil:
 		return nil, engine.Errorf(engine.Upstream, "the snapshot failed: %v", err)
 	}
+
 	resp := &engine.Response{Data: takenSnapshot{URL: st.LastURL}}
 	if st.LastError != "" {
 		resp.Warnings = []string{st.LastError}
@@ -157,8 +209,18 @@ func (s scheduleRoutes) status(ctx context.Context, req *engine.Request) (*engin
 
 func newPlanStatus(r schedule.Report) snapshotPlanStatus {
 	return snapshotPlanStatus{
-		ConsecutiveErrors: r.ConsecutiveErrors, LastStart: r.LastStart, LastEnd: r.LastEnd, LastURL: r.LastURL, LastError: r.LastError, NextStart: r.Next,
-		Start: r.Start, URL: r.URL, BehindSeconds: int64(r.Behind / time.Second), StorageType: r.Plan.StorageType(), Paused: r.Bucket.Paused, Overdue: r.Late(),
+		ConsecutiveErrors: r.ConsecutiveErrors,
+		LastStart:         r.LastStart,
+		LastEnd:           r.LastEnd,
+		LastURL:           r.LastURL,
+		LastError:         r.LastError,
+		NextStart:         r.Next,
+		Start:             r.Start,
+		URL:               r.URL,
+		BehindSeconds:     int64(r.Behind / time.Second),
+		StorageType:       r.Plan.StorageType(),
+		Paused:            r.Bucket.Paused,
+		Overdue:           r.Late(),
 	}
 }
 
@@ -167,14 +229,23 @@ func (s scheduleRoutes) snapshots(ctx context.Context, c *call.Call, req *engine
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := s.scheduler.Snapshots(ctx, req.Data.String("name"), p)
 	if err != nil {
 		// Not 503, which makes clients and load balancers look for another node.
 		return nil, engine.Invalidf("cannot list the snapshots: %v", err)
 	}
+
 	out := storedSnapshots{Snapshots: make([]storedSnapshot, len(all))}
 	for i, one := range all {
-		out.Snapshots[i] = storedSnapshot{URL: one.URL, Created: one.Created, Size: one.Size, ClusterID: one.ClusterID, WriterID: one.Writer, Own: one.Own}
+		out.Snapshots[i] = storedSnapshot{
+			URL:       one.URL,
+			Created:   one.Created,
+			Size:      one.Size,
+			ClusterID: one.ClusterID,
+			WriterID:  one.Writer,
+			Own:       one.Own,
+		}
 	}
 	return &engine.Response{Data: out}, nil
 }
@@ -184,12 +255,14 @@ func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine
 	if err != nil {
 		return nil, err
 	}
+
 	var out backupSummary
 	var last time.Time
 	for _, r := range reports {
 		if r.Plan.S3 == nil {
 			continue
 		}
+
 		if behind := int64(r.Behind / time.Second); !out.Offsite || behind < out.BehindSeconds {
 			out.BehindSeconds = behind
 		}
@@ -200,6 +273,7 @@ func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine
 			out.Problem = r.Problem()
 		}
 	}
+
 	if !out.Offsite {
 		out.Problem = "No schedule writes snapshots to a bucket."
 	}

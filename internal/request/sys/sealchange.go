@@ -6,15 +6,33 @@ import "github.com/strongroom/strongroom/engine"
 func sealChangeRoutes() []engine.Route {
 	progress := engine.Bare{Data: SealChange{}}
 	return []engine.Route{
-		{Path: "seals/status", Help: "List each node's seals and the health of each seal. The list includes the seals in the node's configuration, and the seals that key holders have approved.", External: true,
-			Read: notStreamed, Answers: engine.Answers{engine.Read: engine.Bare{Data: ClusterSeals{}}}},
-		{Path: "seals/apply", Help: "Start, read or cancel a seal change. A seal change switches the cluster to the seals in the active node's configuration.", Sudo: true, External: true,
-			Fields: []engine.Field{{Name: "nonce", Help: "Cancel only the change with this nonce."}},
-			Read:   notStreamed, Write: notStreamed, Delete: notStreamed,
-			Answers: engine.Answers{engine.Read: progress, engine.Update: progress, engine.Delete: engine.Nothing{}}},
-		{Path: "seals/update", Help: "Submit a key share to approve the seal change.", Sudo: true, External: true,
-			Fields: []engine.Field{{Name: "key", Help: "One key share."}, {Name: "nonce", Help: "Nonce of the change."}},
-			Write:  notStreamed, Answers: engine.Answers{engine.Update: progress}},
+		{
+			Path:     "seals/status",
+			Help:     "List each node's seals and the health of each seal. The list includes the seals in the node's configuration, and the seals that key holders have approved.",
+			External: true,
+			Read:     notStreamed,
+			Answers:  engine.Answers{engine.Read: engine.Bare{Data: ClusterSeals{}}},
+		},
+		{
+			Path:     "seals/apply",
+			Help:     "Start, read or cancel a seal change. A seal change switches the cluster to the seals in the active node's configuration.",
+			Sudo:     true,
+			External: true,
+			Fields:   []engine.Field{{Name: "nonce", Help: "Cancel only the change with this nonce."}},
+			Read:     notStreamed,
+			Write:    notStreamed,
+			Delete:   notStreamed,
+			Answers:  engine.Answers{engine.Read: progress, engine.Update: progress, engine.Delete: engine.Nothing{}},
+		},
+		{
+			Path:     "seals/update",
+			Help:     "Submit a key share to approve the seal change.",
+			Sudo:     true,
+			External: true,
+			Fields:   []engine.Field{{Name: "key", Help: "One key share."}, {Name: "nonce", Help: "Nonce of the change."}},
+			Write:    notStreamed,
+			Answers:  engine.Answers{engine.Update: progress},
+		},
 	}
 }
 
