@@ -68,5 +68,6 @@ func countResponse(name string, n int) *engine.Response {
 }
 
 func notCounted(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "this server does not count clients, because it has no per-client licensing; see sys/metrics for counts of requests, tokens and leases")
+	return nil, engine.Errorf(engine.NotFound, "this server does not count clients, because it has no per-client licensing; "+
+		"see sys/metrics for counts of requests, tokens and leases")
 }

@@ -70,7 +70,8 @@ func (r mountRoutes) tuneVersion(ctx context.Context, c *call.Call, req *engine.
 
 func describePlugin(m *mount.Mounted, out map[string]any) {
 	if p, ok := m.Engine.(engine.Plugin); ok {
-		out["plugin_version"], out["deprecation_status"] = m.Entry.Plugin.Version, ""
+		out["plugin_version"] = m.Entry.Plugin.Version
+		out["deprecation_status"] = ""
 		out["running_plugin_version"], out["running_sha256"] = p.Running()
 	}
 }

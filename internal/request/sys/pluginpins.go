@@ -62,19 +62,26 @@ func (r pluginRoutes) readPin(ctx context.Context, c *call.Call, req *engine.Req
 	}
 
 	e, err := r.host.Catalog.Get(ctx, c.Tx, id)
-	if err != nil || e.Pinned == "" {
-		return nil, cmp.Or(err, engine.Errorf(engine.NotFound, "the %s has no pinned version", id))
+	if err != nil {
+		return nil, err
+	}
+	if e.Pinned == "" {
+		return nil, engine.Errorf(engine.NotFound, "the %s has no pinned version", id)
 	}
 	return &engine.Response{Data: pluginPin{Name: id.Name, Type: id.Type, Version: e.Pinned}}, nil
 }
 
 func (r pluginRoutes) pin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	version, err := catalog.ParseVersion(req.Data.String("version"))
-	if err != nil || version == "" {
-		return nil, cmp.Or(err, engine.Invalidf("version is missing: name a registered version"))
+	if err != nil {
+		return nil, err
+	}
+	if version == "" {
+		return nil, engine.Invalidf("version is missing: name a registered version")
 	}
 
-	return &engine.Response{Warnings: []string{"Running mounts keep their current plugin version until you reload the plugin."}}, r.setPin(ctx, c, req, version)
+	resp := &engine.Response{Warnings: []string{"Running mounts keep their current plugin version until you reload the plugin."}}
+	return resp, r.setPin(ctx, c, req, version)
 }
 
 func (r pluginRoutes) unpin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -82,8 +89,12 @@ func (r pluginRoutes) unpin(ctx context.Context, c *call.Call, req *engine.Reque
 }
 
 func (r pluginRoutes) setPin(ctx context.Context, c *call.Call, req *engine.Request, version string) error {
+	if err := requireRoot(c); err != nil {
+		return err
+	}
+
 	id, err := pluginID(req)
-	if err = cmp.Or(requireRoot(c), err); err != nil {
+	if err != nil {
 		return err
 	}
 	return r.host.Catalog.Pin(ctx, c.Tx, id, version)

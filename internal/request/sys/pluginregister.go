@@ -33,13 +33,18 @@ type registration struct {
 
 // stringList decodes a list of strings, or one string. It does not split at commas, which arguments may contain.
 func stringList(name string, raw json.RawMessage) (list []string, err error) {
-	var one string
-	switch {
-	case len(raw) == 0 || json.Unmarshal(raw, &list) == nil:
+	if len(raw) == 0 {
+		return nil, nil
+	}
+	if err := json.Unmarshal(raw, &list); err == nil {
 		return list, nil
-	case json.Unmarshal(raw, &one) != nil:
+	}
+
+	var one string
+	if err := json.Unmarshal(raw, &one); err != nil {
 		return nil, engine.Invalidf("%s must be a list of strings", name)
-	case one == "":
+	}
+	if one == "" {
 		return nil, nil
 	}
 	return []string{one}, nil
@@ -48,24 +53,29 @@ func stringList(name string, raw json.RawMessage) (list []string, err error) {
 // plugin validates the parameters and converts them to a catalog entry.
 func (in registration) plugin() (p catalog.Plugin, err error) {
 	if in.Image != "" || in.Runtime != "" || in.Download {
-		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and set command to the file's name")
+		return p, engine.Invalidf("oci_image, runtime and download are not supported: " +
+			"put the plugin's file into plugin_directory, and set command to the file's name")
 	}
 
-	if p.SHA256, err = hex.DecodeString(cmp.Or(in.SHA256, in.OldSHA256)); err != nil || len(p.SHA256) != sha256.Size {
+	p.SHA256, err = hex.DecodeString(cmp.Or(in.SHA256, in.OldSHA256))
+	if err != nil || len(p.SHA256) != sha256.Size {
 		return p, engine.Invalidf("sha256 must be the 64 hexadecimal digits that sha256sum prints for the plugin's file")
 	}
 
-	if p.Version, err = catalog.ParseVersion(in.Version); err != nil {
+	p.Version, err = catalog.ParseVersion(in.Version)
+	if err != nil {
 		return p, err
 	}
 	if catalog.IsBuiltinVersion(p.Version) {
 		return p, engine.Invalidf("the version %s is reserved for built-in plugins: use a version without \"builtin\"", p.Version)
 	}
 
-	if p.Args, err = stringList("args", in.Args); err != nil {
+	p.Args, err = stringList("args", in.Args)
+	if err != nil {
 		return p, err
 	}
-	if p.Env, err = stringList("env", in.Env); err != nil {
+	p.Env, err = stringList("env", in.Env)
+	if err != nil {
 		return p, err
 	}
 
@@ -75,7 +85,8 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	case len(words) > 1 && len(p.Args) > 0:
 		return p, engine.Invalidf("arguments were given in both command and args: put all arguments into args")
 	default:
-		p.Command, p.Args = words[0], append(p.Args, words[1:]...)
+		p.Command = words[0]
+		p.Args = append(p.Args, words[1:]...)
 	}
 	return p, nil
 }
@@ -89,10 +100,18 @@ func requireRoot(c *call.Call) error {
 
 // refuseBuiltin keeps a plugin from taking a built-in name, because the server treats some type names specially.
 func (r pluginRoutes) refuseBuiltin(id catalog.ID) error {
-	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.IsReservedType(r.mounts.Types(), id.Name) {
-		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give your plugin another name, such as %s-plugin", id.Name, id.Name)
+	if r.isBuiltin(id) {
+		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: "+
+			"give your plugin another name, such as %s-plugin", id.Name, id.Name)
 	}
 	return nil
+}
+
+func (r pluginRoutes) isBuiltin(id catalog.ID) bool {
+	if id.Type == catalog.Database {
+		return slices.Contains(r.builtinNames(id.Type), id.Name)
+	}
+	return mount.IsReservedType(r.mounts.Types(), id.Name)
 }
 
 func (r pluginRoutes) registerTyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -109,39 +128,58 @@ func (r pluginRoutes) registerUntyped(ctx context.Context, c *call.Call, req *en
 
 // register checks the file on this node, and asks the plugin for its version, and for its type if id has none.
 func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) (*engine.Response, error) {
+	if err := requireRoot(c); err != nil {
+		return nil, err
+	}
+
 	in, err := param.Decode[registration](req.Data)
-	if err = cmp.Or(requireRoot(c), err, catalog.CheckName(id.Name), r.refuseBuiltin(id)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := catalog.CheckName(id.Name); err != nil {
+		return nil, err
+	}
+	if err := r.refuseBuiltin(id); err != nil {
 		return nil, err
 	}
 
 	p, err := in.plugin()
-	if err == nil && id.Type != "" {
-		err = catalog.CheckType(id.Type)
-	}
 	if err != nil {
 		return nil, err
 	}
+	if id.Type != "" {
+		if err := catalog.CheckType(id.Type); err != nil {
+			return nil, err
+		}
+	}
 
 	command, err := r.host.Catalog.Command(p)
-	if err == nil {
-		err = command.Verify()
-	}
 	if err != nil {
 		return nil, engine.Invalidf("the plugin was not registered: %v", err)
 	}
-
-	var resp *engine.Response
-	reported, err := engine.Once(req, "description", func() (pluginmount.Description, error) { return r.host.Describe(ctx, id, command) })
-	switch {
-	case id.Type == "" && (err != nil || reported.Type == ""):
-		return nil, engine.Invalidf("the plugin did not report its type: register it as auth, database or secret")
-	case err != nil: // it may need something that only a real mount gives it
-		resp = &engine.Response{Warnings: []string{"The plugin is registered, but it failed to start when the server tried to read its version: " + err.Error()}}
-	case p.Version != "" && reported.Version != "" && p.Version != reported.Version:
-		return nil, engine.Invalidf("the plugin reports the version %s, not %s: correct or omit the version parameter", reported.Version, p.Version)
+	if err := command.Verify(); err != nil {
+		return nil, engine.Invalidf("the plugin was not registered: %v", err)
 	}
 
-	id.Type, p.Version = cmp.Or(id.Type, reported.Type), cmp.Or(p.Version, reported.Version)
+	reported, err := engine.Once(req, "description", func() (pluginmount.Description, error) {
+		return r.host.Describe(ctx, id, command)
+	})
+	reportsType := err == nil && reported.Type != ""
+	if id.Type == "" && !reportsType {
+		return nil, engine.Invalidf("the plugin did not report its type: register it as auth, database or secret")
+	}
+
+	var resp *engine.Response
+	if err != nil { // it may need something that only a real mount gives it
+		warning := "The plugin is registered, but it failed to start when the server tried to read its version: " + err.Error()
+		resp = &engine.Response{Warnings: []string{warning}}
+	} else if p.Version != "" && reported.Version != "" && p.Version != reported.Version {
+		return nil, engine.Invalidf("the plugin reports the version %s, not %s: correct or omit the version parameter",
+			reported.Version, p.Version)
+	}
+
+	id.Type = cmp.Or(id.Type, reported.Type)
+	p.Version = cmp.Or(p.Version, reported.Version)
 	if err := r.refuseBuiltin(id); err != nil {
 		return nil, err
 	}
@@ -163,9 +201,16 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 			found = append(found, id)
 		}
 	})
+	if err != nil {
+		if rootErr := requireRoot(c); rootErr != nil {
+			return nil, rootErr
+		}
+		return nil, err
+	}
+
 	switch {
-	case err != nil || len(found) == 0:
-		return nil, cmp.Or(requireRoot(c), err)
+	case len(found) == 0:
+		return nil, requireRoot(c)
 	case len(found) > 1:
 		return nil, engine.Invalidf("plugins of several types have the name %q: include the plugin type in the path", found[0].Name)
 	}
@@ -173,8 +218,15 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 }
 
 func (r pluginRoutes) remove(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) error {
+	if err := requireRoot(c); err != nil {
+		return err
+	}
+
 	version, err := catalog.ParseVersion(req.Data.String("version"))
-	if err = cmp.Or(requireRoot(c), err, r.refuseBuiltin(id)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := r.refuseBuiltin(id); err != nil {
 		return err
 	}
 

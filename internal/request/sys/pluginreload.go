@@ -63,12 +63,16 @@ func noReload(context.Context, *engine.Request) (*engine.Response, error) {
 
 func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[reloadInput](req.Data)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case (in.Plugin == "") == (len(in.Mounts) == 0):
+	}
+
+	hasPlugin := in.Plugin != ""
+	hasMounts := len(in.Mounts) > 0
+	if hasPlugin == hasMounts {
 		return nil, engine.Invalidf("set either the plugin parameter or the mounts parameter, but not both")
-	case in.Plugin != "":
+	}
+	if hasPlugin {
 		return r.reloadPlugin(ctx, c, req, catalog.ID{Name: in.Plugin})
 	}
 
@@ -86,7 +90,7 @@ func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engi
 func (r pluginRoutes) reloadTyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	id, err := pluginID(req)
 	if id.Type == "unknown" { // the CLI sends this if -type is omitted
-		id.Type, err = "", nil
+		return r.reloadPlugin(ctx, c, req, catalog.ID{Name: id.Name})
 	}
 	if err != nil {
 		return nil, err
@@ -96,7 +100,10 @@ func (r pluginRoutes) reloadTyped(ctx context.Context, c *call.Call, req *engine
 
 // reloadPlugin reloads a plugin by its name. wanted.Type may be "".
 func (r pluginRoutes) reloadPlugin(ctx context.Context, c *call.Call, req *engine.Request, wanted catalog.ID) (*engine.Response, error) {
-	matches := func(kind, name string) bool { return name == wanted.Name && (wanted.Type == "" || kind == wanted.Type) }
+	matches := func(kind, name string) bool {
+		matchesType := wanted.Type == "" || kind == wanted.Type
+		return matchesType && name == wanted.Name
+	}
 
 	all, err := r.describeAll(ctx, c)
 	if err != nil {

@@ -42,7 +42,8 @@ func parametersOf(p schedule.Plan) snapshotPlan {
 		LocalMaxSpace: p.LocalMaxSpace,
 	}
 	if p.S3 != nil {
-		in.S3, in.Credentials = *p.S3, p.CredentialsSource()
+		in.S3 = *p.S3
+		in.Credentials = p.CredentialsSource()
 		in.Offsite = p.OffsiteEndpoint
 	}
 	return in
@@ -61,7 +62,8 @@ func (in snapshotPlan) plan() schedule.Plan {
 		p.S3 = &in.S3
 		p.OffsiteEndpoint = in.Offsite
 	} else {
-		p.PathPrefix, p.LocalMaxSpace = path.Clean(p.PathPrefix), in.LocalMaxSpace
+		p.PathPrefix = path.Clean(p.PathPrefix)
+		p.LocalMaxSpace = in.LocalMaxSpace
 	}
 	return p
 }
@@ -89,7 +91,10 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	if err := in.update(req.Data); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(in.validateStorage(req.Data), in.validateSchedule()); err != nil {
+	if err := in.validateStorage(req.Data); err != nil {
+		return nil, err
+	}
+	if err := in.validateSchedule(); err != nil {
 		return nil, err
 	}
 
@@ -121,11 +126,14 @@ func (s scheduleRoutes) checkStorage(
 	}
 
 	result, err := s.probeOnce(ctx, req, p)
-	switch {
-	case err != nil && sameStorage(old, p): // a full bucket fails the probe, and the remedy is to lower retain
-		return []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}, nil
-	case err != nil:
+	if err != nil {
+		if sameStorage(old, p) { // a full bucket fails the probe, and the remedy is to lower retain
+			return []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}, nil
+		}
 		return nil, engine.Invalidf("the schedule was not saved: %v", err)
+	}
+
+	switch {
 	case result.Conflict == "":
 		return result.Warnings, nil
 	case inPlace || allowShared:
@@ -196,13 +204,20 @@ func (in snapshotPlan) validateSchedule() error {
 	case t.Recent < 0 || t.Hourly < 0 || t.Daily < 0 || t.Weekly < 0:
 		return engine.Invalidf("retain_recent, retain_hourly, retain_daily and retain_weekly cannot be negative")
 	case in.OnChange > 0 && t.Recent < schedule.MinRecent:
-		return engine.Invalidf("if on_change is set, retain_recent must be at least %.0fm: writes trigger snapshots, so with a lower value a few writes could push out all older snapshots", schedule.MinRecent.Minutes())
-	case in.FilePrefix == "" || len(in.FilePrefix) > 128 || strings.ContainsFunc(in.FilePrefix, func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }):
+		return engine.Invalidf("if on_change is set, retain_recent must be at least %.0fm: "+
+			"writes trigger snapshots, so with a lower value a few writes could push out all older snapshots", schedule.MinRecent.Minutes())
+	case !validFilePrefix(in.FilePrefix):
 		return engine.Invalidf("file_prefix must be 1 to 128 bytes long, without slashes or control characters")
 	case in.Autoload:
-		return engine.Invalidf("autoload_enabled is not supported: to load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME")
+		return engine.Invalidf("autoload_enabled is not supported: " +
+			"to load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME")
 	}
 	return nil
+}
+
+func validFilePrefix(prefix string) bool {
+	isForbidden := func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }
+	return prefix != "" && len(prefix) <= 128 && !strings.ContainsFunc(prefix, isForbidden)
 }
 
 func (in snapshotPlan) validateStorage(d engine.Data) error {
@@ -226,10 +241,14 @@ func (in snapshotPlan) validateStorage(d engine.Data) error {
 }
 
 func validateS3(s schedule.S3) error {
+	hasKeyID := s.AccessKeyID != ""
+	hasSecretKey := s.SecretAccessKey != ""
+	hasTokenWithoutKey := s.SessionToken != "" && !hasKeyID
+
 	switch {
 	case s.Bucket == "":
 		return engine.Invalidf("aws_s3_bucket is required")
-	case (s.AccessKeyID == "") != (s.SecretAccessKey == "") || s.AccessKeyID == "" && s.SessionToken != "":
+	case hasKeyID != hasSecretKey || hasTokenWithoutKey:
 		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or omit both to use the server's own credentials")
 	case strings.Contains(s.CACertificate, "PRIVATE KEY"): // reads return this field
 		return engine.Invalidf("aws_s3_ca_certificate contains a private key: give only the certificates")

@@ -93,7 +93,8 @@ func (s scheduleRoutes) unlessTrial(handler engine.Handler) engine.Handler {
 		return handler
 	}
 	return func(context.Context, *engine.Request) (*engine.Response, error) {
-		return nil, engine.Invalidf("this server is in trial mode, so it runs no snapshot schedule: if you expected production, check the server's address")
+		return nil, engine.Invalidf("this server is in trial mode, so it runs no snapshot schedule: " +
+			"if you expected production, check the server's address")
 	}
 }
 
@@ -150,10 +151,13 @@ func listPlans(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Re
 
 func requestedPlan(ctx context.Context, c *call.Call, req *engine.Request) (schedule.Plan, error) {
 	p, ok, err := schedule.LoadPlan(ctx, c.Tx, req.Data.String("name"))
-	if err == nil && !ok {
-		err = engine.ErrNotFound
+	if err != nil {
+		return p, err
 	}
-	return p, err
+	if !ok {
+		return p, engine.ErrNotFound
+	}
+	return p, nil
 }
 
 func deletePlan(_ context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -163,10 +167,13 @@ func deletePlan(_ context.Context, c *call.Call, req *engine.Request) (*engine.R
 
 func resumePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	ok, err := schedule.Resume(ctx, c.Tx, req.Data.String("name"))
-	if err == nil && !ok {
-		err = engine.Errorf(engine.NotFound, "there is no snapshot schedule %q", req.Data.String("name"))
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	if !ok {
+		return nil, engine.Errorf(engine.NotFound, "there is no snapshot schedule %q", req.Data.String("name"))
+	}
+	return nil, nil
 }
 
 func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -179,7 +186,8 @@ func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.R
 	case errors.Is(err, storage.ErrNotLeader):
 		return nil, err // the next active node can take the snapshot
 	case err != nil && ctx.Err() != nil:
-		return nil, engine.Errorf(engine.Upstream, "the request timed out before the snapshot was stored: read sys/storage/raft/snapshot-auto/status/%s for its outcome", name)
+		return nil, engine.Errorf(engine.Upstream, "the request timed out before the snapshot was stored: "+
+			"read sys/storage/raft/snapshot-auto/status/%s for its outcome", name)
 	case err != nil:
 		return nil, engine.Errorf(engine.Upstream, "the snapshot failed: %v", err)
 	}
@@ -267,9 +275,11 @@ func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine
 			out.BehindSeconds = behind
 		}
 		if r.LastStart.After(last) {
-			last, out.Last = r.LastStart, r.LastStart.Format(time.RFC3339)
+			last = r.LastStart
+			out.Last = last.Format(time.RFC3339)
 		}
-		if out.Offsite = true; out.Problem == "" {
+		out.Offsite = true
+		if out.Problem == "" {
 			out.Problem = r.Problem()
 		}
 	}

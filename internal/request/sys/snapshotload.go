@@ -57,7 +57,8 @@ const fetchWait = 20 * time.Second
 func (s snapshotLoadRoutes) fetch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	plan, err := requestedPlan(ctx, c, req)
 	if errors.Is(err, engine.ErrNotFound) {
-		err = engine.Invalidf("there is no schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules", req.Data.String("name"))
+		return nil, engine.Invalidf("there is no schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules",
+			req.Data.String("name"))
 	}
 	if err != nil {
 		return nil, err

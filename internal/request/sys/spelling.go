@@ -10,13 +10,14 @@ import (
 )
 
 // ignoringCase wraps a handler that ignores case and outer spaces in param, the last parameter of its path.
-// It applies the capabilities, but not the constraints, of every spelling of that name. Unlike engine.Name, it needs no rule in lower case,
-// so a policy may name a header as "X-Request-Id".
+// It applies the capabilities, but not the constraints, of every spelling of that name.
+// Unlike engine.Name, it needs no rule in lower case, so a policy may name a header as "X-Request-Id".
 func ignoringCase(param string, handler call.Handler) engine.Handler {
 	return call.Handle(func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		name := req.Data.String(param)
 		folder := c.Prefix + "sys/" + strings.TrimSuffix(req.Path, name)
-		given, folded := folder+name, foldCase(folder+strings.TrimSpace(name))
+		given := folder + name
+		folded := foldCase(folder + strings.TrimSpace(name))
 
 		rules, isRoot := c.ACL.Rules()
 		if isRoot {
@@ -38,7 +39,8 @@ func ignoringCase(param string, handler call.Handler) engine.Handler {
 		d := policy.Compile(&policy.Policy{Rules: foldedRules}).Grants(req.Operation, folded)
 		lacksSudo := target.NeedsSudo() && !d.Sudo
 		if !d.Allowed || lacksSudo {
-			return nil, engine.Errorf(engine.Denied, "permission denied: the name in %q ignores case and outer spaces, and your policies do not allow another spelling of it", given)
+			return nil, engine.Errorf(engine.Denied, "permission denied: the name in %q ignores case and outer spaces, "+
+				"and your policies do not allow another spelling of it", given)
 		}
 		return handler(ctx, c, req)
 	})
