@@ -1,7 +1,6 @@
 package call
 
 import (
-	"cmp"
 	"context"
 	"path"
 	"strings"

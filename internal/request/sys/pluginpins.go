@@ -1,7 +1,6 @@
 package sys
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/strongroom/strongroom/engine"
