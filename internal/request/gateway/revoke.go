@@ -65,6 +65,7 @@ func NewLeaseRevoker(
 		settled:  map[string]bool{},
 		acting:   map[string]chan struct{}{},
 	}
+
 	r.stopped, r.stop = context.WithCancelCause(context.Background())
 	r.scheduler = newScheduler(store, r, logger, "cannot revoke some leases; will retry")
 	return r

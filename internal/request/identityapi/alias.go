@@ -79,10 +79,14 @@ func entityAliasRoutes() []engine.Route {
 				Help:    "Read, update or delete an entity alias.",
 				Fields:  fields,
 				AnyNode: true,
-				Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: engine.Maybe{Data: aliasMade{}}, engine.Delete: engine.Nothing{}},
-				Read:    call.Handle(readAlias),
-				Write:   call.Handle(writeAlias),
-				Delete:  call.Handle(deleteAlias),
+				Answers: engine.Answers{
+					engine.Read:   entityAlias{},
+					engine.Update: engine.Maybe{Data: aliasMade{}},
+					engine.Delete: engine.Nothing{},
+				},
+				Read:   call.Handle(readAlias),
+				Write:  call.Handle(writeAlias),
+				Delete: call.Handle(deleteAlias),
 			},
 		}...)
 	}

@@ -205,9 +205,19 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 
 	return &engine.Response{
 		Data: map[string]any{
-			"alias": alias, "creation_time": formatTime(g.Created), "id": g.ID, "last_update_time": formatTime(g.Updated), "member_entity_ids": nullableList(members),
-			"member_group_ids": nullableList(g.Children), "metadata": nullable(g.Metadata), "modify_index": max(g.ModifyIndex, 1), "name": g.Name, "namespace_id": c.Namespace,
-			"parent_group_ids": nullableList(g.Parents), "policies": shownPolicies(g.Policies, g.Written), "type": groupType(g),
+			"alias":             alias,
+			"creation_time":     formatTime(g.Created),
+			"id":                g.ID,
+			"last_update_time":  formatTime(g.Updated),
+			"member_entity_ids": nullableList(members),
+			"member_group_ids":  nullableList(g.Children),
+			"metadata":          nullable(g.Metadata),
+			"modify_index":      max(g.ModifyIndex, 1),
+			"name":              g.Name,
+			"namespace_id":      c.Namespace,
+			"parent_group_ids":  nullableList(g.Parents),
+			"policies":          shownPolicies(g.Policies, g.Written),
+			"type":              groupType(g),
 		},
 	}, nil
 }

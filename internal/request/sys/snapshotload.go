@@ -31,7 +31,11 @@ func (s snapshotLoadRoutes) routes() []engine.Route {
 			External: true,
 			Fields: []engine.Field{
 				{Name: "snapshot_id", Help: "ID that was returned when the snapshot was loaded."},
-				{Name: "force", Type: engine.Bool, Help: "Accepted for compatibility. Unloading a snapshot always succeeds, so it never needs to be forced."},
+				{
+					Name: "force",
+					Type: engine.Bool,
+					Help: "Accepted for compatibility. Unloading a snapshot always succeeds, so it never needs to be forced.",
+				},
 			},
 			Answers: engine.Answers{engine.Read: loadedsnapshot.Status{}, engine.Delete: engine.Nothing{}},
 			Read:    s.read,
