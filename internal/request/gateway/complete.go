@@ -45,7 +45,10 @@ func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits
 	storing, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
-	if err := retry(storing, func() error { return c.store(storing, storage.Begin(l.revoker.store), resp.LeaseID) }); err != nil {
+	err := retry(storing, func() error {
+		return c.store(storing, storage.Begin(l.revoker.store), resp.LeaseID)
+	})
+	if err != nil {
 		if c.replaced() && c.asked.Undo != nil {
 			undoing, cancel := context.WithTimeout(ctx, revokeTimeout)
 			defer cancel()

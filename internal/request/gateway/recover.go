@@ -53,7 +53,8 @@ func (v snapshotVisit) checkAccess() error {
 	}
 
 	v.decided = true
-	if granted, constrained := targetOf(v.visit, op).Recovers(v.ACL, v.Prefix); granted && constrained && v.req.recovers() {
+	granted, constrained := targetOf(v.visit, op).Recovers(v.ACL, v.Prefix)
+	if granted && constrained && v.req.recovers() {
 		return errConstrained
 	}
 	return v.checkPolicies(op)

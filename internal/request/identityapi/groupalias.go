@@ -21,8 +21,9 @@ func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{
 		{
-			Path:    "group-alias",
-			Help:    "Create or update the alias of an external group. If you create an alias without canonical_id, a new group is created for it.",
+			Path: "group-alias",
+			Help: "Create or update the alias of an external group. " +
+				"If you create an alias without canonical_id, a new group is created for it.",
 			Fields:  fields,
 			Answers: engine.Answers{engine.Update: aliasMade{}},
 			Write:   call.Handle(writeGroupAlias),

@@ -39,8 +39,9 @@ func (r pluginRoutes) reloadRoutes() []engine.Route {
 			Read:    noReload,
 		},
 		{
-			Path:     "plugins/reload/backend",
-			Help:     "Restart the plugins of the given mounts. If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.",
+			Path: "plugins/reload/backend",
+			Help: "Restart the plugins of the given mounts. " +
+				"If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.",
 			External: true,
 			Fields:   param.Fields[reloadInput](),
 			Answers:  answers,

@@ -69,8 +69,9 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Write:    s.unlessTrial(s.run),
 		},
 		{
-			Path:    auto + "resume/{name}",
-			Help:    "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.",
+			Path: auto + "resume/{name}",
+			Help: "Resume a paused schedule, " +
+				"and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.",
 			Sudo:    true,
 			Fields:  name,
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},

@@ -7,15 +7,17 @@ func sealChangeRoutes() []engine.Route {
 	progress := engine.Bare{Data: SealChange{}}
 	return []engine.Route{
 		{
-			Path:     "seals/status",
-			Help:     "List each node's seals and the health of each seal. The list includes the seals in the node's configuration, and the seals that key holders have approved.",
+			Path: "seals/status",
+			Help: "List each node's seals and the health of each seal. " +
+				"The list includes the seals in the node's configuration, and the seals that key holders have approved.",
 			External: true,
 			Read:     notStreamed,
 			Answers:  engine.Answers{engine.Read: engine.Bare{Data: ClusterSeals{}}},
 		},
 		{
-			Path:     "seals/apply",
-			Help:     "Start, read or cancel a seal change. A seal change switches the cluster to the seals in the active node's configuration.",
+			Path: "seals/apply",
+			Help: "Start, read or cancel a seal change. " +
+				"A seal change switches the cluster to the seals in the active node's configuration.",
 			Sudo:     true,
 			External: true,
 			Fields:   []engine.Field{{Name: "nonce", Help: "Cancel only the change with this nonce."}},
