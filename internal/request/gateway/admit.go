@@ -24,7 +24,7 @@ type admission struct {
 func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	v, err := a.places.locate(ctx, req)
 	if err != nil {
-		return v, a.limits.turnAway(ctx, v, err)
+		return v, a.limits.countNamespaceError(ctx, v, err)
 	}
 	rest, params := match(v)
 	if err := routeToPlugin(ctx, v, rest); err != nil {
@@ -64,7 +64,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	case v.route == nil:
 		return v, engine.Errorf(engine.NotFound, "unsupported path: the mount %s has no endpoint %q", v.Mount.Entry.Path, rest)
 	}
-	if err := v.ownsNothing(); err != nil {
+	if err := v.refuseBatchToken(); err != nil {
 		return v, err
 	}
 	if v.handler = v.route.Handler(v.engReq.Operation); v.handler == nil {

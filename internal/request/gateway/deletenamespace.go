@@ -45,10 +45,10 @@ func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
 }
 
 func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, err error) {
-	if err := (selection{ns: id}).endAll(ctx, d.leases, nil); err != nil {
+	if err := (selection{ns: id}).revokeAll(ctx, d.leases, nil); err != nil {
 		return false, err
 	}
-	if err := d.endTokens(ctx, id); err != nil {
+	if err := d.revokeTokens(ctx, id); err != nil {
 		return false, err
 	}
 
@@ -76,9 +76,9 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	})
 }
 
-// endTokens revokes the remaining tokens of ns in bounded batches. Tokens that never expire have no lease, and can be
+// revokeTokens revokes the remaining tokens of ns in bounded batches. Tokens that never expire have no lease, and can be
 // children of tokens outside the namespace.
-func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
+func (d *NamespaceDeleter) revokeTokens(ctx context.Context, ns string) error {
 	tokens := d.tokens.At(ns)
 	for {
 		n := 0

@@ -34,7 +34,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *requestAudit) (
 			err = a.identifyCaller(ctx, v)
 		}
 	} else {
-		err = a.limits.turnAway(ctx, v, err)
+		err = a.limits.countNamespaceError(ctx, v, err)
 	}
 	rec.last = v
 	if err := rec.request(ctx, v, err); err != nil {

@@ -152,7 +152,7 @@ func (l *leaseIssuer) queueRevocation(ctx context.Context, resp *Response) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	if err := l.revoker.endSoon(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
+	if err := l.revoker.queueLease(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
 		l.logger.Warn("cannot revoke the lease of an undelivered secret now; the lease will be revoked when it expires", "lease_id", resp.LeaseID, "error", err)
 	}
 }

@@ -1,13 +1,13 @@
 package gateway
 
-// atOnce is how many items of one external system are processed concurrently.
-const atOnce = 8
+// workersPerSystem is how many items of one external system are processed concurrently.
+const workersPerSystem = 8
 
-// forEachConcurrently calls do for all items, atOnce at a time, and returns one of the errors.
+// forEachConcurrently calls do for all items, workersPerSystem at a time, and returns one of the errors.
 func forEachConcurrently[T any](items []T, do func(T) error) error {
 	next := make(chan T)
-	errs := make(chan error, atOnce)
-	for range min(atOnce, len(items)) {
+	errs := make(chan error, workersPerSystem)
+	for range min(workersPerSystem, len(items)) {
 		go func() {
 			var failed error
 			for it := range next {
@@ -25,7 +25,7 @@ func forEachConcurrently[T any](items []T, do func(T) error) error {
 	close(next)
 
 	var failed error
-	for range min(atOnce, len(items)) {
+	for range min(workersPerSystem, len(items)) {
 		if err := <-errs; err != nil {
 			failed = err
 		}

@@ -61,8 +61,8 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	return engine.Errorf(engine.TooMany, "request path %q: rate limit quota exceeded", v.path)
 }
 
-// turnAway returns the error for a missing or unavailable namespace. The request still counts, to rate-limit guessing of names.
-func (l *rateLimits) turnAway(ctx context.Context, v *visit, cause error) error {
+// countNamespaceError returns the error for a missing or unavailable namespace. The request still counts, to rate-limit guessing of names.
+func (l *rateLimits) countNamespaceError(ctx context.Context, v *visit, cause error) error {
 	if _, isClientError := errors.AsType[*engine.Error](cause); !isClientError || v == nil {
 		return cause
 	}

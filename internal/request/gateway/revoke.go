@@ -365,8 +365,8 @@ func (r *LeaseRevoker) deleteLease(ctx context.Context, ns, id string) (found bo
 	return found, err
 }
 
-// endSoon queues the lease id for the next Sweep.
-func (r *LeaseRevoker) endSoon(ctx context.Context, ns, id string) error {
+// queueLease queues the lease id for the next Sweep.
+func (r *LeaseRevoker) queueLease(ctx context.Context, ns, id string) error {
 	return retry(ctx, func() error {
 		tx := storage.Begin(r.store)
 		rec, _, err := lease.Open(ns).Get(ctx, tx, id)

@@ -116,7 +116,7 @@ func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
 
 	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
-		rec, err := f.revoker.endDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
+		rec, err := f.revoker.revokeDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
 		if err == nil || time.Since(start) < promptRefusal {
 			hung.Reset(hungLimit)
 		}

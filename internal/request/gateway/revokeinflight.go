@@ -43,9 +43,9 @@ func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64
 	return own.rec, own.err
 }
 
-// endDetached is revokeLease for a request: ctx limits only the wait. An external system may keep running a cancelled call,
+// revokeDetached is revokeLease for a request: ctx limits only the wait. An external system may keep running a cancelled call,
 // and the sweeper's attempt would then overlap it.
-func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease.Revocation) (*lease.Lease, error) {
+func (r *LeaseRevoker) revokeDetached(ctx context.Context, ns, id string, how lease.Revocation) (*lease.Lease, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

@@ -133,9 +133,9 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 // revokeIssuedBy revokes the tokens of an auth method, or queues the leases of a secrets engine.
 func (r *LeaseRevoker) revokeIssuedBy(ctx context.Context, ns string, e mount.Entry) error {
 	if e.Auth() {
-		return selection{ns: ns, prefix: e.Path, mount: e.UUID}.endAll(ctx, r, nil)
+		return selection{ns: ns, prefix: e.Path, mount: e.UUID}.revokeAll(ctx, r, nil)
 	}
-	return r.endQueue(ctx, ns, e.UUID)
+	return r.queueMountLeases(ctx, ns, e.UUID)
 }
 
 // SweepMoved revokes the leases and tokens that moved mounts issued at their old paths.
@@ -146,7 +146,7 @@ func (r *LeaseRevoker) SweepMoved(ctx context.Context) (n int, err error) {
 		}
 
 		atOldPath := selection{ns: m.Namespace, prefix: m.Path, mount: m.Mount}
-		err = atOldPath.endAll(ctx, r, func(tx *storage.Tx) error {
+		err = atOldPath.revokeAll(ctx, r, func(tx *storage.Tx) error {
 			m.Remove(tx)
 			return nil
 		})
@@ -179,8 +179,8 @@ func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix
 	return "", nil
 }
 
-// endQueue queues all unexpired leases of a mount for revocation.
-func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
+// queueMountLeases queues all unexpired leases of a mount for revocation.
+func (r *LeaseRevoker) queueMountLeases(ctx context.Context, ns, uuid string) error {
 	book := lease.Open(ns)
 	tx := storage.Begin(r.store)
 	n := 0

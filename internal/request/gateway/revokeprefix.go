@@ -37,7 +37,7 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	}
 
 	underPrefix := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}
-	last, err := underPrefix.endBatch(ctx, r, tx, "")
+	last, err := underPrefix.revokeBatch(ctx, r, tx, "")
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		}
 
 		underPrefix := selection{ns: ns, prefix: prefix, request: &request}
-		err = underPrefix.endAll(ctx, r, func(tx *storage.Tx) error {
+		err = underPrefix.revokeAll(ctx, r, func(tx *storage.Tx) error {
 			current, err := requests.PrefixRequest(ctx, tx, prefix)
 			if err != nil {
 				return err
@@ -80,13 +80,13 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 	return n, nil
 }
 
-// endAll repeats endBatch until nothing is left. If finish is set, it adds its writes to the last transaction.
-func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*storage.Tx) error) error {
+// revokeAll repeats revokeBatch until nothing is left. If finish is set, it adds its writes to the last transaction.
+func (s selection) revokeAll(ctx context.Context, r *LeaseRevoker, finish func(*storage.Tx) error) error {
 	after := ""
 	for {
 		var last string
 		err := storage.Transact(ctx, r.store, func(tx *storage.Tx) (err error) {
-			last, err = s.endBatch(ctx, r, tx, after)
+			last, err = s.revokeBatch(ctx, r, tx, after)
 			if err != nil {
 				return err
 			}
@@ -105,8 +105,8 @@ func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*sto
 	}
 }
 
-// endBatch handles up to leaseBatch IDs, starting after the ID after. It returns the last ID of a full batch, or "" at the end.
-func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, after string) (last string, err error) {
+// revokeBatch handles up to leaseBatch IDs, starting after the ID after. It returns the last ID of a full batch, or "" at the end.
+func (s selection) revokeBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, after string) (last string, err error) {
 	currentPath, err := r.pathBelow(ctx, tx, s.ns, s.prefix, s.mount)
 	if err != nil {
 		return "", err

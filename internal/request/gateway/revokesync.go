@@ -57,7 +57,7 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	}
 
 	id := p.pending[0]
-	rec, err := p.revoker.endDetached(ctx, p.ns, id, how)
+	rec, err := p.revoker.revokeDetached(ctx, p.ns, id, how)
 	if cause, ok := p.revoker.abandoned.cause(id); ok && rec == nil {
 		removed := engine.Errorf(engine.Upstream, "another request removed the lease %q by force. "+
 			"Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause)

@@ -193,7 +193,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 
 	q.claimed[it.ID] = true
 	p.pending = append(p.pending, it)
-	if p.workers < atOnce {
+	if p.workers < workersPerSystem {
 		p.workers++
 		s.running.Go(func() { s.runWorker(ctx, q, p) })
 	}

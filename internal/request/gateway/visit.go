@@ -110,8 +110,8 @@ func (v *visit) caller() engine.Caller {
 	return c
 }
 
-// ownsNothing denies batch tokens access to personal mounts: they are not stored, so they cannot own data.
-func (v *visit) ownsNothing() error {
+// refuseBatchToken denies batch tokens access to personal mounts: they are not stored, so they cannot own data.
+func (v *visit) refuseBatchToken() error {
 	if v.Mount.Personal && v.Token.Type == token.Batch {
 		return engine.Invalidf("cubbyhole operations are only supported by %q type tokens", token.Service)
 	}
