@@ -53,6 +53,7 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 
 // requeueFailed clears the errors of previously failed leases, and makes those leases due now.
 func (p *progress) requeueFailed(ctx context.Context) error {
+	book := lease.Open(p.ns)
 	for ids := range slices.Chunk(p.pending, leaseBatch) {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -61,7 +62,7 @@ func (p *progress) requeueFailed(ctx context.Context) error {
 		err := retry(ctx, func() error {
 			tx := storage.Begin(p.revoker.store)
 			for _, id := range ids {
-				if err := p.requeueIfFailed(ctx, tx, id); err != nil {
+				if err := p.requeueIfFailed(ctx, tx, book, id); err != nil {
 					return err
 				}
 			}
@@ -74,9 +75,8 @@ func (p *progress) requeueFailed(ctx context.Context) error {
 	return nil
 }
 
-func (p *progress) requeueIfFailed(ctx context.Context, tx *storage.Tx, id string) error {
+func (p *progress) requeueIfFailed(ctx context.Context, tx *storage.Tx, book *lease.Book, id string) error {
 	// Read outside tx first, or tx would conflict with the sweeper's work on the other leases.
-	book := lease.Open(p.ns)
 	rec, _, err := book.Get(ctx, p.revoker.store, id)
 	if err != nil {
 		return err
