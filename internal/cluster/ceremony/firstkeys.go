@@ -16,6 +16,7 @@ func LacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 	if err != nil || !discarded.Exists() {
 		return false, err
 	}
+
 	current, err := m.Barrier.Get(ctx, member.RecoveryKeyPath)
 	return err == nil && subtle.ConstantTimeCompare(current.Value, discarded.Value) == 1, err
 }
@@ -37,14 +38,17 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 		return nil, err
 	}
 	defer release()
+
 	req.RequireVerification = true
 	r, err := k.prepareRekey(true, req)
 	if err != nil {
 		return nil, err
 	}
+
 	if r.proven, err = m.Store.Version(ctx, member.SealPath); err != nil {
 		return nil, err
 	}
+
 	switch none, err := LacksHolders(ctx, m); {
 	case err != nil:
 		return nil, err
@@ -52,6 +56,7 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, but this cluster has no such mark: rekey with the current keys, without -first. " +
 			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
 	}
+
 	res, err := k.generateShares(ctx, m, r)
 	if err == nil {
 		k.now = r

@@ -31,10 +31,12 @@ func (k Keyring) Rotate(ctx context.Context) error {
 	term, err := k.Member().Barrier.Rotate(ctx)
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Errorf(engine.Unavailable, "another key rotation or rekey ran at the same time: check \"operator key-status\", and rotate again if needed")
+		return engine.Errorf(engine.Unavailable,
+			"another key rotation or rekey ran at the same time: check \"operator key-status\", and rotate again if needed")
 	case err != nil:
 		return err
 	}
+
 	k.Logger.Info("rotated the encryption key", "term", term)
 	return nil
 }
@@ -56,6 +58,7 @@ func (k Keyring) TendKey(ctx context.Context) (int, error) {
 		term, _ := k.Member().Barrier.KeyTerm()
 		k.Logger.Info("rotated the encryption key automatically, as configured in sys/rotate/config", "term", term)
 	}
+
 	if errors.Is(err, storage.ErrConflict) { // the next run retries
 		err = nil
 	}

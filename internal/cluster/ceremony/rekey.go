@@ -55,9 +55,20 @@ func (r *rekey) status(required int) sys.RekeyStatus {
 	if r == nil {
 		return sys.RekeyStatus{Required: required}
 	}
+
 	progress, _ := r.given.Progress()
-	return sys.RekeyStatus{Nonce: r.nonce, Started: true, T: r.to.Threshold, N: r.to.Shares, Progress: progress, Required: required,
-		PGPFingerprints: r.fingerprints, Backup: r.backup, VerificationRequired: r.verify, VerificationNonce: r.verifyNonce}
+	return sys.RekeyStatus{
+		Nonce:                r.nonce,
+		Started:              true,
+		T:                    r.to.Threshold,
+		N:                    r.to.Shares,
+		Progress:             progress,
+		Required:             required,
+		PGPFingerprints:      r.fingerprints,
+		Backup:               r.backup,
+		VerificationRequired: r.verify,
+		VerificationNonce:    r.verifyNonce,
+	}
 }
 
 // Rekey replaces the unseal or recovery key. It is safe for concurrent use.
@@ -112,6 +123,7 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 		return sys.RekeyStatus{}, err
 	}
 	defer release()
+
 	r, err := k.prepareRekey(recovery, req)
 	if err != nil {
 		return sys.RekeyStatus{}, err
@@ -119,6 +131,7 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 	if err := checkRekey(ctx, m, k.node.ConfiguredSeals()); err != nil {
 		return sys.RekeyStatus{}, err
 	}
+
 	k.now = r
 	k.logger.Info("rekey started", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	return r.status(c.Threshold), nil
@@ -129,16 +142,25 @@ func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err err
 	if k.now != nil {
 		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
 	}
-	r = &rekey{nonce: newNonce(k.leadership.term), recovery: recovery, to: seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold}, backup: req.Backup, verify: req.RequireVerification}
+
+	r = &rekey{
+		nonce:    newNonce(k.leadership.term),
+		recovery: recovery,
+		to:       seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold},
+		backup:   req.Backup,
+		verify:   req.RequireVerification,
+	}
 	if err := r.to.Validate(); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
+
 	if r.pgp, err = seal.ParsePGPKeys(req.PGPKeys, r.to.Shares); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
 	if r.backup && len(r.pgp) == 0 {
 		return nil, engine.Invalidf("a backup stores only encrypted key shares: set pgp_keys with one PGP key per share, or omit the backup parameter")
 	}
+
 	for _, k := range r.pgp {
 		r.fingerprints = append(r.fingerprints, k.Fingerprint())
 	}
@@ -153,6 +175,7 @@ func (k *Rekey) Cancel(nonce string) error {
 		return err
 	}
 	defer release()
+
 	r := k.now
 	if r == nil {
 		return nil
@@ -160,6 +183,7 @@ func (k *Rekey) Cancel(nonce string) error {
 	if nonce != "" && nonce != r.nonce {
 		return k.leadership.checkNonce("rekey", nonce, r.nonce, rekeyAgain)
 	}
+
 	r.zero()
 	k.now = nil
 	k.logger.Info("rekey cancelled", "nonce", r.nonce)
@@ -174,6 +198,7 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 		return sys.RekeyStatus{}, nil, err
 	}
 	defer release()
+
 	r := k.now
 	if err := k.leadership.checkNonce("rekey", nonce, r.status(0).Nonce, rekeyAgain); err != nil {
 		return sys.RekeyStatus{}, nil, err
@@ -181,14 +206,17 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 	if r.key != nil {
 		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
 	}
+
 	held, err := collectShare(&r.given, share, c.Threshold)
 	if err != nil || held == nil {
 		return r.status(c.Threshold), nil, err
 	}
 	defer secret.Bytes(held).Zero()
+
 	if _, r.proven, err = verifyClusterKey(ctx, m, held); err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
+
 	res, err := k.generateShares(ctx, m, r)
 	return r.status(c.Threshold), res, err
 }
@@ -199,27 +227,38 @@ func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) 
 	if err != nil {
 		return nil, err
 	}
+
 	if shares, _, err = seal.EncryptShares(shares, r.pgp); err != nil {
 		secret.Bytes(key).Zero()
 		return nil, engine.Invalidf("%v", err)
 	}
-	res := &sys.RekeyResult{Nonce: r.nonce, Complete: true, PGPFingerprints: r.fingerprints, Backup: r.backup, VerificationRequired: r.verify}
+
+	res := &sys.RekeyResult{
+		Nonce:                r.nonce,
+		Complete:             true,
+		PGPFingerprints:      r.fingerprints,
+		Backup:               r.backup,
+		VerificationRequired: r.verify,
+	}
 	for _, s := range shares {
 		res.Keys, res.KeysB64 = append(res.Keys, hex.EncodeToString(s)), append(res.KeysB64, base64.StdEncoding.EncodeToString(s))
 		clear(s)
 	}
+
 	if r.backup {
 		r.saved = &sys.RekeyBackup{Nonce: r.nonce, Keys: map[string][]string{}, KeysB64: map[string][]string{}}
 		for i, f := range r.fingerprints {
 			r.saved.Keys[f], r.saved.KeysB64[f] = append(r.saved.Keys[f], res.Keys[i]), append(r.saved.KeysB64[f], res.KeysB64[i])
 		}
 	}
+
 	r.key = key
 	if r.verify {
 		r.verifyNonce = newNonce(k.leadership.term)
 		res.VerificationNonce = r.verifyNonce
 		return res, nil
 	}
+
 	if err := k.commitKey(ctx, m, r); err != nil {
 		return nil, err
 	}
@@ -233,8 +272,10 @@ func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error
 	if errors.Is(err, storage.ErrUnknownOutcome) {
 		err = resolveUnknownCommit(k.ctx, m, wrote, err)
 	}
+
 	r.zero()
 	k.now = nil
+
 	switch {
 	case errors.Is(err, storage.ErrConflict):
 		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the active node, the seal or the keyring changed before the new keys could be stored. The current key shares are still valid. Start again with %s", rekeyAgain)
@@ -244,6 +285,7 @@ func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error
 	case err != nil:
 		return err
 	}
+
 	if err := m.Barrier.Refresh(ctx); err != nil {
 		k.logger.Error("cannot load the new keyring", "error", err)
 	}

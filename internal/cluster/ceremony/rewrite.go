@@ -30,6 +30,7 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 	if stored.version != r.proven {
 		return marker, storage.ErrConflict
 	}
+
 	c := stored.config
 	c.Shares, c.Threshold = r.to.Shares, r.to.Threshold
 	if c.Auto() && !stored.sharesEnrolled() {
@@ -41,6 +42,7 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 	if err != nil {
 		return marker, err
 	}
+
 	tx.Delete(member.NoRecoveryKeyPath)
 	if err := putBackup(tx, m, r); err != nil {
 		return marker, err
@@ -49,18 +51,29 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 }
 
 // putNewKeys replaces the unseal key and the root key, and keeps the same seals.
-func putNewKeys(ctx context.Context, tx *storage.Tx, m *member.Member, stored storedSeals, r *rekey, configured []seal.Named) (storage.Write, error) {
+func putNewKeys(
+	ctx context.Context, tx *storage.Tx, m *member.Member, stored storedSeals, r *rekey, configured []seal.Named,
+) (storage.Write, error) {
 	seals, err := stored.rekeySeals(ctx, configured)
 	if err != nil {
 		return storage.Write{}, err
 	}
+
 	root := secret.NewKey()
 	defer root.Zero()
-	sealing, err := seal.Enroll(ctx, seal.EnrollRequest{Seals: seals, Shares: r.to.Shares, Threshold: r.to.Threshold, Held: r.key, RootKey: root, Previous: stored.enrollment})
+	sealing, err := seal.Enroll(ctx, seal.EnrollRequest{
+		Seals:     seals,
+		Shares:    r.to.Shares,
+		Threshold: r.to.Threshold,
+		Held:      r.key,
+		RootKey:   root,
+		Previous:  stored.enrollment,
+	})
 	if err != nil {
 		return storage.Write{}, refuseRekey(err)
 	}
 	defer sealing.Zero()
+
 	if err := m.Barrier.Rekey(ctx, tx, root); err != nil {
 		return storage.Write{}, err
 	}
@@ -76,10 +89,15 @@ func (s storedSeals) rekeySeals(ctx context.Context, configured []seal.Named) ([
 			seals = append(seals, seal.Named{Name: e.Name, Type: e.Type})
 			continue
 		}
-		i := slices.IndexFunc(configured, func(n seal.Named) bool { return n.Name == e.Name && n.Type == e.Type && n.Key == e.Key && !n.Disabled })
+
+		i := slices.IndexFunc(configured, func(n seal.Named) bool {
+			return n.Name == e.Name && n.Type == e.Type && n.Key == e.Key && !n.Disabled
+		})
 		if i < 0 {
-			return nil, refuseRekey(fmt.Errorf("seal %q is missing from the active node's configuration, is disabled, or has a different key", e.Name))
+			return nil, refuseRekey(
+				fmt.Errorf("seal %q is missing from the active node's configuration, is disabled, or has a different key", e.Name))
 		}
+
 		if err := s.checkCopy(ctx, configured[i]); err != nil {
 			return nil, refuseRekey(fmt.Errorf("seal %q: %w", e.Name, err))
 		}
@@ -93,11 +111,13 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 	if err := requireHolders(ctx, m); err != nil {
 		return err
 	}
+
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()
 	if err != nil || !stored.sharesEnrolled() {
 		return err
 	}
+
 	seals, err := stored.rekeySeals(ctx, configured)
 	if err != nil {
 		return err
@@ -120,10 +140,12 @@ const settleLimit = 20 * time.Second
 func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
+
 	err := wait.Until(ctx, settleLimit, func() (bool, error) { return m.Store.Barrier(ctx) == nil || m.CatchUp(ctx) == nil, nil })
 	if err != nil {
 		return unknown
 	}
+
 	e, err := m.Store.Get(ctx, wrote.Key)
 	switch {
 	case err != nil:
@@ -142,10 +164,12 @@ func putBackup(tx *storage.Tx, m *member.Member, r *rekey) error {
 	if r.saved == nil {
 		return nil
 	}
+
 	text, err := json.Marshal(r.saved)
 	if err != nil {
 		return err
 	}
+
 	path := sys.BarrierBackupPath
 	if r.recovery {
 		path = sys.RecoveryBackupPath

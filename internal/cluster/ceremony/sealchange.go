@@ -119,6 +119,7 @@ func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 		return sys.SealChange{}, err
 	}
 	defer release()
+
 	st := s.now.status(c.Threshold)
 	if s.discarded.reason != "" {
 		st.Warnings = []string{"The previous plan and the key shares entered for it were discarded: " + s.discarded.reason + "."}
@@ -133,35 +134,43 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 		return sys.SealChange{}, err
 	}
 	defer release()
+
 	if s.now != nil {
 		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
 	}
 	s.clearCeremony()
+
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()
 	if err != nil {
 		return sys.SealChange{}, err
 	}
+
 	configured := s.node.ConfiguredSeals()
 	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), version: stored.version}
 	if c.plan, err = stored.plan(ctx, configured); err != nil || !c.plan.hasChanges() {
 		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, err
 	}
+
 	if err := requireHolders(ctx, m); err != nil {
 		return sys.SealChange{}, err
 	}
+
 	if c.pinned, err = testEnrollment(ctx, configured); err != nil {
 		return sys.SealChange{}, unusableSeal(err)
 	}
+
 	warnings, err := checkPeers(ctx, m, c.pinned, c.plan)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
+
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
 	if !c.plan.hasAction(sys.SealKeep) && !stored.opensWith(ctx, configured) {
 		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
 			"If the old seal still works, put its seal stanza back in the configuration, with disabled = \"true\".")
 	}
+
 	s.now = c
 	s.logger.Info("seal change started", "nonce", c.nonce, "plan", c.plan.String())
 	return c.status(stored.config.Threshold), nil
@@ -183,6 +192,7 @@ func (s *SealChange) Cancel(nonce string) error {
 		return err
 	}
 	defer release()
+
 	if c := s.now; c != nil {
 		if nonce != "" && nonce != c.nonce {
 			return s.leadership.checkNonce(changeName, nonce, c.nonce, applyAgain)
@@ -208,18 +218,22 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 		return sys.SealChange{}, err
 	}
 	defer release()
+
 	if nonce != "" && nonce == s.discarded.nonce {
 		return sys.SealChange{}, s.discardedError()
 	}
+
 	c := s.now
 	before := c.status(config.Threshold)
 	if err := s.leadership.checkNonce(changeName, nonce, before.Nonce, applyAgain); err != nil {
 		return sys.SealChange{}, err
 	}
+
 	// If a seal or a member fails at the last share, the earlier holders need not come back.
 	last := false
 	err = c.given.Try(share, config.Threshold, func(held seal.Key) error { last = true; return s.commitChange(ctx, m, c, held) },
 		func(err error) bool { return s.now == nil || errors.Is(err, errWrongShares) })
+
 	st := c.status(config.Threshold)
 	switch {
 	case last && err == nil:
@@ -239,15 +253,18 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
 		return err
 	}
+
 	configured := s.node.ConfiguredSeals()
 	if !slices.Equal(describeSeals(configured), c.seals) {
 		return s.cancelWithReason(reasonReloaded)
 	}
+
 	if err := c.pinned.firstFailure(ctx, configured); errors.Is(err, secret.ErrOpen) { // another key under the same name and ID
 		return s.cancelWithReason(reasonReloaded)
 	} else if err != nil {
 		return unusableSeal(err)
 	}
+
 	marker, err := c.commit(ctx, m, configured, held)
 	if errors.Is(err, storage.ErrUnknownOutcome) {
 		err = resolveUnknownCommit(s.ctx, m, marker, err)
@@ -262,6 +279,7 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 	case err != nil:
 		return err
 	}
+
 	s.clearCeremony()
 	if err := m.Barrier.Refresh(s.ctx); err != nil {
 		s.logger.Error("cannot load the new keyring", "error", err)
@@ -271,7 +289,9 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 }
 
 // commit stores the new seals in one batch, after every member has tried them. marker is one of its writes.
-func (c *pendingChange) commit(ctx context.Context, m *member.Member, configured []seal.Named, held seal.Key) (marker storage.Write, err error) {
+func (c *pendingChange) commit(
+	ctx context.Context, m *member.Member, configured []seal.Named, held seal.Key,
+) (marker storage.Write, err error) {
 	tx := storage.Begin(m.Store)
 	stored, err := readSeals(ctx, m, tx)
 	defer stored.zero()
@@ -281,22 +301,32 @@ func (c *pendingChange) commit(ctx context.Context, m *member.Member, configured
 	if stored.version != c.version {
 		return marker, storage.ErrConflict
 	}
-	r := seal.EnrollRequest{Seals: configured, Shares: stored.config.Shares, Threshold: stored.config.Threshold, Held: held, RootKey: stored.root}
+
+	r := seal.EnrollRequest{
+		Seals:     configured,
+		Shares:    stored.config.Shares,
+		Threshold: stored.config.Threshold,
+		Held:      held,
+		RootKey:   stored.root,
+	}
 	for _, e := range stored.enrollment.Seals {
 		if c.plan.keepsSeal(e.Name) { // otherwise a file that a TPM wrapped under the old PCRs would still open the cluster
 			r.Previous.Seals = append(r.Previous.Seals, e)
 		}
 	}
+
 	rotate := c.plan.hasAction(sys.SealRemove, sys.SealRekey)
 	if rotate {
 		r.RootKey = secret.NewKey()
 		defer r.RootKey.Zero()
 	}
+
 	sealing, err := seal.Enroll(ctx, r)
 	if err != nil {
 		return marker, unusableSeal(err)
 	}
 	defer sealing.Zero()
+
 	p, err := newSealProbe(ctx, sealing, seal.Enabled(configured))
 	if err != nil {
 		return marker, err
@@ -306,11 +336,13 @@ func (c *pendingChange) commit(ctx context.Context, m *member.Member, configured
 		return marker, err
 	}
 	c.warnings = warnings
+
 	if rotate {
 		if err := m.Barrier.Rekey(ctx, tx, r.RootKey); err != nil {
 			return marker, err
 		}
 	}
+
 	if marker, err = putSealing(tx, m, sealing, held); err != nil {
 		return marker, err
 	}
@@ -323,10 +355,12 @@ func (s *SealChange) awaitCopies(ctx context.Context, plan sealPlan) (waiting []
 	if len(perNode) == 0 {
 		return nil
 	}
+
 	waiting = []string{s.node.SealReport().NodeID}
 	for _, peer := range s.node.Member().OtherMembers() {
 		waiting = append(waiting, peer.ID)
 	}
+
 	for deadline := time.Now().Add(copiesTimeout); ; {
 		report, err := s.Report(ctx)
 		for _, n := range report.Nodes {

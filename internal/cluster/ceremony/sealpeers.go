@@ -52,6 +52,7 @@ func newSealProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p se
 	if p.Copies = s.Config.Copies; s.Config.Type != seal.Multi {
 		p.Copies = []seal.Copy{{Name: seals[0].Name, Type: seals[0].Type, Key: seals[0].Key, Sealed: s.Config.Sealed}}
 	}
+
 	p.Wrapped, err = s.UnsealKey.Wrap(ctx, secret.NewKey())
 	return p, err
 }
@@ -81,10 +82,12 @@ func (p sealProbe) unwrapCopy(ctx context.Context, c seal.Copy, configured []sea
 	if c.Type == seal.Shamir { // shares need no configuration
 		return nil
 	}
+
 	i := slices.IndexFunc(configured, func(n seal.Named) bool { return n.Name == c.Name && n.Type == c.Type && n.Auto != nil })
 	if i < 0 {
 		return errors.New("the seal is not configured on that node")
 	}
+
 	n := configured[i]
 	switch {
 	case n.PerNode && n.Key != c.Key:
@@ -93,6 +96,7 @@ func (p sealProbe) unwrapCopy(ctx context.Context, c seal.Copy, configured []sea
 		_, err := seal.WrapChecked(ctx, n.Auto, secret.NewKey())
 		return err
 	}
+
 	err := checkProbe(ctx, n, c.Sealed, p.Wrapped)
 	if errors.Is(err, secret.ErrOpen) {
 		return fmt.Errorf("the seal has a different key on that node: %w", err)
@@ -139,6 +143,7 @@ type peerResponse struct {
 func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p sealProbe, timeout time.Duration) []peerResponse {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	out := make([]peerResponse, len(peers))
 	var all sync.WaitGroup
 	for i, peer := range peers {
@@ -147,6 +152,7 @@ func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p
 			out[i].NodeID = peer.ID
 		})
 	}
+
 	all.Wait()
 	return out
 }
@@ -178,13 +184,16 @@ func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPla
 			refusals = append(refusals, refusal)
 		}
 	}
+
 	for _, now := range m.OtherMembers() {
 		if !slices.ContainsFunc(peers, func(asked raftstore.Server) bool { return asked.ID == now.ID }) {
 			refusals = append(refusals, fmt.Sprintf("Node %q has just joined and was not checked: try again.", now.ID))
 		}
 	}
+
 	if len(refusals) > 0 {
-		return nil, engine.Invalidf("nothing was changed, because the change could leave a node unable to unseal. %s", strings.Join(refusals, " "))
+		return nil, engine.Invalidf("nothing was changed, because the change could leave a node unable to unseal. %s",
+			strings.Join(refusals, " "))
 	}
 	return warnings, nil
 }
@@ -193,10 +202,12 @@ func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPla
 func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []string, refusal string) {
 	switch {
 	case errors.Is(r.err, errOldRelease):
-		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.", r.NodeID, r.Version)
+		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.",
+			r.NodeID, r.Version)
 	case r.err != nil:
 		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". The node only has to be running: it can stay sealed.", r.NodeID, r.err)
 	}
+
 	opens := false
 	var failures []string
 	for i, c := range p.Copies {
@@ -205,9 +216,11 @@ func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []str
 			warnings = append(warnings, fmt.Sprintf("Node %q cannot use seal %q: %s.", r.NodeID, c.Name, r.Failures[i]))
 			continue
 		}
+
 		// A new per-node seal does not count: the member writes its copy only after the commit.
 		opens = opens || !c.PerNode || plan.keepsSeal(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
+
 	if !opens {
 		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal stanzas and keys as the active node. Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))
 	}
@@ -225,6 +238,7 @@ func (s *SealChange) Report(ctx context.Context) (sys.ClusterSeals, error) {
 	if err != nil {
 		return sys.ClusterSeals{}, err
 	}
+
 	out := sys.ClusterSeals{Nodes: []sys.NodeSeals{s.node.SealReport()}}
 	for _, r := range askPeers(ctx, m, m.OtherMembers(), sealProbe{}, reportTimeout) {
 		if r.err != nil {
@@ -233,6 +247,7 @@ func (s *SealChange) Report(ctx context.Context) (sys.ClusterSeals, error) {
 		out.Nodes = append(out.Nodes, r.NodeSeals)
 	}
 	slices.SortFunc(out.Nodes, func(a, b sys.NodeSeals) int { return strings.Compare(a.NodeID, b.NodeID) })
+
 	for _, n := range out.Nodes {
 		out.Pending = out.Pending || slices.ContainsFunc(n.Seals, func(s sys.NodeSeal) bool {
 			return s.KeyChanged || s.Enrolled != (s.Configured && !s.Disabled)

@@ -33,11 +33,13 @@ func readSeals(ctx context.Context, m *member.Member, tx *storage.Tx) (s storedS
 	if s.version, err = tx.Version(ctx, member.SealPath); err != nil {
 		return s, err
 	}
+
 	if s.config.Type == seal.Multi {
 		if _, err = storage.GetJSON(ctx, m.Barrier, member.EnrollmentPath, &s.enrollment); err != nil {
 			return s, err
 		}
 	}
+
 	s.root, err = m.Barrier.RootKey(ctx)
 	return s, err
 }
@@ -73,6 +75,7 @@ func (s storedSeals) checkCopy(ctx context.Context, n seal.Named) (err error) {
 		}
 		p = s.config.Copies[i]
 	}
+
 	var key seal.Key
 	switch {
 	case p.Type != n.Type:
@@ -89,6 +92,7 @@ func (s storedSeals) checkCopy(ctx context.Context, n seal.Named) (err error) {
 	if err != nil {
 		return err
 	}
+
 	return s.checkUnsealKey(ctx, key)
 }
 
@@ -130,6 +134,7 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 	if s.config.Type != seal.Multi {
 		enrolled = []seal.Enrolled{s.identifySingleSeal(ctx, configured)}
 	}
+
 	var plan sealPlan
 	for _, n := range seal.Enabled(configured) {
 		step := sys.SealStep{Action: sys.SealAdd, Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}
@@ -137,6 +142,7 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 			step.Action, step.PreviousKey = sys.SealRekey, enrolled[i].Key
 			enrolled = slices.Delete(enrolled, i, i+1)
 		}
+
 		if step.Action == sys.SealRekey && step.PreviousKey == n.Key {
 			step.PreviousKey = ""
 			switch err := s.checkCopy(ctx, n); {
@@ -148,6 +154,7 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 		}
 		plan = append(plan, step)
 	}
+
 	for _, e := range enrolled {
 		plan = append(plan, sys.SealStep{Action: sys.SealRemove, Name: e.Name, Type: e.Type, Key: e.Key})
 	}
@@ -163,6 +170,7 @@ func (s storedSeals) identifySingleSeal(ctx context.Context, configured []seal.N
 		if s.checkCopy(ctx, n) != nil {
 			continue
 		}
+
 		if e.Name = n.Name; n.Auto != nil {
 			if stale, err := n.Auto.Stale(ctx, s.config.Sealed); err == nil && !stale {
 				e.Key = n.Key
@@ -170,6 +178,7 @@ func (s storedSeals) identifySingleSeal(ctx context.Context, configured []seal.N
 		}
 		return e
 	}
+
 	if len(sameType) == 1 {
 		e.Name = sameType[0].Name
 	}
@@ -203,6 +212,7 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 	case !shares && before.SharesUnseal():
 		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. If you lose all the remaining seals, nothing can decrypt the data or any new snapshot.")
 	}
+
 	for _, s := range p {
 		switch {
 		case s.Action == sys.SealRekey:

@@ -15,17 +15,20 @@ import (
 func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, held seal.Key) (marker storage.Write, err error) {
 	tx.Delete(member.RecoveryKeyPath)
 	tx.Delete(member.EnrollmentPath)
+
 	if s.Config.Auto() {
 		if err := member.PutEncrypted(tx, m.Barrier, member.RecoveryKeyPath, held.Verifier()); err != nil {
 			return marker, err
 		}
 	}
+
 	if s.Config.Type == seal.Multi {
 		text, err := json.Marshal(s.Enrollment)
 		if err = errors.Join(err, member.PutEncrypted(tx, m.Barrier, member.EnrollmentPath, text)); err != nil {
 			return marker, err
 		}
 	}
+
 	if err := storage.PutJSON(tx, member.SealPath, s.Config); err != nil {
 		return marker, err
 	}
@@ -49,6 +52,7 @@ func checkProbe(ctx context.Context, n seal.Named, sealed, wrapped []byte) error
 	if err != nil {
 		return err
 	}
+
 	value, err := seal.Key(key).Unwrap(ctx, wrapped)
 	clear(value)
 	return err

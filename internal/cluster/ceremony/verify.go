@@ -16,6 +16,7 @@ func (k *Rekey) holdVerification(recovery bool) (m *member.Member, r *rekey, rel
 	if err != nil {
 		return nil, nil, nil, err
 	}
+
 	if r = k.now; r != nil && r.key == nil {
 		r = nil
 	}
@@ -37,6 +38,7 @@ func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
+
 	if k.now == nil {
 		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyAgain)
 	}
@@ -50,6 +52,7 @@ func (k *Rekey) VerifyCancel(recovery bool) (sys.VerifyStatus, error) {
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
+
 	if r != nil {
 		r.verified.Reset()
 		r.verifyNonce = newNonce(k.leadership.term)
@@ -64,17 +67,21 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
+
 	if err := k.leadership.checkNonce("rekey verification", nonce, r.verifyStatus().Nonce, rekeyAgain); err != nil {
 		return sys.VerifyStatus{}, err
 	}
+
 	held, err := collectShare(&r.verified, share, r.to.Threshold)
 	if err != nil || held == nil {
 		return r.verifyStatus(), err
 	}
 	defer secret.Bytes(held).Zero()
+
 	if subtle.ConstantTimeCompare(held, r.key) != 1 {
 		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: at least one share is wrong, but the server cannot tell which. All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
 	}
+
 	done := r.verifyStatus()
 	done.Complete, done.Progress = true, r.to.Threshold
 	return done, k.commitKey(ctx, m, r)
