@@ -13,19 +13,26 @@ import (
 // is that key's verifier, so any rekey invalidates it, even on a release that ignores the record.
 func LacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 	discarded, err := m.Barrier.Get(ctx, member.NoRecoveryKeyPath)
-	if err != nil || !discarded.Exists() {
+	if err != nil {
 		return false, err
+	}
+	if !discarded.Exists() {
+		return false, nil
 	}
 
 	current, err := m.Barrier.Get(ctx, member.RecoveryKeyPath)
-	return err == nil && subtle.ConstantTimeCompare(current.Value, discarded.Value) == 1, err
+	if err != nil {
+		return false, err
+	}
+	return subtle.ConstantTimeCompare(current.Value, discarded.Value) == 1, nil
 }
 
 // requireHolders refuses to start a ceremony that nobody could approve.
 func requireHolders(ctx context.Context, m *member.Member) error {
 	none, err := LacksHolders(ctx, m)
 	if none {
-		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this operation: create recovery keys first, with \"vault operator rekey -init -first -target=recovery\"")
+		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this operation: " +
+			"create recovery keys first, with \"vault operator rekey -init -first -target=recovery\"")
 	}
 	return err
 }
@@ -45,22 +52,29 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 		return nil, err
 	}
 
-	if r.proven, err = m.Store.Version(ctx, member.SealPath); err != nil {
+	r.proven, err = m.Store.Version(ctx, member.SealPath)
+	if err != nil {
 		return nil, err
 	}
 
-	switch none, err := LacksHolders(ctx, m); {
-	case err != nil:
+	lacksHolders, err := LacksHolders(ctx, m)
+	if err != nil {
 		return nil, err
-	case !none:
-		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, but this cluster has no such mark: rekey with the current keys, without -first. " +
-			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
+	}
+	if !lacksHolders {
+		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, " +
+			"but this cluster has no such mark: rekey with the current keys, without -first. " +
+			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. " +
+			"In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
 	}
 
 	res, err := k.generateShares(ctx, m, r)
-	if err == nil {
-		k.now = r
-		k.logger.Info("created the first recovery keys; they take effect only after their holders verify them", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	if err != nil {
+		return res, err
 	}
-	return res, err
+
+	k.now = r
+	k.logger.Info("created the first recovery keys; they take effect only after their holders verify them",
+		"nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	return res, nil
 }

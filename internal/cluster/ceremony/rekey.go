@@ -92,17 +92,19 @@ func (k *Rekey) clearCeremony() {
 // Shamir is one of several seals, its shares serve as both.
 func (k *Rekey) lockCeremonies(recovery bool) (*member.Member, seal.Config, func(), error) {
 	m, c, release, err := k.leadership.holdSeal()
-	switch {
-	case err != nil:
-		return nil, c, nil, err
-	case recovery && !c.Auto():
-		err = engine.Invalidf("recovery rekeying not supported: this cluster has unseal keys and no recovery keys; rekey the unseal keys with -target=barrier")
-	case !recovery && !c.SharesUnseal():
-		err = engine.Invalidf("this cluster uses auto-unseal (%s) and has no unseal keys: rekey its recovery keys with -target=recovery", c.Type)
-	}
 	if err != nil {
-		release()
 		return nil, c, nil, err
+	}
+
+	switch {
+	case recovery && !c.Auto():
+		release()
+		return nil, c, nil, engine.Invalidf("recovery rekeying not supported: this cluster has unseal keys and no recovery keys; " +
+			"rekey the unseal keys with -target=barrier")
+	case !recovery && !c.SharesUnseal():
+		release()
+		return nil, c, nil, engine.Invalidf("this cluster uses auto-unseal (%s) and has no unseal keys: "+
+			"rekey its recovery keys with -target=recovery", c.Type)
 	}
 	return m, c, release, nil
 }
@@ -140,7 +142,8 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 // prepareRekey validates req and returns its rekey. The caller holds the lock.
 func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err error) {
 	if k.now != nil {
-		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
+		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), " +
+			"or cancel it first (\"operator rekey -cancel\")")
 	}
 
 	r = &rekey{
@@ -154,15 +157,17 @@ func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err err
 		return nil, engine.Invalidf("%v", err)
 	}
 
-	if r.pgp, err = seal.ParsePGPKeys(req.PGPKeys, r.to.Shares); err != nil {
+	r.pgp, err = seal.ParsePGPKeys(req.PGPKeys, r.to.Shares)
+	if err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
 	if r.backup && len(r.pgp) == 0 {
-		return nil, engine.Invalidf("a backup stores only encrypted key shares: set pgp_keys with one PGP key per share, or omit the backup parameter")
+		return nil, engine.Invalidf("a backup stores only encrypted key shares: " +
+			"set pgp_keys with one PGP key per share, or omit the backup parameter")
 	}
 
-	for _, k := range r.pgp {
-		r.fingerprints = append(r.fingerprints, k.Fingerprint())
+	for _, key := range r.pgp {
+		r.fingerprints = append(r.fingerprints, key.Fingerprint())
 	}
 	return r, nil
 }
@@ -204,16 +209,21 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 		return sys.RekeyStatus{}, nil, err
 	}
 	if r.key != nil {
-		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
+		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: "+
+			"now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
 	}
 
 	held, err := collectShare(&r.given, share, c.Threshold)
-	if err != nil || held == nil {
+	if err != nil {
 		return r.status(c.Threshold), nil, err
+	}
+	if held == nil { // more shares are needed
+		return r.status(c.Threshold), nil, nil
 	}
 	defer secret.Bytes(held).Zero()
 
-	if _, r.proven, err = verifyClusterKey(ctx, m, held); err != nil {
+	_, r.proven, err = verifyClusterKey(ctx, m, held)
+	if err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
 
@@ -228,7 +238,8 @@ func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) 
 		return nil, err
 	}
 
-	if shares, _, err = seal.EncryptShares(shares, r.pgp); err != nil {
+	shares, _, err = seal.EncryptShares(shares, r.pgp)
+	if err != nil {
 		secret.Bytes(key).Zero()
 		return nil, engine.Invalidf("%v", err)
 	}
@@ -241,14 +252,16 @@ func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) 
 		VerificationRequired: r.verify,
 	}
 	for _, s := range shares {
-		res.Keys, res.KeysB64 = append(res.Keys, hex.EncodeToString(s)), append(res.KeysB64, base64.StdEncoding.EncodeToString(s))
+		res.Keys = append(res.Keys, hex.EncodeToString(s))
+		res.KeysB64 = append(res.KeysB64, base64.StdEncoding.EncodeToString(s))
 		clear(s)
 	}
 
 	if r.backup {
 		r.saved = &sys.RekeyBackup{Nonce: r.nonce, Keys: map[string][]string{}, KeysB64: map[string][]string{}}
 		for i, f := range r.fingerprints {
-			r.saved.Keys[f], r.saved.KeysB64[f] = append(r.saved.Keys[f], res.Keys[i]), append(r.saved.KeysB64[f], res.KeysB64[i])
+			r.saved.Keys[f] = append(r.saved.Keys[f], res.Keys[i])
+			r.saved.KeysB64[f] = append(r.saved.KeysB64[f], res.KeysB64[i])
 		}
 	}
 
@@ -278,10 +291,16 @@ func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error
 
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the active node, the seal or the keyring changed before the new keys could be stored. The current key shares are still valid. Start again with %s", rekeyAgain)
+		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, "+
+			"because the active node, the seal or the keyring changed before the new keys could be stored. "+
+			"The current key shares are still valid. Start again with %s", rekeyAgain)
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the new keys, so the rekey may or may not have taken effect. Do not seal or restart any node until you have confirmed that the current key shares " +
-			"are still valid. To test the shares, enter them in \"vault operator generate-root\". Then cancel that root token generation. To avoid a lockout next time, use \"rekey -init -verify\", which returns the new shares before they take effect"}
+		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the new keys, " +
+			"so the rekey may or may not have taken effect. " +
+			"Do not seal or restart any node until you have confirmed that the current key shares " +
+			"are still valid. To test the shares, enter them in \"vault operator generate-root\". " +
+			"Then cancel that root token generation. To avoid a lockout next time, use \"rekey -init -verify\", " +
+			"which returns the new shares before they take effect"}
 	case err != nil:
 		return err
 	}

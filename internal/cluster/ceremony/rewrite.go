@@ -114,8 +114,11 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()
-	if err != nil || !stored.sharesEnrolled() {
+	if err != nil {
 		return err
+	}
+	if !stored.sharesEnrolled() {
+		return nil
 	}
 
 	seals, err := stored.rekeySeals(ctx, configured)
@@ -129,19 +132,27 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 }
 
 func refuseRekey(err error) error {
-	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. A rekey needs every enrolled seal, but one of them cannot be used: %v. Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
+	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. "+
+		"A rekey needs every enrolled seal, but one of them cannot be used: %v. "+
+		"Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
 }
 
 // settleLimit is how long a ceremony waits for a leader after losing leadership during its commit. Only a leader knows the outcome.
 const settleLimit = 20 * time.Second
 
-// resolveUnknownCommit resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch is in its state or never
-// will be. On timeout, it returns unknown. ctx is the node's, because the client may have disconnected.
+// resolveUnknownCommit resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch
+// is in its state or never will be. On timeout, it returns unknown. ctx is the node's, because the client may have disconnected.
 func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
 
-	err := wait.Until(ctx, settleLimit, func() (bool, error) { return m.Store.Barrier(ctx) == nil || m.CatchUp(ctx) == nil, nil })
+	err := wait.Until(ctx, settleLimit, func() (bool, error) {
+		if err := m.Store.Barrier(ctx); err == nil { // this node leads again
+			return true, nil
+		}
+		err := m.CatchUp(ctx)
+		return err == nil, nil
+	})
 	if err != nil {
 		return unknown
 	}
@@ -150,10 +161,10 @@ func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.W
 	switch {
 	case err != nil:
 		return errors.Join(unknown, err)
-	case bytes.Equal(e.Value, wrote.Value):
-		return nil
+	case !bytes.Equal(e.Value, wrote.Value):
+		return storage.ErrConflict // it was not stored, and never will be
 	}
-	return storage.ErrConflict // it was not stored, and never will be
+	return nil
 }
 
 // putBackup stores r's encrypted shares under its target, if it has any. It deletes older backups of both targets:

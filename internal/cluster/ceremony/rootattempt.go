@@ -37,7 +37,8 @@ func newRootAttempt(otp, pgpKey string) (a *rootAttempt, generatedOTP string, er
 		otp = token.OTP()
 		return &rootAttempt{otp: secret.Bytes(otp)}, otp, nil
 	case len(otp) != token.Length:
-		return nil, "", engine.Invalidf("OTP string is %d characters long, but this server requires %d: generate one with \"operator generate-root -generate-otp\"", len(otp), token.Length)
+		return nil, "", engine.Invalidf("OTP string is %d characters long, but this server requires %d: "+
+			"generate one with \"operator generate-root -generate-otp\"", len(otp), token.Length)
 	}
 	return &rootAttempt{otp: secret.Bytes(otp)}, "", nil
 }
@@ -63,7 +64,8 @@ func (a *rootAttempt) publicNonce() string {
 }
 
 var errPublicShares = engine.Invalidf("the key shares do not open this cluster's seal: at least one is wrong. " +
-	"Those entered without the starter's nonce were discarded; enter them again with -nonce, or use \"vault operator generate-root -all-keys\"")
+	"Those entered without the starter's nonce were discarded; " +
+	"enter them again with -nonce, or use \"vault operator generate-root -all-keys\"")
 
 // add adds a share, and reports whether verify has accepted the resulting key.
 func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func(seal.Key) error) (complete bool, err error) {
@@ -79,19 +81,26 @@ func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func
 	if trusted {
 		a.trusted = append(a.trusted, bytes.Clone(share))
 	}
-	if after > before {
+	if after > before { // more shares are needed
 		return false, nil
 	}
 
+	// The threshold is reached, so a.given is empty again. err is set if the shares could not be combined.
 	if err == nil {
 		err = verify(key)
 	}
-	mayBeStrangers := engine.KindOf(err) == engine.Invalid && len(a.trusted) < threshold
-	if err == nil || !mayBeStrangers {
+	if err == nil {
 		a.dropTrusted()
-		return err == nil, err
+		return true, nil
 	}
 
+	mayBeUntrustedShare := engine.KindOf(err) == engine.Invalid && len(a.trusted) < threshold
+	if !mayBeUntrustedShare {
+		a.dropTrusted()
+		return false, err
+	}
+
+	// Start again from the trusted shares, so that a stranger's wrong share does not discard them.
 	for _, kept := range a.trusted {
 		if _, err := collectShare(&a.given, bytes.Clone(kept), threshold); err != nil {
 			return false, err
@@ -106,7 +115,8 @@ func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func
 func (a *rootAttempt) status(required int) sys.RootStatus {
 	st := sys.RootStatus{Required: required, OTPLength: token.Length}
 	if a != nil {
-		st.Started, st.Nonce = true, a.nonce
+		st.Started = true
+		st.Nonce = a.nonce
 		st.Progress, _ = a.given.Progress()
 		st.PGPFingerprint = a.fingerprint
 	}

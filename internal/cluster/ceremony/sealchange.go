@@ -91,19 +91,27 @@ func (s *SealChange) cancelWithReason(reason string) error {
 }
 
 func (s *SealChange) discardedError() error {
-	return engine.Invalidf("the seal change was discarded: %s. The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, applyAgain)
+	return engine.Invalidf("the seal change was discarded: %s. "+
+		"The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, applyAgain)
 }
 
 // lockCeremonies locks the ceremonies. It discards a change whose plan no longer describes what would happen.
 func (s *SealChange) lockCeremonies(ctx context.Context) (*member.Member, seal.Config, func(), error) {
 	m, c, release, err := s.leadership.holdSeal()
-	if err != nil || s.now == nil {
+	if err != nil {
 		return m, c, release, err
 	}
-	switch version, err := m.Store.Version(ctx, member.SealPath); {
-	case err != nil:
+	if s.now == nil {
+		return m, c, release, nil
+	}
+
+	version, err := m.Store.Version(ctx, member.SealPath)
+	if err != nil {
 		release()
 		return nil, c, nil, err
+	}
+
+	switch {
 	case version != s.now.version:
 		_ = s.cancelWithReason(reasonRewrite) // the caller reports it
 	case !slices.Equal(describeSeals(s.node.ConfiguredSeals()), s.now.seals):
@@ -136,7 +144,8 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	defer release()
 
 	if s.now != nil {
-		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
+		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: "+
+			"approve it with %s, or cancel it with -cancel", applyAgain)
 	}
 	s.clearCeremony()
 
@@ -148,15 +157,20 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 
 	configured := s.node.ConfiguredSeals()
 	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), version: stored.version}
-	if c.plan, err = stored.plan(ctx, configured); err != nil || !c.plan.hasChanges() {
+	c.plan, err = stored.plan(ctx, configured)
+	if err != nil {
 		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, err
+	}
+	if !c.plan.hasChanges() {
+		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, nil
 	}
 
 	if err := requireHolders(ctx, m); err != nil {
 		return sys.SealChange{}, err
 	}
 
-	if c.pinned, err = testEnrollment(ctx, configured); err != nil {
+	c.pinned, err = testEnrollment(ctx, configured)
+	if err != nil {
 		return sys.SealChange{}, unusableSeal(err)
 	}
 
@@ -167,7 +181,8 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
 	if !c.plan.hasAction(sys.SealKeep) && !stored.opensWith(ctx, configured) {
-		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
+		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. "+
+			"Do not restart a node before then. "+
 			"If the old seal still works, put its seal stanza back in the configuration, with disabled = \"true\".")
 	}
 
@@ -230,22 +245,36 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	}
 
 	// If a seal or a member fails at the last share, the earlier holders need not come back.
-	last := false
-	err = c.given.Try(share, config.Threshold, func(held seal.Key) error { last = true; return s.commitChange(ctx, m, c, held) },
-		func(err error) bool { return s.now == nil || errors.Is(err, errWrongShares) })
-
-	st := c.status(config.Threshold)
-	switch {
-	case last && err == nil:
-		st.Complete, st.Progress = true, config.Threshold
-	case last && st.Progress > 0 && engine.KindOf(err) == engine.Invalid:
-		err = engine.Invalidf("%s. The key shares entered before this one still count: fix the problem, then enter this share again", strings.TrimSuffix(err.Error(), "."))
-	case !last && err != nil:
-		err = engine.Invalidf("%v", err)
-	case !last && st.Progress == before.Progress:
-		err = engine.Invalidf("%v", seal.ErrRepeated)
+	isLastShare := false
+	commit := func(held seal.Key) error {
+		isLastShare = true
+		return s.commitChange(ctx, m, c, held)
 	}
-	return st, err
+	discardsShares := func(err error) bool { return s.now == nil || errors.Is(err, errWrongShares) }
+	err = c.given.Try(share, config.Threshold, commit, discardsShares)
+	st := c.status(config.Threshold)
+
+	if !isLastShare {
+		if err != nil {
+			return st, engine.Invalidf("%v", err)
+		}
+		if st.Progress == before.Progress {
+			return st, engine.Invalidf("%v", seal.ErrRepeated)
+		}
+		return st, nil
+	}
+
+	if err != nil {
+		if st.Progress > 0 && engine.KindOf(err) == engine.Invalid {
+			return st, engine.Invalidf("%s. The key shares entered before this one still count: "+
+				"fix the problem, then enter this share again", strings.TrimSuffix(err.Error(), "."))
+		}
+		return st, err
+	}
+
+	st.Complete = true
+	st.Progress = config.Threshold
+	return st, nil
 }
 
 // commitChange commits c. It drops the ceremony unless the same shares may try again.
@@ -259,9 +288,11 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 		return s.cancelWithReason(reasonReloaded)
 	}
 
-	if err := c.pinned.firstFailure(ctx, configured); errors.Is(err, secret.ErrOpen) { // another key under the same name and ID
+	err := c.pinned.firstFailure(ctx, configured)
+	if errors.Is(err, secret.ErrOpen) { // another key under the same name and ID
 		return s.cancelWithReason(reasonReloaded)
-	} else if err != nil {
+	}
+	if err != nil {
 		return unusableSeal(err)
 	}
 
@@ -271,11 +302,14 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 	}
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return s.cancelWithReason("before the new seals could be stored, the active node changed, or the existing seals or the keyring were modified")
+		return s.cancelWithReason("before the new seals could be stored, the active node changed, " +
+			"or the existing seals or the keyring were modified")
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		s.clearCeremony()
-		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, so the outcome is unknown: either the old or the new seals are enrolled. " +
-			"Keep the old and the new seal stanzas in the configuration until \"vault operator seals status\" shows which seals are enrolled"}
+		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, " +
+			"so the outcome is unknown: either the old or the new seals are enrolled. " +
+			"Keep the old and the new seal stanzas in the configuration " +
+			"until \"vault operator seals status\" shows which seals are enrolled"}
 	case err != nil:
 		return err
 	}
@@ -343,7 +377,8 @@ func (c *pendingChange) commit(
 		}
 	}
 
-	if marker, err = putSealing(tx, m, sealing, held); err != nil {
+	marker, err = putSealing(tx, m, sealing, held)
+	if err != nil {
 		return marker, err
 	}
 	return marker, tx.Commit(ctx)
@@ -361,14 +396,24 @@ func (s *SealChange) awaitCopies(ctx context.Context, plan sealPlan) (waiting []
 		waiting = append(waiting, peer.ID)
 	}
 
-	for deadline := time.Now().Add(copiesTimeout); ; {
+	deadline := time.Now().Add(copiesTimeout)
+	for {
 		report, err := s.Report(ctx)
+		if err != nil {
+			return waiting
+		}
+
 		for _, n := range report.Nodes {
-			if !slices.ContainsFunc(perNode, func(step sys.SealStep) bool { return !hasCopy(n, step.Name) }) {
+			lacksCopy := slices.ContainsFunc(perNode, func(step sys.SealStep) bool { return !hasCopy(n, step.Name) })
+			if !lacksCopy {
 				waiting = slices.DeleteFunc(waiting, func(id string) bool { return id == n.NodeID })
 			}
 		}
-		if err != nil || len(waiting) == 0 || time.Now().After(deadline) || !timing.Sleep(ctx, 200*time.Millisecond) {
+		if len(waiting) == 0 || time.Now().After(deadline) {
+			return waiting
+		}
+
+		if slept := timing.Sleep(ctx, 200*time.Millisecond); !slept {
 			return waiting
 		}
 	}

@@ -49,7 +49,8 @@ type probeResult struct {
 
 // newSealProbe returns the probe for the result of seal.Enroll with seals.
 func newSealProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p sealProbe, err error) {
-	if p.Copies = s.Config.Copies; s.Config.Type != seal.Multi {
+	p.Copies = s.Config.Copies
+	if s.Config.Type != seal.Multi {
 		p.Copies = []seal.Copy{{Name: seals[0].Name, Type: seals[0].Type, Key: seals[0].Key, Sealed: s.Config.Sealed}}
 	}
 
@@ -180,7 +181,8 @@ func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPla
 	var refusals []string
 	for _, r := range askPeers(ctx, m, peers, p, probeTimeout) {
 		warning, refusal := r.checkCanUnseal(p, plan)
-		if warnings = append(warnings, warning...); refusal != "" {
+		warnings = append(warnings, warning...)
+		if refusal != "" {
 			refusals = append(refusals, refusal)
 		}
 	}
@@ -205,7 +207,9 @@ func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []str
 		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.",
 			r.NodeID, r.Version)
 	case r.err != nil:
-		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". The node only has to be running: it can stay sealed.", r.NodeID, r.err)
+		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): "+
+			"start it, or remove it with \"vault operator raft remove-peer %[1]s\". "+
+			"The node only has to be running: it can stay sealed.", r.NodeID, r.err)
 	}
 
 	opens := false
@@ -218,11 +222,16 @@ func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []str
 		}
 
 		// A new per-node seal does not count: the member writes its copy only after the commit.
-		opens = opens || !c.PerNode || plan.keepsSeal(c.Name) && hasCopy(r.NodeSeals, c.Name)
+		keepsOwnCopy := plan.keepsSeal(c.Name) && hasCopy(r.NodeSeals, c.Name)
+		if !c.PerNode || keepsOwnCopy {
+			opens = true
+		}
 	}
 
 	if !opens {
-		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal stanzas and keys as the active node. Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))
+		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): "+
+			"give that node the same seal stanzas and keys as the active node. "+
+			"Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))
 	}
 	return warnings, ""
 }
@@ -249,9 +258,15 @@ func (s *SealChange) Report(ctx context.Context) (sys.ClusterSeals, error) {
 	slices.SortFunc(out.Nodes, func(a, b sys.NodeSeals) int { return strings.Compare(a.NodeID, b.NodeID) })
 
 	for _, n := range out.Nodes {
-		out.Pending = out.Pending || slices.ContainsFunc(n.Seals, func(s sys.NodeSeal) bool {
-			return s.KeyChanged || s.Enrolled != (s.Configured && !s.Disabled)
-		})
+		if slices.ContainsFunc(n.Seals, differsFromEnrollment) {
+			out.Pending = true
+		}
 	}
 	return out, nil
+}
+
+// differsFromEnrollment reports whether a node's configuration of the seal needs a seal change to take effect.
+func differsFromEnrollment(s sys.NodeSeal) bool {
+	enabled := s.Configured && !s.Disabled
+	return s.KeyChanged || s.Enrolled != enabled
 }

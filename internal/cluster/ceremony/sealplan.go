@@ -30,7 +30,8 @@ func readSeals(ctx context.Context, m *member.Member, tx *storage.Tx) (s storedS
 	if _, err = storage.GetJSON(ctx, tx, member.SealPath, &s.config); err != nil {
 		return s, err
 	}
-	if s.version, err = tx.Version(ctx, member.SealPath); err != nil {
+	s.version, err = tx.Version(ctx, member.SealPath)
+	if err != nil {
 		return s, err
 	}
 
@@ -58,10 +59,14 @@ func (s storedSeals) sharesEnrolled() bool {
 func (s storedSeals) checkUnsealKey(ctx context.Context, key seal.Key) error {
 	root, err := key.Unwrap(ctx, s.config.Wrapped)
 	defer clear(root)
-	if err == nil && subtle.ConstantTimeCompare(root, s.root) != 1 {
+	if err != nil {
+		return err
+	}
+
+	if subtle.ConstantTimeCompare(root, s.root) != 1 {
 		return secret.ErrOpen
 	}
-	return err
+	return nil
 }
 
 // checkCopy returns nil if n unwraps its stored copy, and secret.ErrOpen if the copy is missing or wrapped with another key. A name and
@@ -98,12 +103,19 @@ func (s storedSeals) checkCopy(ctx context.Context, n seal.Named) (err error) {
 
 // opensWith reports whether key shares or a configured seal would open the cluster after a restart.
 func (s storedSeals) opensWith(ctx context.Context, configured []seal.Named) bool {
-	return s.config.SharesUnseal() || slices.ContainsFunc(configured, func(n seal.Named) bool {
-		return slices.ContainsFunc(s.config.AllCopies(), func(p seal.Copy) bool {
+	if s.config.SharesUnseal() {
+		return true
+	}
+
+	for _, n := range configured {
+		for _, p := range s.config.AllCopies() {
 			n.Name = p.Name // a renamed stanza still opens its copy
-			return s.checkCopy(ctx, n) == nil
-		})
-	})
+			if err := s.checkCopy(ctx, n); err == nil {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // sealPlan says what a change does to each seal.
@@ -139,10 +151,12 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 	for _, n := range seal.Enabled(configured) {
 		step := sys.SealStep{Action: sys.SealAdd, Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}
 		if i := slices.IndexFunc(enrolled, func(e seal.Enrolled) bool { return e.Name == n.Name && e.Type == n.Type }); i >= 0 {
-			step.Action, step.PreviousKey = sys.SealRekey, enrolled[i].Key
+			step.Action = sys.SealRekey
+			step.PreviousKey = enrolled[i].Key
 			enrolled = slices.Delete(enrolled, i, i+1)
 		}
 
+		// An unchanged key ID proves nothing: the seal is kept only if it also opens its copy.
 		if step.Action == sys.SealRekey && step.PreviousKey == n.Key {
 			step.PreviousKey = ""
 			switch err := s.checkCopy(ctx, n); {
@@ -167,11 +181,12 @@ func (s storedSeals) identifySingleSeal(ctx context.Context, configured []seal.N
 	e := seal.Enrolled{Name: s.config.Type, Type: s.config.Type}
 	sameType := slices.DeleteFunc(slices.Clone(configured), func(n seal.Named) bool { return n.Type != e.Type })
 	for _, n := range sameType {
-		if s.checkCopy(ctx, n) != nil {
+		if err := s.checkCopy(ctx, n); err != nil {
 			continue
 		}
 
-		if e.Name = n.Name; n.Auto != nil {
+		e.Name = n.Name
+		if n.Auto != nil {
 			if stale, err := n.Auto.Stale(ctx, s.config.Sealed); err == nil && !stale {
 				e.Key = n.Key
 			}
@@ -190,7 +205,8 @@ func unusableSeal(err error) error {
 	if errors.Is(err, seal.ErrOnlyPerNode) {
 		return engine.Invalidf("%v", err)
 	}
-	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair that seal, or remove its seal stanza and reload the configuration", err)
+	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. "+
+		"Repair that seal, or remove its seal stanza and reload the configuration", err)
 }
 
 // hostWarnings names the service of each seal that gets a new copy, because anybody's server can have a key of the same name.
@@ -208,9 +224,11 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 	shares := slices.ContainsFunc(p, func(s sys.SealStep) bool { return s.Type == seal.Shamir && s.Action != sys.SealRemove })
 	switch {
 	case shares && !before.SharesUnseal():
-		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. Any %d of them are then enough to decrypt a stolen disk and every new snapshot.", before.Threshold))
+		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. "+
+			"Any %d of them are then enough to decrypt a stolen disk and every new snapshot.", before.Threshold))
 	case !shares && before.SharesUnseal():
-		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. If you lose all the remaining seals, nothing can decrypt the data or any new snapshot.")
+		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. "+
+			"If you lose all the remaining seals, nothing can decrypt the data or any new snapshot.")
 	}
 
 	for _, s := range p {

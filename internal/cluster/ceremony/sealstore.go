@@ -24,7 +24,8 @@ func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, held seal.Key)
 
 	if s.Config.Type == seal.Multi {
 		text, err := json.Marshal(s.Enrollment)
-		if err = errors.Join(err, member.PutEncrypted(tx, m.Barrier, member.EnrollmentPath, text)); err != nil {
+		putErr := member.PutEncrypted(tx, m.Barrier, member.EnrollmentPath, text)
+		if err := errors.Join(err, putErr); err != nil {
 			return marker, err
 		}
 	}
@@ -35,14 +36,17 @@ func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, held seal.Key)
 	return putMarker(tx, m, member.JoinKeyPath, s.UnsealKey.JoinKey())
 }
 
-// putMarker is member.PutEncrypted, and returns the write. Its ciphertext is unique, so settle can look for it.
+// putMarker is member.PutEncrypted, and returns the write. Its ciphertext is unique, so resolveUnknownCommit can look for it.
 func putMarker(tx *storage.Tx, m *member.Member, path string, value []byte) (storage.Write, error) {
 	box, err := m.Barrier.Encrypt(path, value)
 	clear(value)
-	if err == nil {
-		tx.Put(path, box)
+	marker := storage.Write{Key: path, Value: box}
+	if err != nil {
+		return marker, err
 	}
-	return storage.Write{Key: path, Value: box}, err
+
+	tx.Put(path, box)
+	return marker, nil
 }
 
 // checkProbe returns nil if n unwraps sealed to a key that opens wrapped.

@@ -17,10 +17,10 @@ func (k *Rekey) holdVerification(recovery bool) (m *member.Member, r *rekey, rel
 		return nil, nil, nil, err
 	}
 
-	if r = k.now; r != nil && r.key == nil {
-		r = nil
+	if k.now == nil || k.now.key == nil {
+		return m, nil, release, nil
 	}
-	return m, r, release, nil
+	return m, k.now, release, nil
 }
 
 func (r *rekey) verifyStatus() sys.VerifyStatus {
@@ -73,16 +73,22 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 	}
 
 	held, err := collectShare(&r.verified, share, r.to.Threshold)
-	if err != nil || held == nil {
+	if err != nil {
 		return r.verifyStatus(), err
+	}
+	if held == nil { // more shares are needed
+		return r.verifyStatus(), nil
 	}
 	defer secret.Bytes(held).Zero()
 
 	if subtle.ConstantTimeCompare(held, r.key) != 1 {
-		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: at least one share is wrong, but the server cannot tell which. All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
+		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: "+
+			"at least one share is wrong, but the server cannot tell which. "+
+			"All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
 	}
 
 	done := r.verifyStatus()
-	done.Complete, done.Progress = true, r.to.Threshold
+	done.Complete = true
+	done.Progress = r.to.Threshold
 	return done, k.commitKey(ctx, m, r)
 }
