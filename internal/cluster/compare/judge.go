@@ -33,7 +33,9 @@ func (j *judge) dropRemovedMembers(v raftstore.Verdict, servers []raftstore.Serv
 }
 
 // update updates v with this node's digests, of which there is at least one, and those of the members that responded.
-func (j *judge) update(v raftstore.Verdict, servers []raftstore.Server, own []raftstore.Digest, reports map[string]*member.DataState, applied uint64) raftstore.Verdict {
+func (j *judge) update(
+	v raftstore.Verdict, servers []raftstore.Server, own []raftstore.Digest, reports map[string]*member.DataState, applied uint64,
+) raftstore.Verdict {
 	var differs []string
 	for _, s := range servers {
 		report := reports[s.ID]

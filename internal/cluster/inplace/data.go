@@ -70,17 +70,24 @@ func readVaultData(root string) (*vaultData, error) {
 	if !dir.Initialized {
 		return nil, nil
 	}
-	d := &vaultData{root: root, storage: dir.Kind, seal: sealConfig(dir.Seal, dir.Recovery),
-		raft: raftState{Last: logPosition{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog}}
+
+	d := &vaultData{
+		root:    root,
+		storage: dir.Kind,
+		seal:    sealConfig(dir.Seal, dir.Recovery),
+		raft:    raftState{Last: logPosition{dir.Last.Term, dir.Last.Index}, NoLog: !dir.HasLog},
+	}
 	for _, s := range dir.Servers {
 		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
 	}
+
 	if d.checkpoint, err = readCheckpoint(dir); err != nil {
 		return nil, err
 	}
 	if d.sealRecords, err = dir.SealRecords(); err != nil {
 		return nil, err
 	}
+
 	shared, err := dir.EncryptedRootKey()
 	if err != nil {
 		return nil, err
@@ -110,6 +117,7 @@ func readCheckpoint(dir *vaultstorage.Dir) (checkpoint, error) {
 	if dir.Kind == vaultstorage.Raft {
 		return m, nil
 	}
+
 	sum, err := dir.Digest()
 	m.Digest = hex.EncodeToString(sum)
 	return m, err
@@ -132,6 +140,7 @@ func (d *vaultData) streamRecords(consume func(io.Reader) error) error {
 		return err
 	}
 	defer dir.Close()
+
 	current, err := readCheckpoint(dir)
 	if err != nil {
 		return err
@@ -139,6 +148,7 @@ func (d *vaultData) streamRecords(consume func(io.Reader) error) error {
 	if current != d.checkpoint || (logPosition{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
 		return errChanged
 	}
+
 	snapshot, err := dir.Stream()
 	if err != nil {
 		return err

@@ -37,6 +37,7 @@ func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().IdentityPath()) {
 		return nil
 	}
+
 	if v.readErr == nil && !exists(v.path(positionFile)) {
 		if err := v.writeCheckpoint(); err != nil {
 			return err
@@ -50,6 +51,7 @@ func (v *Volume) Prepare(nodeID string) error {
 	if v.InRoot() {
 		return nil
 	}
+
 	if exists(v.path(importingFile)) {
 		if err := os.RemoveAll(v.files().RaftDir()); err != nil {
 			return fmt.Errorf("inplace: remove an interrupted import: %w", err)
@@ -58,9 +60,11 @@ func (v *Volume) Prepare(nodeID string) error {
 			return err
 		}
 	}
+
 	if exists(v.files().RaftDir()) {
 		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().IdentityPath())
 	}
+
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), atomicfile.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
@@ -84,6 +88,7 @@ func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
+
 	// By this point, either raft/ has been removed or the node's identity file has been saved. The first sync makes that
 	// change durable before the marker file is deleted.
 	if err := errors.Join(atomicfile.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), atomicfile.SyncDir(v.Dir())); err != nil {
@@ -98,9 +103,11 @@ func (v *Volume) AbortImport() error {
 	if exists(v.files().IdentityPath()) || !exists(v.path(importingFile)) {
 		return nil
 	}
+
 	if err := os.RemoveAll(v.files().RaftDir()); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
+
 	err := errors.Join(v.FinishImport(), os.Remove(v.path(positionFile)), os.Remove(v.path(nodeIDFile)))
 	os.Remove(v.Dir()) // removes the directory only if it is empty
 	return err
@@ -111,6 +118,7 @@ func (v *Volume) writeCheckpoint() error {
 	if v.data != nil {
 		m = v.data.checkpoint
 	}
+
 	content, err := json.Marshal(m)
 	if err != nil {
 		return err

@@ -63,6 +63,7 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inplace: %w", err)
 	}
+
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: d.peerKey}},
@@ -89,6 +90,7 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 	if address == "" || v == nil || v.data == nil || v.data.storage != vaultstorage.Raft {
 		return func() {}, nil
 	}
+
 	config, err := v.data.tlsConfig()
 	if err != nil {
 		return nil, err
@@ -97,8 +99,11 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 	if err != nil {
 		return nil, fmt.Errorf("cluster port: %w", err)
 	}
+
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(v.status(self)) })
+	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(w).Encode(v.status(self))
+	})
 	mux.HandleFunc("GET "+dataPath, func(w http.ResponseWriter, _ *http.Request) {
 		http.NewResponseController(w).Flush()
 		if err := v.data.streamRecords(func(r io.Reader) error { _, err := io.Copy(w, r); return err }); err != nil {
@@ -113,6 +118,7 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 		}
 		join(r.Context(), req.APIAddr)
 	})
+
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: peerTimeout, IdleTimeout: peerTimeout, ErrorLog: log.New(io.Discard, "", 0)}
 	done := make(chan struct{})
 	go func() {
@@ -134,6 +140,7 @@ func (v *Volume) status(self LocalNode) status {
 	if s.hasMember(self.NodeID) {
 		return s
 	}
+
 	stored, _ := readNodeID(v.root) // Vault writes no node-id file if its configuration sets node_id
 	for _, m := range s.Members {
 		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
@@ -153,8 +160,14 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: peerTimeout}).DialContext,
-		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
+
+	transport := &http.Transport{
+		TLSClientConfig:       config,
+		DisableKeepAlives:     true,
+		DialContext:           (&net.Dialer{Timeout: peerTimeout}).DialContext,
+		TLSHandshakeTimeout:   peerTimeout,
+		ResponseHeaderTimeout: peerTimeout,
+	}
 	resp, err := transport.RoundTrip(req)
 	// "remote error" means that the peer sent a TLS alert. A peer that still runs Vault rejects our handshake this way, before it
 	// sends its certificate.
@@ -164,6 +177,7 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	if err != nil {
 		return nil, err
 	}
+
 	if resp.StatusCode != http.StatusOK {
 		resp.Body.Close()
 		return nil, fmt.Errorf("it responded with %s", resp.Status)
@@ -174,11 +188,13 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 func (d *vaultData) fetchStatus(ctx context.Context, m raftMember) (status, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
+
 	body, err := d.doRequest(ctx, http.MethodGet, m.Address, statusPath, nil)
 	if err != nil {
 		return status{}, err
 	}
 	defer body.Close()
+
 	var s status
 	if err := json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s); err != nil {
 		return status{}, err

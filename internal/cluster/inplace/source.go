@@ -51,6 +51,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	if err := checkSeal(v.data.seal, keys.Auto); err != nil {
 		return err
 	}
+
 	records := v.data.sealRecords.Snapshot()
 	defer records.Close()
 	key, err := v.data.unseal(ctx, records, keys)
@@ -78,8 +79,10 @@ func checkSeal(vault seal.Config, auto seal.Auto) error {
 // unseal unseals the snapshot, and returns the key reconstructed from the shares.
 func (d *vaultData) unseal(ctx context.Context, snapshot *vaultstorage.Snapshot, keys Keys) (key seal.Key, err error) {
 	if len(keys.Shares) < d.seal.Threshold {
-		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given", d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
+		return nil, engine.Invalidf("nothing was imported: %d of Vault's %d %s keys are needed, and %d were given",
+			d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
 	}
+
 	var combined secret.Bytes
 	if keys.Auto == nil {
 		err = snapshot.Unseal(keys.Shares)
@@ -109,10 +112,13 @@ func (v *Volume) FindNewest(ctx context.Context, self LocalNode, lost []string) 
 		s.Close()
 		return nil, err
 	}
+
 	if len(lost) > 0 {
 		s.Warning, s.MayLoseWrites = s.survey.assessDataLoss()
-		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault on the excluded nodes again.", strings.Join(lost, ", "), s.Warning)
+		s.Warning = fmt.Sprintf("The import does not include %s. %s Never start Vault on the excluded nodes again.",
+			strings.Join(lost, ", "), s.Warning)
 	}
+
 	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
 	return s, nil
 }
@@ -125,6 +131,7 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 		s.Snapshot, err = vaultstorage.Open(r, s.volume.Dir())
 		return err
 	}
+
 	if newest.self {
 		err = d.streamRecords(receive)
 	} else if err = d.fetchFromPeer(ctx, newest.Address, receive); err != nil {
@@ -142,6 +149,7 @@ func OpenSnapshot(r io.Reader, dir string) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config, err := readSealConfig(snapshot)
 	if err != nil {
 		snapshot.Close()
@@ -155,6 +163,7 @@ func (s *Source) Unseal(ctx context.Context, keys Keys) (err error) {
 	if err := checkSeal(s.volume.data.seal, keys.Auto); err != nil {
 		return err
 	}
+
 	if s.Key, err = s.volume.data.unseal(ctx, s.Snapshot, keys); err != nil {
 		return err
 	}
@@ -175,6 +184,7 @@ func (s *Source) loadMetadata() error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
+
 	s.Seal = config
 	if info != nil && json.Unmarshal(info, &s.Name) != nil {
 		return vaultstorage.RecordError("the value at core/cluster/local/info is malformed")
@@ -201,6 +211,7 @@ func (d *vaultData) fetchFromPeer(ctx context.Context, address string, consume f
 	defer cancel()
 	stalled := time.AfterFunc(stallTimeout, cancel)
 	defer stalled.Stop()
+
 	body, err := d.doRequest(ctx, http.MethodGet, address, dataPath, nil)
 	if err != nil {
 		return err

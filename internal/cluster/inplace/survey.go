@@ -37,6 +37,7 @@ func (v *Volume) pollMembers(ctx context.Context, self LocalNode) *peerSurvey {
 	if len(local.Members) == 1 { // a sole member can only be this node, even if the node's ID has changed
 		s.responses[local.Members[0].ID] = s.newest
 	}
+
 	for {
 		var round []peer
 		for _, m := range s.newest.status.Members {
@@ -47,11 +48,13 @@ func (v *Volume) pollMembers(ctx context.Context, self LocalNode) *peerSurvey {
 		if len(round) == 0 {
 			return s
 		}
+
 		var wg sync.WaitGroup
 		for i := range round {
 			wg.Go(func() { round[i].status, round[i].err = v.data.fetchStatus(ctx, round[i].raftMember) })
 		}
 		wg.Wait()
+
 		for _, p := range round {
 			s.responses[p.ID] = p
 			if p.err == nil && p.status.Last.after(s.newest.status.Last) {
@@ -77,6 +80,7 @@ func (s *peerSurvey) checkSafeToImport(lost []string) error {
 	if len(blockers) > 0 {
 		return engine.Invalidf("nothing was imported, because the cluster is in use on another node:\n%s", strings.Join(blockers, "\n"))
 	}
+
 	for _, id := range lost {
 		if p, known := s.responses[id]; !known {
 			return engine.Invalidf("nothing was imported: node %q was specified as lost, but is not a member of the Vault cluster", id)
@@ -84,6 +88,7 @@ func (s *peerSurvey) checkSafeToImport(lost []string) error {
 			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. Run the command again without -lost-node for that node", id)
 		}
 	}
+
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
 		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and nobody has run the import on any of them"
@@ -127,14 +132,17 @@ func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
 			}
 		}
 	}
+
 	last := s.newest.status.Last.Index
 	switch {
 	case present <= voters/2:
-		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
+		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.",
+			present, voters, last), true
 	case unreadable && present < voters: // a missing voter may be the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
-	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.", present, voters), false
+	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.",
+		present, voters), false
 }
 
 func (s *peerSurvey) sortedPeers() []peer {

@@ -54,6 +54,7 @@ func Open(root string) (*Volume, error) {
 	if root == "" || exists(member.Files{Dir: root}.IdentityPath()) { // an earlier release may have stored the member's data next to Vault's files
 		return nil, nil
 	}
+
 	v := &Volume{root: root}
 	switch used := exists(v.path(nodeIDFile)); {
 	case vaultstorage.Detect(root) == "" && !used:
@@ -62,10 +63,12 @@ func Open(root string) (*Volume, error) {
 	case vaultstorage.Detect(root) == "" || used && hasOnlyLog(root):
 		return v, nil
 	}
+
 	v.data, v.readErr = readVaultData(root)
 	if !v.hasVaultData() || !exists(v.files().IdentityPath()) {
 		return v, nil
 	}
+
 	content, err := os.ReadFile(v.path(positionFile))
 	if errors.Is(err, fs.ErrNotExist) { // the operator deleted the file to keep this server's data instead of Vault's
 		return v, nil
@@ -73,6 +76,7 @@ func Open(root string) (*Volume, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inplace: %w", err)
 	}
+
 	var recorded checkpoint
 	v.stale = json.Unmarshal(content, &recorded) != nil || v.data == nil || recorded != v.data.checkpoint
 	return v, nil
@@ -158,6 +162,7 @@ func (v *Volume) Notice() *Notice {
 	if !v.hasVaultData() {
 		return nil
 	}
+
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. This server will not serve its imported copy of that data, because the copy may be out of date. "+
@@ -174,8 +179,10 @@ func (v *Volume) Notice() *Notice {
 	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
 	}
+
 	return &Notice{Found, fmt.Sprintf("Found Vault's data in %s (storage %q). Nothing was changed. "+
-		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
+		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.",
+		v.root, v.data.storage, v.data.keyType())}
 }
 
 // CheckJoin returns an error if this node has Vault data that the inviting cluster did not import. If the node were to join, its
@@ -198,6 +205,7 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 		v.lastRefusal.Store(nil)
 		return nil
 	}
+
 	r := &joinRefusal{fmt.Sprintf(text, v.root), time.Now()}
 	v.lastRefusal.Store(r)
 	return engine.Invalidf("%s", r.text)

@@ -26,12 +26,14 @@ func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 		}
 		t.RootCAs = pool
 	}
+
 	if cert == "" && key == "" {
 		return t, nil
 	}
 	if cert == "" || key == "" {
 		return nil, errors.New("a client certificate needs both leader_client_cert and leader_client_key")
 	}
+
 	pair, err := usertext.ParseKeyPair(cert, key)
 	if err != nil {
 		return nil, fmt.Errorf("leader_client_cert and leader_client_key are not a matching PEM certificate and key: %w", err)
@@ -52,10 +54,12 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 	if err != nil {
 		return err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimSuffix(target.LeaderAPIAddr, "/")+"/v1/"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+
 	resp, err := target.client().Do(req)
 	if err != nil {
 		return err
@@ -63,6 +67,7 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 	if resp.StatusCode != http.StatusOK {
 		return readError(resp)
 	}
+
 	return rpc.ReadResponse(resp, &struct {
 		Data any `json:"data"`
 	}{out})

@@ -20,10 +20,12 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}
+
 		release, err := j.lock.Acquire(ctx) // AcceptInvitation's invitation must not expire while it runs
 		if err != nil {
 			return
 		}
+
 		if j.node.Member() != nil || j.PollTargets(ctx) || ctx.Err() != nil {
 			misses = 0
 		} else if misses++; misses == renewalMisses {
