@@ -178,7 +178,8 @@ func (c *Comparer) askIfRejoined(ctx context.Context, m *member.Member) {
 
 // updateVerdict applies changes of the membership and any new digests to the store's verdict.
 func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
-	servers, before := m.Store.Servers(), m.Store.Verdict()
+	servers := m.Store.Servers()
+	before := m.Store.Verdict()
 	after := c.judge.dropRemovedMembers(before, servers)
 
 	if own, _ := m.Store.Digests(); c.polling.isDue(own, after) {
@@ -206,13 +207,15 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 func (c *Comparer) logVerdict(before, v raftstore.Verdict) {
 	switch {
 	case v.Diverged:
-		c.logger.Error("this node holds different data than the majority, so it forwards all requests and will not be active; run 'vault operator doctor'")
+		c.logger.Error("this node holds different data than the majority, so it forwards all requests and will not be active; " +
+			"run 'vault operator doctor'")
 	case len(v.Differs) > 0:
 		c.logger.Error("other nodes hold different data than this node; run 'vault operator doctor'", "nodes", v.Differs)
 	case v.Disputed():
 		c.logger.Error("no majority has confirmed this node's data since a mismatch; run 'vault operator doctor'")
 	case before.Diverged:
-		c.logger.Warn("this node serves its data again, because a majority has the same, or no other voter is left; run 'vault operator doctor'")
+		c.logger.Warn("this node serves its data again, because a majority has the same, or no other voter is left; " +
+			"run 'vault operator doctor'")
 	default:
 		c.logger.Info("no member is known to hold different data any more")
 	}

@@ -40,7 +40,10 @@ type logPosition struct {
 
 // after reports whether p is more up to date than other, by the rule that Raft elections use.
 func (p logPosition) after(other logPosition) bool {
-	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
+	if p.Term != other.Term {
+		return p.Term > other.Term
+	}
+	return p.Index > other.Index
 }
 
 // raftState is one node's view of Vault's Raft cluster.
@@ -81,10 +84,12 @@ func readVaultData(root string) (*vaultData, error) {
 		d.raft.Members = append(d.raft.Members, raftMember{ID: s.ID, Address: s.Address, NonVoter: !s.Voter})
 	}
 
-	if d.checkpoint, err = readCheckpoint(dir); err != nil {
+	d.checkpoint, err = readCheckpoint(dir)
+	if err != nil {
 		return nil, err
 	}
-	if d.sealRecords, err = dir.SealRecords(); err != nil {
+	d.sealRecords, err = dir.SealRecords()
+	if err != nil {
 		return nil, err
 	}
 
@@ -131,7 +136,8 @@ func (d *vaultData) keyType() string {
 	return "unseal"
 }
 
-var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
+var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. " +
+	"Stop Vault, restart this server, and run the command again")
 
 // streamRecords passes Vault's encrypted records to consume, in the format of a Vault snapshot.
 func (d *vaultData) streamRecords(consume func(io.Reader) error) error {
@@ -145,7 +151,8 @@ func (d *vaultData) streamRecords(consume func(io.Reader) error) error {
 	if err != nil {
 		return err
 	}
-	if current != d.checkpoint || (logPosition{dir.Last.Term, dir.Last.Index}) != d.raft.Last {
+	last := logPosition{dir.Last.Term, dir.Last.Index}
+	if current != d.checkpoint || last != d.raft.Last {
 		return errChanged
 	}
 

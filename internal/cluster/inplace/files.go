@@ -17,10 +17,13 @@ import (
 // neither exists.
 func (v *Volume) NodeID() (string, error) {
 	id, err := readNodeID(v.Dir())
-	if id == "" && err == nil {
+	if err != nil {
+		return "", err
+	}
+	if id == "" {
 		return readNodeID(v.root)
 	}
-	return id, err
+	return id, nil
 }
 
 func readNodeID(dir string) (string, error) {
@@ -62,7 +65,8 @@ func (v *Volume) Prepare(nodeID string) error {
 	}
 
 	if exists(v.files().RaftDir()) {
-		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().IdentityPath())
+		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; "+
+			"restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().IdentityPath())
 	}
 
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), atomicfile.SyncDir(v.root)); err != nil {

@@ -37,7 +37,8 @@ const (
 
 // These errors describe a peer that responds on its cluster port, but cannot take part in the import.
 var (
-	errDifferentData = errors.New("it responds, but its data does not match this node's; one of the two nodes missed a rekey or has another cluster's data")
+	errDifferentData = errors.New("it responds, but its data does not match this node's; " +
+		"one of the two nodes missed a rekey or has another cluster's data")
 	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
 	errOtherProcess  = errors.New("it still runs Vault or another process")
 )
@@ -87,7 +88,8 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 // Listen serves peers at address until stop is called. When a peer announces that it has created the new cluster, the listener calls
 // join with that peer's API address.
 func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
-	if address == "" || v == nil || v.data == nil || v.data.storage != vaultstorage.Raft {
+	hasRaftData := v != nil && v.data != nil && v.data.storage == vaultstorage.Raft
+	if address == "" || !hasRaftData {
 		return func() {}, nil
 	}
 
@@ -106,7 +108,11 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 	})
 	mux.HandleFunc("GET "+dataPath, func(w http.ResponseWriter, _ *http.Request) {
 		http.NewResponseController(w).Flush()
-		if err := v.data.streamRecords(func(r io.Reader) error { _, err := io.Copy(w, r); return err }); err != nil {
+		err := v.data.streamRecords(func(r io.Reader) error {
+			_, err := io.Copy(w, r)
+			return err
+		})
+		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
 	})
@@ -142,8 +148,13 @@ func (v *Volume) status(self LocalNode) status {
 	}
 
 	stored, _ := readNodeID(v.root) // Vault writes no node-id file if its configuration sets node_id
+	if s.hasMember(stored) {
+		s.NodeID = stored
+		return s
+	}
+
 	for _, m := range s.Members {
-		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
+		if m.Address == self.ClusterAddr {
 			s.NodeID = m.ID
 		}
 	}

@@ -44,7 +44,8 @@ type Source struct {
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
-		return engine.Invalidf("this node's storage directory has no Vault data; run the command on a node that has the data, or import a snapshot")
+		return engine.Invalidf("this node's storage directory has no Vault data; " +
+			"run the command on a node that has the data, or import a snapshot")
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	}
@@ -56,9 +57,11 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	defer records.Close()
 	key, err := v.data.unseal(ctx, records, keys)
 	secret.Bytes(key).Zero()
-	if err == nil {
-		_, err = vaultstorage.Inspect(v.root) // fails if a running Vault has the Raft data open
+	if err != nil {
+		return err
 	}
+
+	_, err = vaultstorage.Inspect(v.root) // fails if a running Vault has the Raft data open
 	return err
 }
 
@@ -66,12 +69,15 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 func checkSeal(vault seal.Config, auto seal.Auto) error {
 	switch {
 	case !vault.Auto() && auto != nil:
-		return engine.Invalidf("nothing was imported: Vault uses unseal keys, but this server is configured with seal %q. Remove the seal stanza, run the import, and then migrate the seal", auto.Type())
+		return engine.Invalidf("nothing was imported: Vault uses unseal keys, but this server is configured with seal %q. "+
+			"Remove the seal stanza, run the import, and then migrate the seal", auto.Type())
 	case vault.Auto() && (auto == nil || auto.Type() != vault.Type):
-		return engine.Invalidf("nothing was imported: Vault uses seal %q, but this server does not. Copy Vault's seal stanza into this server's configuration. "+
+		return engine.Invalidf("nothing was imported: Vault uses seal %q, but this server does not. "+
+			"Copy Vault's seal stanza into this server's configuration. "+
 			"If Strongroom does not support that seal, first migrate Vault to a Shamir seal, or import a snapshot", vault.Type)
 	case vault.Validate() != nil:
-		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. Import a snapshot instead")
+		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. " +
+			"Import a snapshot instead")
 	}
 	return nil
 }
@@ -83,23 +89,37 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *vaultstorage.Snapshot,
 			d.seal.Threshold, d.seal.Shares, d.keyType(), len(keys.Shares))
 	}
 
-	var combined secret.Bytes
-	if keys.Auto == nil {
-		err = snapshot.Unseal(keys.Shares)
-		combined = append(combined, snapshot.UnsealKey()...)
-	} else if combined, err = snapshot.VerifyRecovery(ctx, vaultstorage.WithSeal(keys.Auto), keys.Shares); err == nil {
-		err = snapshot.UnsealAuto(ctx, vaultstorage.WithSeal(keys.Auto))
-	}
-	if err == nil && len(combined) != secret.KeySize {
-		err = engine.Invalidf("nothing was imported: the key reconstructed from Vault's shares has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
-	}
+	combined, err := unsealSnapshot(ctx, snapshot, keys)
 	if err != nil {
 		combined.Zero()
+		if errors.Is(err, vaultstorage.ErrKeys) {
+			err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. "+
+				"If the node missed a rekey, run the command on another node", d.keyType())
+		}
+		return seal.Key(combined), err
 	}
-	if errors.Is(err, vaultstorage.ErrKeys) {
-		err = engine.Invalidf("nothing was imported: these are not the %s keys of Vault's data on this node. If the node missed a rekey, run the command on another node", d.keyType())
+
+	if len(combined) != secret.KeySize {
+		combined.Zero()
+		err = engine.Invalidf("nothing was imported: the key reconstructed from Vault's shares has %d bytes instead of %d. "+
+			"Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
+		return seal.Key(combined), err
 	}
-	return seal.Key(combined), err
+	return seal.Key(combined), nil
+}
+
+// unsealSnapshot unseals the snapshot, and returns Vault's unseal or recovery key. The caller zeroes that key, even after an error.
+func unsealSnapshot(ctx context.Context, snapshot *vaultstorage.Snapshot, keys Keys) (combined secret.Bytes, err error) {
+	if keys.Auto == nil {
+		err = snapshot.Unseal(keys.Shares)
+		return append(combined, snapshot.UnsealKey()...), err
+	}
+
+	combined, err = snapshot.VerifyRecovery(ctx, vaultstorage.WithSeal(keys.Auto), keys.Shares)
+	if err != nil {
+		return combined, err
+	}
+	return combined, snapshot.UnsealAuto(ctx, vaultstorage.WithSeal(keys.Auto))
 }
 
 // FindNewest polls the other members of Vault's cluster for the newest data. lost lists the IDs of permanently
@@ -119,27 +139,30 @@ func (v *Volume) FindNewest(ctx context.Context, self LocalNode, lost []string) 
 			strings.Join(lost, ", "), s.Warning)
 	}
 
-	s.NodeID, s.Origin = s.survey.newest.ID, member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
+	s.NodeID = s.survey.newest.ID
+	s.Origin = member.Origin{Source: v.data.checkpoint.Source, Index: s.survey.newest.status.Last.Index}
 	return s, nil
 }
 
 // Load copies Vault's data from the most up-to-date node to an unlinked file in [Volume.Dir], and unseals the copy. Call Load after
 // BeginImport.
 func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
-	d, newest := s.volume.data, s.survey.newest
+	d := s.volume.data
+	newest := s.survey.newest
 	receive := func(r io.Reader) (err error) {
 		s.Snapshot, err = vaultstorage.Open(r, s.volume.Dir())
 		return err
 	}
 
 	if newest.self {
-		err = d.streamRecords(receive)
-	} else if err = d.fetchFromPeer(ctx, newest.Address, receive); err != nil {
-		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying the data failed (%v). Run the command on that node", newest.ID, err)
+		if err := d.streamRecords(receive); err != nil {
+			return err
+		}
+	} else if err := d.fetchFromPeer(ctx, newest.Address, receive); err != nil {
+		return engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying the data failed (%v). "+
+			"Run the command on that node", newest.ID, err)
 	}
-	if err != nil {
-		return err
-	}
+
 	return s.Unseal(ctx, keys)
 }
 
@@ -164,7 +187,8 @@ func (s *Source) Unseal(ctx context.Context, keys Keys) (err error) {
 		return err
 	}
 
-	if s.Key, err = s.volume.data.unseal(ctx, s.Snapshot, keys); err != nil {
+	s.Key, err = s.volume.data.unseal(ctx, s.Snapshot, keys)
+	if err != nil {
 		return err
 	}
 	return s.loadMetadata()
@@ -186,8 +210,10 @@ func (s *Source) loadMetadata() error {
 	}
 
 	s.Seal = config
-	if info != nil && json.Unmarshal(info, &s.Name) != nil {
-		return vaultstorage.RecordError("the value at core/cluster/local/info is malformed")
+	if info != nil {
+		if err := json.Unmarshal(info, &s.Name); err != nil {
+			return vaultstorage.RecordError("the value at core/cluster/local/info is malformed")
+		}
 	}
 	return s.Seal.Validate()
 }

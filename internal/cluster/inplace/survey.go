@@ -71,7 +71,11 @@ func (s *peerSurvey) checkSafeToImport(lost []string) error {
 	for _, p := range s.sortedPeers() {
 		if reason := p.blockingReason(); reason != "" {
 			blockers = append(blockers, fmt.Sprintf("  %s at %s: %s", p.ID, p.Address, reason))
-		} else if s.newest.status.hasMember(p.ID) && p.err != nil && !slices.Contains(lost, p.ID) {
+			continue
+		}
+
+		isMissing := s.newest.status.hasMember(p.ID) && p.err != nil
+		if isMissing && !slices.Contains(lost, p.ID) {
 			missing = append(missing, fmt.Sprintf("  %s at %s: %v", p.ID, p.Address, p.err))
 			flags = append(flags, "-lost-node="+p.ID)
 			dataDiffers = dataDiffers || errors.Is(p.err, errDifferentData)
@@ -82,18 +86,23 @@ func (s *peerSurvey) checkSafeToImport(lost []string) error {
 	}
 
 	for _, id := range lost {
-		if p, known := s.responses[id]; !known {
+		p, known := s.responses[id]
+		if !known {
 			return engine.Invalidf("nothing was imported: node %q was specified as lost, but is not a member of the Vault cluster", id)
-		} else if p.err == nil {
-			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. Run the command again without -lost-node for that node", id)
+		}
+		if p.err == nil {
+			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. "+
+				"Run the command again without -lost-node for that node", id)
 		}
 	}
 
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
-		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and nobody has run the import on any of them"
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, " +
+			"and run the command again.\nIf those nodes are permanently lost and nobody has run the import on any of them"
 		if dataDiffers {
-			advice = "First run the command with Vault's latest keys on another node that responds. If that node accepts the keys, continue the import there.\n" +
+			advice = "First run the command with Vault's latest keys on another node that responds. " +
+				"If that node accepts the keys, continue the import there.\n" +
 				"If the keys work only on this node, and the nodes that do not respond are permanently lost"
 		}
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
@@ -107,10 +116,13 @@ func (s *peerSurvey) checkSafeToImport(lost []string) error {
 func (p peer) blockingReason() string {
 	switch {
 	case p.self:
+		return ""
 	case errors.Is(p.err, errOtherProcess):
 		return "it still runs Vault or another process. Replace that process with Strongroom, and run the command again."
 	case errors.Is(p.err, errAlreadyMember):
-		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node so that it joins that cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
+		return "it belongs to a Strongroom cluster, or is creating one. " +
+			"Unseal that node, then unseal this node so that it joins that cluster. " +
+			"If this node has no retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
 		return "another import is running on that node. If both imports fail, run the command again on only one node."
 	case p.status.Stale:
@@ -122,14 +134,17 @@ func (p peer) blockingReason() string {
 // assessDataLoss describes which writes would be lost if the import proceeded without the nodes that did not respond. Raft
 // acknowledges a write once a majority of the voters have logged it, so any majority includes a node that has the write.
 func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
-	voters, present, unreadable := 0, 0, false
+	var voters, present int
+	unreadable := false
 	for _, m := range s.newest.status.Members {
-		if p := s.responses[m.ID]; !m.NonVoter {
-			voters++
-			if p.err == nil {
-				present++
-				unreadable = unreadable || p.status.NoLog
-			}
+		if m.NonVoter {
+			continue
+		}
+
+		voters++
+		if p := s.responses[m.ID]; p.err == nil {
+			present++
+			unreadable = unreadable || p.status.NoLog
 		}
 	}
 
@@ -160,13 +175,17 @@ func (s *Source) AnnounceCluster(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // encoding a string cannot fail
 	var wg sync.WaitGroup
 	for _, p := range s.survey.responses {
-		if !p.self && p.err == nil {
-			wg.Go(func() {
-				if body, err := s.volume.data.doRequest(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message)); err == nil {
-					body.Close()
-				}
-			})
+		if p.self || p.err != nil {
+			continue
 		}
+
+		wg.Go(func() {
+			body, err := s.volume.data.doRequest(ctx, http.MethodPost, p.Address, joinPath, bytes.NewReader(message))
+			if err != nil {
+				return
+			}
+			body.Close()
+		})
 	}
 	wg.Wait()
 }

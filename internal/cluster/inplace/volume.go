@@ -51,16 +51,20 @@ type joinRefusal struct {
 // Open inspects root, the storage directory, and changes nothing. It returns nil if this server's data is already at the top
 // level of root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.IdentityPath()) { // an earlier release may have stored the member's data next to Vault's files
+	// An earlier release may have stored the member's data next to Vault's files.
+	if root == "" || exists(member.Files{Dir: root}.IdentityPath()) {
 		return nil, nil
 	}
 
 	v := &Volume{root: root}
-	switch used := exists(v.path(nodeIDFile)); {
-	case vaultstorage.Detect(root) == "" && !used:
+	usesSubdirectory := exists(v.path(nodeIDFile))
+	switch {
+	case vaultstorage.Detect(root) == "" && !usesSubdirectory:
 		v.inRoot.Store(true)
 		return v, nil
-	case vaultstorage.Detect(root) == "" || used && hasOnlyLog(root):
+	case vaultstorage.Detect(root) == "":
+		return v, nil
+	case usesSubdirectory && hasOnlyLog(root):
 		return v, nil
 	}
 
@@ -78,14 +82,18 @@ func Open(root string) (*Volume, error) {
 	}
 
 	var recorded checkpoint
-	v.stale = json.Unmarshal(content, &recorded) != nil || v.data == nil || recorded != v.data.checkpoint
+	decodeErr := json.Unmarshal(content, &recorded)
+	v.stale = decodeErr != nil || v.data == nil || recorded != v.data.checkpoint
 	return v, nil
 }
 
 // DataDir returns the directory that holds this server's data: either root or root/strongroom. Unlike Open, it does not open or lock
 // Vault's files.
 func DataDir(root string) string {
-	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.IdentityPath()) && exists(filepath.Join(sub, nodeIDFile)) {
+	if exists(member.Files{Dir: root}.IdentityPath()) {
+		return root
+	}
+	if sub := filepath.Join(root, subdirectory); exists(filepath.Join(sub, nodeIDFile)) {
 		return sub
 	}
 	return root
@@ -165,17 +173,25 @@ func (v *Volume) Notice() *Notice {
 
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
-		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. This server will not serve its imported copy of that data, because the copy may be out of date. "+
-			"Stop any Vault that uses the directory, then restart this server. If you no longer need Vault's files, delete all of them before the restart.", v.root)}
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. "+
+			"This server will not serve its imported copy of that data, because the copy may be out of date. "+
+			"Stop any Vault that uses the directory, then restart this server. "+
+			"If you no longer need Vault's files, delete all of them before the restart.", v.root)}
 	case v.stale:
-		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
-			"Nodes that were added or replaced since the import may not detect that Vault's data has changed. Stop those nodes now, because they can serve outdated data. "+
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, "+
+			"so Strongroom's copy is out of date and is not served. "+
+			"Nodes that were added or replaced since the import may not detect that Vault's data has changed. "+
+			"Stop those nodes now, because they can serve outdated data. "+
 			"To keep Vault's data, move %s elsewhere on every node, restart the nodes, and run \"vault operator import -in-place\" again. "+
-			"To keep Strongroom's data and lose what Vault has written since the import, delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(positionFile))}
+			"To keep Strongroom's data and lose what Vault has written since the import, "+
+			"delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(positionFile))}
 	case v.data == nil:
-		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. See the server log for the reason. Nothing was changed. "+
-			"Stop any Vault that uses the directory, and check the directory's permissions. Then restart this server and run \"vault operator import -in-place\". "+
-			"If another node has imported the data, move Vault's files out of the directory so that this node can join that node's cluster.", v.root)}
+		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. "+
+			"See the server log for the reason. Nothing was changed. "+
+			"Stop any Vault that uses the directory, and check the directory's permissions. "+
+			"Then restart this server and run \"vault operator import -in-place\". "+
+			"If another node has imported the data, "+
+			"move Vault's files out of the directory so that this node can join that node's cluster.", v.root)}
 	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
 	}
@@ -196,10 +212,12 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 		return v.Notice().Err()
 	case origin == nil || origin.Source != v.data.checkpoint.Source:
 		text = "This node will not join the cluster, because that cluster was not created by importing the Vault data in %s. " +
-			"To keep the Vault data, run \"vault operator import -in-place\". To join that cluster, move Vault's files out of the storage directory and restart this node."
+			"To keep the Vault data, run \"vault operator import -in-place\". " +
+			"To join that cluster, move Vault's files out of the storage directory and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
 		text = "This node will not join the cluster, because Vault's data in %s is newer than the data that the cluster imported. " +
-			"To keep Vault's data, move the subdirectory \"strongroom\" out of the storage directory on every node. Then restart the nodes and run \"vault operator import -in-place\" again. " +
+			"To keep Vault's data, move the subdirectory \"strongroom\" out of the storage directory on every node. " +
+			"Then restart the nodes and run \"vault operator import -in-place\" again. " +
 			"To join that cluster and lose the newer writes, move Vault's files out of the storage directory and restart this node."
 	default:
 		v.lastRefusal.Store(nil)

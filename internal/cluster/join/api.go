@@ -55,7 +55,8 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 		return err
 	}
 
-	req, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimSuffix(target.LeaderAPIAddr, "/")+"/v1/"+path, bytes.NewReader(body))
+	endpoint := strings.TrimSuffix(target.LeaderAPIAddr, "/") + "/v1/" + path
+	req, err := http.NewRequestWithContext(ctx, http.MethodPut, endpoint, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -85,11 +86,12 @@ func (e *apiError) Error() string { return e.text }
 // whoever chooses the join address could read services that only this node can reach (SSRF).
 func readError(resp *http.Response) error {
 	defer resp.Body.Close()
-	var said struct {
+
+	var body struct {
 		Errors []string `json:"errors"`
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&said); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&body); err != nil {
 		return &apiError{resp.StatusCode, resp.Status}
 	}
-	return &apiError{resp.StatusCode, resp.Status + ": " + strings.Join(said.Errors, "; ")}
+	return &apiError{resp.StatusCode, resp.Status + ": " + strings.Join(body.Errors, "; ")}
 }

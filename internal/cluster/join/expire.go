@@ -16,7 +16,11 @@ const (
 // ExpireInvitations drops the invitation of a cluster that no longer responds, until this node is a member.
 // The node is then as it would be after a restart: empty, and looking for a cluster.
 func (j *Joiner) ExpireInvitations(ctx context.Context) {
-	for misses := 0; j.node.Member() == nil && timing.Sleep(ctx, renewalPoll); {
+	misses := 0
+	for j.node.Member() == nil {
+		if slept := timing.Sleep(ctx, renewalPoll); !slept {
+			return
+		}
 		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}
@@ -26,9 +30,18 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 			return
 		}
 
-		if j.node.Member() != nil || j.PollTargets(ctx) || ctx.Err() != nil {
+		missed := false
+		if j.node.Member() == nil {
+			renewed := j.PollTargets(ctx)
+			missed = !renewed && ctx.Err() == nil
+		}
+		if missed {
+			misses++
+		} else {
 			misses = 0
-		} else if misses++; misses == renewalMisses {
+		}
+
+		if misses == renewalMisses {
 			misses = 0
 			j.pending.Store(nil)
 			j.config.Logger.Warn("the cluster to join no longer responds; searching for it again")
