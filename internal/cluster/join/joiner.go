@@ -103,6 +103,7 @@ func (j *Joiner) IsUnsealKey(key seal.Key) bool {
 	if inv == nil {
 		return false
 	}
+
 	joinKey := key.JoinKey()
 	defer joinKey.Zero()
 	return inv.Challenge.Challenge.OpensWith(joinKey)
@@ -129,16 +130,19 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 		return false, err
 	}
 	defer end()
+
 	if j.node.Member() != nil {
 		return false, engine.Invalidf("this node already belongs to a cluster: to join another, %s", member.RejoinSteps)
 	}
 	if j.config.ClusterAddr == "" {
 		return false, membership.ErrAlone
 	}
+
 	inv, err := j.askAny(ctx, order.Target)
 	if err != nil && !order.Retry {
 		return false, engine.Errorf(engine.Invalid, "failed to join raft cluster: no node accepted the join request: %v", err)
 	}
+
 	again := j.order.Swap(&order) != nil || len(j.config.Targets) > 0
 	switch {
 	case err == nil:
@@ -160,6 +164,7 @@ func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 			return nil, err
 		}
 	}
+
 	err := errors.New("no nodes were found")
 	for _, t := range targets {
 		inv, failed := j.requestInvitation(ctx, t)
@@ -186,6 +191,7 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 			targets = append(targets, t)
 			continue
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, autoJoinLimit)
 		found, err := t.Resolve(ctx)
 		cancel()
@@ -193,6 +199,7 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 			targets = append(targets, found...)
 			continue
 		}
+
 		targets = append(targets, Target{LeaderAPIAddr: "auto_join", Err: err})
 		text := err.Error()
 		if last := j.failed.Swap(&text); ctx.Err() == nil && (last == nil || *last != text) { // log each error once
@@ -211,6 +218,7 @@ func (j *Joiner) wantsNoVote() bool {
 func (j *Joiner) AwaitInvitation(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
+
 	for j.node.Member() == nil && !j.PollTargets(ctx) {
 		j.Survey(ctx) // for NextStep
 		select {
@@ -219,6 +227,7 @@ func (j *Joiner) AwaitInvitation(ctx context.Context) {
 		case <-tick.C:
 		}
 	}
+
 	if inv := j.pending.Load(); inv != nil && j.node.Member() == nil {
 		j.config.Logger.Info("found the cluster to join: unseal this node so that it can join", "leader_api_addr", inv.target.LeaderAPIAddr)
 	}
@@ -229,6 +238,7 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 	if j.pending.Load() != nil {
 		return true
 	}
+
 	if !timing.Sleep(ctx, time.Until(time.Unix(0, j.looked.Load()).Add(250*time.Millisecond))) {
 		return false
 	}
@@ -239,6 +249,7 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 func (j *Joiner) PollTargets(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	targets := j.resolveAutoJoin(ctx, j.targets())
 	answers := make(chan *invitation, len(targets))
 	asked := 0
@@ -247,6 +258,7 @@ func (j *Joiner) PollTargets(ctx context.Context) bool {
 		if j.isSelf(t) {
 			continue
 		}
+
 		asked++
 		go func() { // exits with PollTargets, or after 5 s
 			inv, err := j.requestInvitation(ctx, t)
@@ -259,12 +271,14 @@ func (j *Joiner) PollTargets(ctx context.Context) bool {
 			answers <- inv
 		}()
 	}
+
 	for range asked {
 		if inv := <-answers; inv != nil {
 			j.pending.Store(inv)
 			return true
 		}
 	}
+
 	j.waiting.Store(waiting.Load())
 	j.looked.Store(time.Now().UnixNano())
 	return false
@@ -279,10 +293,12 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 	if t.Err != nil {
 		return nil, t.Err
 	}
+
 	inv := &invitation{target: t}
 	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
 		return nil, err
 	}
+
 	if err := j.checkInvitation(inv); err != nil {
 		text := err.Error()
 		if last := j.refused.Swap(&text); last == nil || *last != text {
@@ -313,10 +329,12 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 	if !j.PollTargets(ctx) { // the first challenge has probably expired
 		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable. The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
+
 	inv := j.pending.Load()
 	joinKey := key.JoinKey()
 	defer joinKey.Zero()
-	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge, j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
+	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge,
+		j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
 	if err != nil {
 		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", inv.Seal.Threshold)
 	}
@@ -328,14 +346,17 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 	if err := j.config.Volume.Prepare(j.config.Files.NodeID); err != nil {
 		return nil, err
 	}
+
 	var welcome cluster.Welcome
 	if err := sendAnswer(ctx, inv.target, answer, &welcome); err != nil {
 		return nil, engine.Errorf(engine.Upstream, "the cluster did not admit this node: %v", err)
 	}
+
 	identity, err := joiner.Accept(welcome)
 	if err != nil {
 		return nil, engine.Errorf(engine.Upstream, "cannot authenticate the cluster's response to the join request: %v", err)
 	}
+
 	if err := j.config.Files.SaveIdentity(identity); err != nil {
 		return nil, err
 	}
@@ -374,6 +395,7 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		if !m.CaughtUp() {
 			return false, nil
 		}
+
 		_, err := membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
 		return err == nil, nil
 	})

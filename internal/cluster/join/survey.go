@@ -34,6 +34,7 @@ func (j *Joiner) EmptyID() string { return j.emptyID }
 func (j *Joiner) Survey(ctx context.Context) Survey {
 	j.surveying.Lock() // so that a slow survey cannot overwrite the result of a newer one
 	defer j.surveying.Unlock()
+
 	var s Survey
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -44,8 +45,10 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 			continue
 		}
 		asked[address] = true
+
 		all.Go(func() {
 			initialized, id, err := askInitialized(ctx, t)
+
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
@@ -59,10 +62,12 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 		})
 	}
 	all.Wait()
+
 	s.Empty = len(empty)
 	slices.Sort(s.WithData)
 	slices.Sort(s.Unknown)
 	s.DataSeen = len(s.WithData) > 0 || len(s.Unknown) > 0 && j.PeerHasData()
+
 	if ctx.Err() == nil {
 		j.surveyed.Store(&s)
 	}
@@ -80,6 +85,7 @@ func (j *Joiner) NextStep() string {
 	if j.PeerHasData() {
 		return "a node in retry_join already has data, and this node is waiting to join its cluster. Start and unseal that cluster's nodes first"
 	}
+
 	if s := j.surveyed.Load(); len(j.targets()) > 0 && (s == nil || len(s.Unknown) > 0 || j.order.Load() != nil) {
 		return "this node is waiting for its peers, which may already have data. Start them, and check that this node can reach their API addresses"
 	}
@@ -90,11 +96,13 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	if t.Err != nil {
 		return false, "", t.Err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(t.LeaderAPIAddr, "/")+"/v1/sys/init", nil)
 	if err != nil {
 		return false, "", err
 	}
 	req.Header.Set("X-Vault-Request", "true")
+
 	resp, err := t.client().Do(req)
 	if err != nil {
 		return false, "", err
@@ -102,12 +110,14 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	if resp.StatusCode != http.StatusOK {
 		return false, "", readError(resp)
 	}
+
 	var status struct {
 		Initialized bool `json:"initialized"`
 	}
 	if err := rpc.ReadResponse(resp, &status); err != nil || status.Initialized {
 		return status.Initialized, "", err
 	}
+
 	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {
 		return false, "", errors.New("the node did not confirm that its storage is empty: either it has Raft data but no identity file, or it runs an older version")
 	}

@@ -39,6 +39,7 @@ func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	if f.Dir == "" {
 		return nil, nil
 	}
+
 	id, err := cluster.LoadIdentity(f.IdentityPath())
 	switch {
 	case errors.Is(err, os.ErrNotExist):

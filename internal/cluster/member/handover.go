@@ -63,7 +63,8 @@ func (m *Member) StepDown(ctx context.Context) error {
 		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fault != "" })
 	}
 	if len(candidates) == 0 {
-		return engine.Errorf(engine.Unavailable, "no healthy node can take over, so nothing was changed; node %s reports: %s", best.NodeID, best.Fault)
+		return engine.Errorf(engine.Unavailable, "no healthy node can take over, so nothing was changed; node %s reports: %s",
+			best.NodeID, best.Fault)
 	}
 	return m.HandOverTo(ctx, nodeIDs(candidates))
 }
@@ -87,10 +88,12 @@ func (m *Member) HandOverTo(ctx context.Context, ids []string) error {
 	if m.drain != nil {
 		resume = m.drain(ctx)
 	}
+
 	if err := transferToFirst(ctx, m, ids); err != nil {
 		resume()
 		return err
 	}
+
 	time.AfterFunc(transferLimit, resume) // by then, the node has noticed that it is no longer active
 	return nil
 }
@@ -101,6 +104,7 @@ func transferToFirst(ctx context.Context, m *Member, ids []string) error {
 		if ctx.Err() != nil { // the drain may be incomplete
 			break
 		}
+
 		attempt, cancel := context.WithTimeout(ctx, transferLimit)
 		err := m.reads.TransferLeadership(attempt, id)
 		cancel()
@@ -132,6 +136,7 @@ func (m *Member) findCandidates(ctx context.Context, fit func(PeerState) bool, l
 	if m.Port == nil {
 		return nil, ErrNobodyElse
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 

@@ -76,6 +76,7 @@ func (m *Member) Leader() (Leader, bool) {
 	if !ok {
 		return Leader{}, false
 	}
+
 	info := Leader{leaderRecord{NodeID: id, ClusterAddr: addr}, id == m.id}
 	if rec, _, err := record(context.Background(), m, m.known.Load().leaders, LeaderPath); err == nil && rec.NodeID == id {
 		info.APIAddr, info.Since = rec.APIAddr, rec.Since
@@ -91,6 +92,7 @@ func (m *Member) TimeWithoutLeader() time.Duration {
 	if _, _, ok := m.Store.Leader(); ok {
 		return 0
 	}
+
 	heard := m.Store.Stats().LastContact // on a former leader, when it stepped down
 	if heard.IsZero() {
 		heard = m.since
@@ -109,6 +111,7 @@ func (m *Member) Position() (clusterID string, index uint64) {
 	if m == nil {
 		return "", 0
 	}
+
 	replaced := m.Store.Replaced()
 	known := m.clusterID.Load()
 	if known == nil || known.replaced != replaced {

@@ -17,6 +17,7 @@ func (l Lock) Acquire(ctx context.Context) (release func(), err error) {
 	case l <- struct{}{}:
 		return func() { <-l }, nil
 	case <-ctx.Done():
-		return nil, engine.Errorf(engine.Unavailable, "another initialization or unseal of this node is in progress; nothing was changed: try again")
+		return nil, engine.Errorf(engine.Unavailable,
+			"another initialization or unseal of this node is in progress; nothing was changed: try again")
 	}
 }

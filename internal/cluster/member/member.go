@@ -61,6 +61,7 @@ type Member struct {
 func Open(ctx context.Context, c Config) (*Member, error) {
 	m := &Member{id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
 	m.known.Store(newRecordCache())
+
 	cfg := c.Raft
 	cfg.NodeID, cfg.Logger = m.id, c.Logger.Named("raft")
 	if c.Files.Dir != "" {
@@ -69,19 +70,29 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 			return nil, fmt.Errorf("node: %w", err)
 		}
 	}
+
 	if c.Bind == "" {
 		m.address = m.id
 		cfg.Heartbeat = 50 * time.Millisecond // no peers to wait for, so lead at once
 		_, cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(m.address))
 	} else {
-		port, err := cluster.Listen(cluster.Config{Listen: c.Bind, Advertise: c.Address, Identity: c.Identity, Trial: c.Trial,
-			Handler: c.Handler, Admit: m.CheckCertificate, ReadIndex: m.serveReadIndex, Logger: c.Logger.Named("cluster")})
+		port, err := cluster.Listen(cluster.Config{
+			Listen:    c.Bind,
+			Advertise: c.Address,
+			Identity:  c.Identity,
+			Trial:     c.Trial,
+			Handler:   c.Handler,
+			Admit:     m.CheckCertificate,
+			ReadIndex: m.serveReadIndex,
+			Logger:    c.Logger.Named("cluster"),
+		})
 		if err != nil {
 			return nil, fmt.Errorf("node: cluster port: %w", err)
 		}
 		m.Port = port
 		cfg.Transport = port.Transport(c.Logger.Named("raft-net"))
 	}
+
 	store, err := raftstore.Open(cfg)
 	if err != nil {
 		if m.Port != nil {
@@ -90,11 +101,13 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 		return nil, fmt.Errorf("node: %w", err)
 	}
 	m.Store, m.Barrier = store, barrier.New(store)
+
 	guard := reads.Config{NodeID: m.id, Store: store, Heartbeat: c.Raft.Heartbeat, Term: store.Term}
 	if m.Port != nil { // a nil *cluster.Listener would not be a nil reads.Port
 		guard.Port = m.Port
 	}
 	m.reads = reads.New(ctx, guard)
+
 	m.opened.Store(true)
 	if m.Port != nil {
 		m.Port.Recheck() // for peers that connected before the store was ready

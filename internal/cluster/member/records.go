@@ -43,7 +43,10 @@ type Removal struct {
 // RecordFounder records identity as the first member. tx must be on the raw store.
 func RecordFounder(tx *storage.Tx, ca *cluster.CA, identity *cluster.Identity) error {
 	tx.Put(TrustPath, cluster.Only(ca).PEM())
-	return storage.PutJSON(tx, RecordPrefix+identity.NodeID, Record{Certs: []Certificate{{identity.Serial(), ca.ID()}}, Joined: time.Now().UTC()})
+	return storage.PutJSON(tx, RecordPrefix+identity.NodeID, Record{
+		Certs:  []Certificate{{identity.Serial(), ca.ID()}},
+		Joined: time.Now().UTC(),
+	})
 }
 
 func ReadRecord(ctx context.Context, r storage.Reader, id string) (rec Record, known bool, err error) {
@@ -66,6 +69,7 @@ func (m *Member) CheckCertificate(serial string) error {
 	if !m.opened.Load() {
 		return nil // the port opens just before the store; Recheck follows
 	}
+
 	version, err := m.Store.Version(context.Background(), RemovedPrefix+serial)
 	if err == nil && version != 0 {
 		err = cluster.ErrRemoved

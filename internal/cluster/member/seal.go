@@ -50,6 +50,7 @@ func CheckHeld(ctx context.Context, b *barrier.Barrier, c seal.Config, held seal
 		clear(root)
 		return err
 	}
+
 	e, err := b.Get(ctx, RecoveryKeyPath)
 	if err != nil {
 		return err

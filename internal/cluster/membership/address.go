@@ -80,10 +80,12 @@ func (a *Addresses) acceptNewAddress(ctx context.Context, m *member.Member, id, 
 	if err != nil || listed == addr {
 		return err
 	}
+
 	// The old address may still reach the sender, which then reports the new one.
 	if st, err := m.FetchPeerState(ctx, listed); err == nil && st.NodeID == id && st.Address != addr {
 		return fmt.Errorf("%w %s. To move the node, stop that process and restart this one", errDuplicate, listed)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
 	defer cancel()
 	if err := m.Port.Redirect(ctx, id, addr); err != nil {
@@ -101,6 +103,7 @@ func (a *Addresses) checkMove(m *member.Member, id, addr string) (listed string,
 			return "", fmt.Errorf("%s is the address of the member %q. Choose another cluster_addr, or move or remove that member first", addr, s.ID)
 		}
 	}
+
 	if listed == "" {
 		return "", fmt.Errorf("%q is not a member of the cluster", id)
 	}
@@ -120,12 +123,15 @@ func firstLabel(addr string) string {
 func (a *Addresses) update(ctx context.Context, m *member.Member, id, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
+
 	a.roster.mu.Lock() // so that a member that is being removed is not added again
 	defer a.roster.mu.Unlock()
+
 	listed, err := a.checkMove(m, id, addr)
 	if err != nil || listed == addr {
 		return err
 	}
+
 	if err := m.Store.SetAddress(ctx, id, addr); err != nil {
 		return err
 	}

@@ -48,6 +48,7 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	if err != nil {
 		return nil, nil, err
 	}
+
 	version, err := m.Barrier.Version(ctx, member.JoinKeyPath)
 	if err != nil {
 		return nil, nil, err
@@ -56,11 +57,13 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	if now != nil && now.version == version {
 		return now.Challenger, m, nil
 	}
+
 	e, err := m.Barrier.Get(ctx, member.JoinKeyPath)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer clear(e.Value)
+
 	next := &challenger{cluster.NewChallenger(secret.Bytes(e.Value)), e.Version}
 	if !a.current.CompareAndSwap(now, next) { // use the winner's; every call rechecks the version
 		next.Close()
@@ -90,14 +93,17 @@ func (a *Admission) Challenge(ctx context.Context) (*Challenge, error) {
 	if m.Port == nil {
 		return nil, ErrAlone
 	}
+
 	cfg, _, err := m.Seal()
 	if err != nil {
 		return nil, err
 	}
+
 	ch, err := c.Issue()
 	if err != nil {
 		return nil, engine.Errorf(engine.Unavailable, "%v", err)
 	}
+
 	out := &Challenge{Challenge: *ch, Seal: cfg.ForInvitation(), Trial: m.Port.Trial()}
 	if _, err := storage.GetJSON(ctx, m.Barrier, member.OriginPath, &out.Origin); err != nil {
 		return nil, err
@@ -114,6 +120,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if m.Port == nil {
 		return nil, ErrAlone
 	}
+
 	// Anyone can send an answer, so check it before locking or revealing anything.
 	if err := c.Check(answer); err != nil {
 		return nil, a.refuseAnswer(err)
@@ -124,10 +131,12 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 
 	a.roster.mu.Lock()
 	defer a.roster.mu.Unlock()
+
 	forgot, err := a.takesPlace(m, answer)
 	if err != nil {
 		return nil, err
 	}
+
 	ca, trust, err := loadIssuingCA(ctx, m)
 	if err != nil {
 		return nil, err
@@ -136,6 +145,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err != nil {
 		return nil, a.refuseAnswer(err)
 	}
+
 	// A voter that rejoins has lost its disk, and the writes that it acknowledged. Its old vote could elect a node
 	// that lacks them. The others have a majority, or this node would not be active.
 	if forgot {
@@ -143,12 +153,14 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 			return nil, err
 		}
 	}
+
 	if err := a.recordMember(ctx, m, answer, welcome.Cert, ca); err != nil {
 		return nil, err
 	}
 	if err := m.Store.AddNonvoter(ctx, answer.NodeID, answer.ClusterAddr); err != nil {
 		return nil, err
 	}
+
 	m.Port.Recheck() // disconnect its revoked certificates
 	a.roster.logger.Info("a node is joining", "node_id", answer.NodeID, "cluster_addr", answer.ClusterAddr, "non_voter", answer.NonVoter)
 	return welcome, nil
@@ -177,15 +189,22 @@ func (a *Admission) recordMember(ctx context.Context, m *member.Member, answer c
 	if err != nil {
 		return err
 	}
+
 	tx := storage.Begin(m.Store)
 	before, _, err := member.ReadRecord(ctx, tx, answer.NodeID)
 	if err != nil {
 		return err
 	}
-	now := member.Record{Certs: []member.Certificate{{Serial: serial, Issuer: ca.ID()}}, NonVoter: answer.NonVoter, Joined: time.Now().UTC()}
+
+	now := member.Record{
+		Certs:    []member.Certificate{{Serial: serial, Issuer: ca.ID()}},
+		NonVoter: answer.NonVoter,
+		Joined:   time.Now().UTC(),
+	}
 	if err := errors.Join(before.Revoke(tx, answer.NodeID), storage.PutJSON(tx, member.RecordPrefix+answer.NodeID, now)); err != nil {
 		return err
 	}
+
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: record the new member: %w", err)
 	}

@@ -43,6 +43,7 @@ func (a *Addresses) Run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		text := ""
 		if err != nil {
 			text = fmt.Sprintf("The cluster's member list does not have this node's cluster_addr %s: %v", a.own, err)
@@ -51,6 +52,7 @@ func (a *Addresses) Run(ctx context.Context) {
 			a.roster.logger.Warn("cannot update this node's address in the member list", "cluster_addr", a.own, "error", err)
 		}
 		a.warning.Store(&text)
+
 		if rpc.Status(err) == statusDuplicate {
 			return // a copy of a member's disk must not take the member's place when the member restarts
 		}
@@ -62,16 +64,19 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 	if m == nil || m.Port == nil || a.removed() {
 		return nil
 	}
+
 	self, ok := m.FindMember(a.roster.id)
 	leader, hasLeader := m.Leader()
 	listed := self.Address == a.own
 	if !ok || listed && hasLeader { // without a leader, this node's copy of the list may be outdated
 		return nil
 	}
+
 	var peers []string
 	for _, s := range m.OtherMembers() {
 		peers = append(peers, s.Address)
 	}
+
 	accepted, refusal := a.announce(ctx, m, peers)
 	for _, response := range accepted { // the leader may have moved too
 		if addr := response.LeaderAddr; addr != "" && addr != a.own && !slices.Contains(peers, addr) {
@@ -80,6 +85,7 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 			break
 		}
 	}
+
 	switch {
 	case slices.ContainsFunc(accepted, func(r addressResponse) bool { return r.Updated }):
 		return nil
@@ -105,6 +111,7 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 		})
 	}
 	requests.Wait()
+
 	for i, err := range errs {
 		switch {
 		case err == nil:

@@ -61,6 +61,7 @@ func loadIssuingCA(ctx context.Context, m *member.Member) (*cluster.CA, cluster.
 	if err != nil {
 		return nil, cluster.Trust{}, err
 	}
+
 	trust, err := m.TrustedCAs(ctx)
 	if err == nil && (ca == nil || !trust.Has(ca.ID())) {
 		err = errForeignCA
@@ -84,9 +85,11 @@ func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *c
 	if err := errors.Join(errs[:]...); err != nil {
 		return err
 	}
+
 	if now == *idle && time.Since(idle.made) < maxCAAge {
 		return nil
 	}
+
 	st, err := a.stepRotation(ctx, m)
 	*idle = caState{}
 	if err == nil && st.Phase == "idle" {
@@ -100,6 +103,7 @@ func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *c
 func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.ClusterCA, error) {
 	a.changes.Lock()
 	defer a.changes.Unlock()
+
 	issuing, err := readCA(ctx, m.Barrier, member.CAPath)
 	if err != nil {
 		return sys.ClusterCA{}, err
@@ -112,10 +116,12 @@ func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.Clu
 	if err != nil {
 		return sys.ClusterCA{}, err
 	}
+
 	st := sys.ClusterCA{Trusted: trust.IDs(), WaitingFor: []string{}, Phase: "idle"}
 	if issuing != nil {
 		st.Issuing, st.Made = issuing.ID(), issuing.Made()
 	}
+
 	switch {
 	case next != nil && !trust.Has(next.ID()), // interrupted in beginRotation, or restored from a snapshot
 		next == nil && (issuing == nil || !trust.Has(issuing.ID())), // restored from another cluster
@@ -125,6 +131,7 @@ func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.Clu
 	case next == nil && len(trust.IDs()) == 1:
 		return st, nil
 	}
+
 	st.Phase = "trusting"
 	if next == nil {
 		st.Phase = "renewing"
@@ -134,7 +141,9 @@ func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.Clu
 }
 
 // advanceRotation takes the next step of a replacement, or returns the nodes that it must wait for.
-func (a *CARotator) advanceRotation(ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust) (waiting []string, err error) {
+func (a *CARotator) advanceRotation(
+	ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust,
+) (waiting []string, err error) {
 	told := a.echoes.pollMembers(ctx, m)
 	late := func(done func(member.PeerState) bool) []string {
 		ids := []string{}
@@ -146,6 +155,7 @@ func (a *CARotator) advanceRotation(ctx context.Context, m *member.Member, issui
 		sort.Strings(ids)
 		return ids
 	}
+
 	waiting = late(func(p member.PeerState) bool { return p.Trust >= trust.Version })
 	switch {
 	case len(waiting) > 0:
@@ -155,9 +165,11 @@ func (a *CARotator) advanceRotation(ctx context.Context, m *member.Member, issui
 	case trust.Issuing() != issuing.ID(): // an active node crashed during promote
 		return waiting, a.publishTrust(ctx, m, trust.First(issuing))
 	}
+
 	if waiting = late(func(p member.PeerState) bool { return p.Issuer == issuing.ID() }); len(waiting) > 0 {
 		return waiting, nil
 	}
+
 	a.logger.Info("the cluster CA was replaced", "ca", issuing.ID())
 	return waiting, a.publishTrust(ctx, m, cluster.Only(issuing))
 }
@@ -173,11 +185,13 @@ func (a *CARotator) beginRotation(ctx context.Context, m *member.Member, trust c
 		return err
 	}
 	defer text.Zero()
+
 	tx := storage.Begin(m.Barrier)
 	tx.Put(nextCAPath, text)
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: store the next CA: %w", err)
 	}
+
 	a.logger.Info("replacing the cluster CA", "ca", next.ID())
 	return a.publishTrust(ctx, m, trust.Add(next))
 }
@@ -189,12 +203,14 @@ func (a *CARotator) promoteCA(ctx context.Context, m *member.Member, next *clust
 		return err
 	}
 	defer text.Zero()
+
 	tx := storage.Begin(m.Barrier)
 	tx.Put(member.CAPath, text)
 	tx.Delete(nextCAPath)
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: store the issuing CA: %w", err)
 	}
+
 	return a.publishTrust(ctx, m, trust.First(next))
 }
 
@@ -202,6 +218,7 @@ func (a *CARotator) promoteCA(ctx context.Context, m *member.Member, next *clust
 func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluster.Trust) error {
 	tx := storage.Begin(m.Store)
 	tx.Put(member.TrustPath, t.PEM())
+
 	for key, err := range m.Store.Keys(ctx, member.RecordPrefix, "") {
 		if err != nil {
 			return err
@@ -210,6 +227,7 @@ func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluste
 		if _, err := storage.GetJSON(ctx, tx, key, &rec); err != nil {
 			return err
 		}
+
 		kept := slices.DeleteFunc(slices.Clone(rec.Certs), func(c member.Certificate) bool { return !t.Has(c.Issuer) })
 		if len(kept) == len(rec.Certs) {
 			continue
@@ -219,6 +237,7 @@ func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluste
 			return err
 		}
 	}
+
 	for key, err := range m.Store.Keys(ctx, member.RemovedPrefix, "") {
 		if err != nil {
 			return err
@@ -231,6 +250,7 @@ func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluste
 			tx.Delete(key)
 		}
 	}
+
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: publish the trusted CAs: %w", err)
 	}
@@ -257,14 +277,18 @@ func (a *CARotator) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) 
 		return st, err
 	}
 	if st.Phase != "idle" {
-		return st, engine.Invalidf("the cluster CA is already being replaced (%s; waiting for: %s): see sys/storage/raft/cluster-ca", st.Phase, strings.Join(st.WaitingFor, ", "))
+		return st, engine.Invalidf("the cluster CA is already being replaced (%s; waiting for: %s): see sys/storage/raft/cluster-ca",
+			st.Phase, strings.Join(st.WaitingFor, ", "))
 	}
+
 	m, err := a.node.Active()
 	if err != nil {
 		return st, err
 	}
+
 	a.changes.Lock()
 	defer a.changes.Unlock()
+
 	trust, err := m.TrustedCAs(ctx)
 	if err != nil {
 		return st, err
@@ -272,6 +296,7 @@ func (a *CARotator) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) 
 	if err := a.beginRotation(ctx, m, trust); err != nil {
 		return st, err
 	}
+
 	st.Phase = "trusting"
 	return st, nil
 }

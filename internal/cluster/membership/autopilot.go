@@ -61,6 +61,7 @@ func loadAutopilotConfig(m *member.Member, logger hclog.Logger) autopilot.Config
 	if err != nil || !e.Exists() {
 		return c
 	}
+
 	if err := json.Unmarshal(e.Value, &c); err != nil {
 		logger.Error("cannot read the stored autopilot configuration; using the defaults", "error", err)
 		return autopilot.Default()
@@ -111,6 +112,7 @@ func (a *Autopilot) AutopilotState(context.Context) (autopilot.State, error) {
 	case m.Port == nil:
 		return autopilot.State{}, ErrAlone
 	}
+
 	if p := a.pilot.Load(); p != nil {
 		if st, ok := p.State(); ok {
 			return st, nil
@@ -131,6 +133,7 @@ func (a *Autopilot) SetAutopilotConfig(ctx context.Context, c autopilot.Config) 
 	if err != nil {
 		return err
 	}
+
 	tx := storage.Begin(m.Store)
 	if err := storage.PutJSON(tx, AutopilotPath, c); err != nil {
 		return err
@@ -144,19 +147,29 @@ func (a *Autopilot) HANodes(ctx context.Context) ([]sys.HANode, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	own := a.echoes.own(m)
-	out := []sys.HANode{{Hostname: own.Hostname, APIAddress: own.APIAddr, ClusterAddress: peerURL(a.clusterAddr), ActiveNode: true, Version: own.Version}}
+	out := []sys.HANode{{Hostname: own.Hostname, APIAddress: own.APIAddr,
+		ClusterAddress: peerURL(a.clusterAddr), ActiveNode: true, Version: own.Version}}
 	if m.Port == nil {
 		return out, nil
 	}
+
 	a.echoes.pollMembers(ctx, m)
 	for _, s := range m.Store.Servers() {
 		e, ok := a.echoes.get(s.ID)
 		if s.ID == a.roster.id || !ok {
 			continue // no response since this node became active
 		}
-		out = append(out, sys.HANode{Hostname: e.Hostname, APIAddress: e.APIAddr, ClusterAddress: peerURL(s.Address), Version: e.Version,
-			LastEcho: &e.heard, EchoMillis: e.took.Milliseconds(), Sealed: e.Sealed})
+		out = append(out, sys.HANode{
+			Hostname:       e.Hostname,
+			APIAddress:     e.APIAddr,
+			ClusterAddress: peerURL(s.Address),
+			Version:        e.Version,
+			LastEcho:       &e.heard,
+			EchoMillis:     e.took.Milliseconds(),
+			Sealed:         e.Sealed,
+		})
 	}
 	return out, nil
 }

@@ -32,8 +32,10 @@ func (c *credentials) adoptTrust(ctx context.Context, m *member.Member) error {
 	if err != nil || v <= now.Trust().Version {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	trust, err := m.TrustedCAs(ctx)
 	if err != nil {
 		return err
@@ -59,18 +61,22 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	if now.Issuer() == now.Trust().Issuing() && time.Since(now.Made()) < maxCertAge {
 		return nil
 	}
+
 	l, ok := m.Leader()
 	if !ok {
 		return errors.New("no leader is known")
 	}
+
 	// The cluster records every certificate, so check that the file is writable before requesting one.
 	if err := c.resaveIdentity(m); err != nil {
 		return err
 	}
+
 	key, csr, err := cluster.NewCSR(c.files.NodeID)
 	if err != nil {
 		return err
 	}
+
 	var cert []byte
 	if l.Self {
 		cert, err = c.certify(ctx, c.files.NodeID, csr)
@@ -80,8 +86,10 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	id, err := m.Port.Identity().Renew(key, cert)
 	if err != nil {
 		return err

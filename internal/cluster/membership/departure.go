@@ -68,6 +68,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 	if m.Port == nil {
 		return errLastVoter
 	}
+
 	d.leaving.Store(true)
 	voters := 0
 	for _, s := range m.Store.Servers() {
@@ -78,16 +79,19 @@ func (d *Departure) Leave(ctx context.Context) error {
 	if voters == 0 {
 		return errLastVoter
 	}
+
 	in := leaveIntent{NodeID: d.files.NodeID, Serial: m.Port.Identity().Serial(), Time: time.Now().UTC()}
 	if err := d.files.saveIntention(in); err != nil {
 		return err
 	}
+
 	var reason error // from the last request that was not canceled
 	for {
 		err := d.askToLeave(ctx, m)
 		if err == nil {
 			break
 		}
+
 		if reason == nil || ctx.Err() == nil {
 			reason = err
 		}
@@ -95,6 +99,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 			return fmt.Errorf("node: the cluster has not confirmed that this node was removed: %w", reason)
 		}
 	}
+
 	d.removed.Store(true)
 	d.logger.Info("this node has left the cluster", "node_id", d.files.NodeID)
 	in.Serial, in.Left = m.Port.Identity().Serial(), true
@@ -106,8 +111,10 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	if errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, leaveLimit)
 	defer cancel()
+
 	l, ok := m.Leader()
 	switch {
 	case !ok && d.toldRemoved(ctx, m): // a removed node has no leader
@@ -124,10 +131,12 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 		}
 		return errors.New("leadership is being transferred to another node")
 	}
+
 	_, err := leaveRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
 	if err == nil {
 		return nil
 	}
+
 	// The removal closes the connection, so the response may have been lost.
 	if out, unknown := m.Port.Removed(ctx, l.ClusterAddr); unknown == nil && out {
 		return nil
@@ -147,12 +156,14 @@ func (d *Departure) detectRemoval(ctx context.Context, m *member.Member) {
 		d.stopServing(ctx)
 		return
 	}
+
 	servers := m.Store.Servers()
 	_, _, led := m.Store.Leader()
 	if led && slices.ContainsFunc(servers, isServer(d.files.NodeID)) {
 		d.cancelLeaveRequest()
 		return
 	}
+
 	if d.toldRemoved(ctx, m) {
 		d.stopServing(ctx)
 	}
@@ -176,14 +187,18 @@ func (d *Departure) stopServing(ctx context.Context) {
 	if d.endToRejoin() {
 		return
 	}
-	d.logger.Error("this node was removed from the cluster and has stopped serving requests; to let it join again, "+member.RejoinSteps, "node_id", d.files.NodeID)
+
+	d.logger.Error("this node was removed from the cluster and has stopped serving requests; to let it join again, "+member.RejoinSteps,
+		"node_id", d.files.NodeID)
 	d.removed.Store(true)
+
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
 		if err := atomicfile.Write(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
 			d.logger.Warn("cannot record that this node was removed; the node will ask the cluster again after a restart", "error", err)
 		}
 	}
+
 	d.seal(ctx)
 }
 
@@ -198,6 +213,7 @@ func (d *Departure) Resume() error {
 	if d.files.Dir == "" {
 		return nil
 	}
+
 	err := d.resume()
 	_, gone := os.Stat(d.files.markerFile())
 	d.removed.Store(gone == nil)
@@ -209,6 +225,7 @@ func (d *Departure) resume() error {
 	if err != nil || in == nil {
 		return err
 	}
+
 	identity, err := d.files.LoadIdentity()
 	switch {
 	case err != nil:
@@ -219,13 +236,16 @@ func (d *Departure) resume() error {
 		d.intent.Store(in)
 		return nil
 	case !d.mayRejoin():
-		d.logger.Error("this node has left its cluster; to make it rejoin automatically, add retry_join to its configuration", "node_id", d.files.NodeID)
+		d.logger.Error("this node has left its cluster; to make it rejoin automatically, add retry_join to its configuration",
+			"node_id", d.files.NodeID)
 		return nil
 	}
+
 	if err := d.files.setAside(identity != nil); err != nil {
 		return fmt.Errorf("node: cannot move this node's old cluster data aside: %w", err)
 	}
-	d.logger.Info("this node left its cluster earlier and is joining again; its old data was moved to a separate directory", "folder", d.files.Path(asideFolder))
+	d.logger.Info("this node left its cluster earlier and is joining again; its old data was moved to a separate directory",
+		"folder", d.files.Path(asideFolder))
 	return d.files.forgetIntention()
 }
 
@@ -235,11 +255,13 @@ func (d *Departure) endToRejoin() bool {
 	if in == nil || !d.mayRejoin() {
 		return false
 	}
+
 	in.Left = true
 	if err := d.files.saveIntention(*in); err != nil {
 		d.logger.Error("cannot record that this node has left its cluster", "error", err)
 		return false
 	}
+
 	d.removed.Store(true)
 	d.node.Fail(errLeft)
 	return true
@@ -250,6 +272,7 @@ func (d *Departure) cancelLeaveRequest() {
 	if d.intent.Swap(nil) == nil {
 		return
 	}
+
 	d.logger.Info("this node asked to leave the cluster earlier, but is still a member", "node_id", d.files.NodeID)
 	if err := d.files.forgetIntention(); err != nil {
 		d.logger.Warn("cannot delete the record of this node's request to leave", "error", err)

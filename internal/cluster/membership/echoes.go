@@ -53,6 +53,7 @@ func (e *peerReports) pollMembers(ctx context.Context, m *member.Member) map[str
 	var asked sync.WaitGroup
 	own := e.own(m)
 	out := map[string]member.PeerState{own.NodeID: own}
+
 	for _, s := range m.OtherMembers() {
 		asked.Go(func() {
 			begun := time.Now()
@@ -60,12 +61,14 @@ func (e *peerReports) pollMembers(ctx context.Context, m *member.Member) map[str
 			if err != nil || st.NodeID != s.ID {
 				return
 			}
+
 			e.put(s.ID, st, time.Since(begun))
 			mu.Lock()
 			out[s.ID] = st
 			mu.Unlock()
 		})
 	}
+
 	asked.Wait()
 	return out
 }

@@ -38,12 +38,14 @@ func (f leavingFiles) setAside(begin bool) error {
 	if err := os.MkdirAll(aside, 0o700); err != nil {
 		return err
 	}
+
 	if begin {
 		err := os.Rename(f.IdentityPath(), filepath.Join(aside, filepath.Base(f.IdentityPath())))
 		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // must be durable first
 			return err
 		}
 	}
+
 	for _, path := range []string{f.RaftDir(), f.markerFile()} {
 		if err := os.Rename(path, filepath.Join(aside, filepath.Base(path))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -60,6 +62,7 @@ func (f leavingFiles) loadIntention() (*leaveIntent, error) {
 	if err != nil {
 		return nil, fmt.Errorf("node: %w", err)
 	}
+
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
 		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file. This node will then check its membership with the cluster", f.Path(leavingFile))
@@ -83,6 +86,7 @@ func (f leavingFiles) saveIntention(in leaveIntent) error {
 	if f.Dir == "" {
 		return nil
 	}
+
 	text, err := json.Marshal(in)
 	if err != nil {
 		return fmt.Errorf("node: %w", err)

@@ -99,7 +99,18 @@ func (m *Membership) serveState(context.Context, rpc.Request[rpc.None]) (member.
 func (m *Membership) state(of *member.Member) member.PeerState {
 	host, _ := os.Hostname() // "" will do
 	_, err := m.Roster.node.Active()
-	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Address: m.config.ClusterAddr, Version: m.config.Version, Merges: true, NamespaceLog: true}
+	out := member.PeerState{
+		NodeID:       m.config.Files.NodeID,
+		Sealed:       of.Barrier.Sealed(),
+		Active:       err == nil,
+		Leaving:      m.Departure.leaving.Load(),
+		Hostname:     host,
+		APIAddr:      m.config.APIAddr,
+		Address:      m.config.ClusterAddr,
+		Version:      m.config.Version,
+		Merges:       true,
+		NamespaceLog: true,
+	}
 	out.Data = of.DataState()
 	if out.Data.Diverged {
 		out.Leaving = true // earlier releases understand this too
@@ -114,6 +125,7 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 	default:
 		out.LastContact = time.Since(stats.LastContact)
 	}
+
 	if of.Port != nil {
 		id := of.Port.Identity()
 		out.Serial, out.Issuer, out.Trust = id.Serial(), id.Issuer(), id.Trust().Version
@@ -134,11 +146,13 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 			timing.Sleep(ctx, clocktick.Until(followEvery))
 			continue
 		}
+
 		written := now.Store.NextApplied()
 		now.Port.Recheck()
 		if err := m.credentials.adoptTrust(ctx, now); err != nil {
 			m.config.Logger.Error("cannot apply a change of the cluster CA", "error", err)
 		}
+
 		select {
 		case <-written:
 			timing.Sleep(ctx, followEvery)
@@ -151,20 +165,24 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 // RunMaintenance runs the periodic tasks that need the network, until ctx is done.
 func (m *Membership) RunMaintenance(ctx context.Context) {
 	defer m.Autopilot.stop()
+
 	var idle caState
 	for timing.SleepOrWake(ctx, clocktick.Until(tendEvery), m.poked) {
 		now := m.Roster.node.Member()
 		if now == nil || now.Port == nil {
 			continue
 		}
+
 		m.Departure.detectRemoval(ctx, now)
 		if err := m.credentials.renew(ctx, now); err != nil {
 			m.config.Logger.Debug("cannot renew this node's certificate yet", "error", err)
 		}
+
 		if _, err := m.Roster.node.Active(); err != nil {
 			m.Autopilot.stop()
 			continue
 		}
+
 		m.Autopilot.start(ctx, now)
 		if err := m.dropStrays(ctx, now); err != nil {
 			m.config.Logger.Warn("cannot revoke the certificate of a node that was removed", "error", err)

@@ -83,10 +83,12 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+
 	servers := m.Store.Servers()
 	if !slices.ContainsFunc(servers, isServer(id)) {
 		return engine.Invalidf("%q is not a member of this cluster: \"operator raft list-peers\" lists the node IDs", id)
 	}
+
 	if id == r.id {
 		if m.Store.Verdict().Disputed() { // a refusal after the transfer would still change the data that clients see
 			if err := r.checkRemoval(ctx, m, id); err != nil {
@@ -163,6 +165,7 @@ func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) er
 	if err != nil || !known {
 		return err
 	}
+
 	if err := rec.Revoke(tx, id); err != nil {
 		return err
 	}
@@ -170,6 +173,7 @@ func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) er
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: revoke the certificates of %s: %w", id, err)
 	}
+
 	if m.Port != nil {
 		m.Port.Recheck()
 	}
@@ -180,11 +184,13 @@ func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) er
 func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	servers := m.Store.Servers()
 	for key, err := range m.Store.Keys(ctx, member.RecordPrefix, "") {
 		if err != nil {
 			return err
 		}
+
 		id := strings.TrimPrefix(key, member.RecordPrefix)
 		if slices.ContainsFunc(servers, isServer(id)) {
 			continue
@@ -223,8 +229,10 @@ func (r *Roster) promote(ctx context.Context, id string) error {
 	if m == nil || m.Term() == 0 {
 		return fmt.Errorf("this node is not the leader")
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, s := range m.Store.Servers() {
 		switch {
 		case s.ID != id:
@@ -273,11 +281,14 @@ func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !slices.ContainsFunc(m.Store.Servers(), isServer(id)) {
 		return nil, fmt.Errorf("%q is not a member of the cluster", id)
 	}
+
 	ca, _, err := loadIssuingCA(ctx, m)
 	if err != nil {
 		return nil, err
@@ -286,6 +297,7 @@ func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+
 	tx := storage.Begin(m.Store)
 	rec, _, err := member.ReadRecord(ctx, tx, id)
 	if err != nil {
@@ -295,6 +307,7 @@ func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+
 	rec.Certs = append(rec.Certs, member.Certificate{Serial: serial, Issuer: ca.ID()})
 	if err := storage.PutJSON(tx, member.RecordPrefix+id, rec); err != nil {
 		return nil, err

@@ -28,13 +28,21 @@ func StartLeader(t *testing.T, kind string) (m *member.Member, files member.File
 			t.Fatal(err)
 		}
 	}
+
 	files = member.Files{Dir: t.TempDir(), NodeID: ID}
 	ca, err := cluster.NewCA()
 	check(err)
 	identity, err := ca.Issue(ID)
 	check(err)
 	check(files.SaveIdentity(identity))
-	m, err = member.Open(t.Context(), member.Config{Files: files, Bind: "127.0.0.1:0", Address: "127.0.0.1:1", Identity: identity, Logger: hclog.NewNullLogger()})
+
+	m, err = member.Open(t.Context(), member.Config{
+		Files:    files,
+		Bind:     "127.0.0.1:0",
+		Address:  "127.0.0.1:1",
+		Identity: identity,
+		Logger:   hclog.NewNullLogger(),
+	})
 	check(err)
 	t.Cleanup(func() { m.Close() }) // a test may have closed a part of it
 	check(m.Bootstrap())
@@ -48,6 +56,7 @@ func StartLeader(t *testing.T, kind string) (m *member.Member, files member.File
 	check(err)
 	text, err := ca.Marshal()
 	check(err)
+
 	inside, outside := storage.Begin(m.Barrier), storage.Begin(m.Store)
 	inside.Put(barrier.RootKeyPath, root)
 	inside.Put(member.CAPath, text)
