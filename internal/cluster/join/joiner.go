@@ -125,11 +125,11 @@ type Order struct {
 // Join adds order's target to those of retry_join, and reports whether it invited this node. The node joins once
 // it has the unseal key, from shares or an auto seal.
 func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) {
-	end, err := j.lock.Acquire(ctx)
+	release, err := j.lock.Acquire(ctx)
 	if err != nil {
 		return false, err
 	}
-	defer end()
+	defer release()
 
 	if j.node.Member() != nil {
 		return false, engine.Invalidf("this node already belongs to a cluster: to join another, %s", member.RejoinSteps)
@@ -143,12 +143,13 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 		return false, engine.Errorf(engine.Invalid, "failed to join raft cluster: no node accepted the join request: %v", err)
 	}
 
-	again := j.order.Swap(&order) != nil || len(j.config.Targets) > 0
-	switch {
-	case err == nil:
+	previous := j.order.Swap(&order)
+	if err == nil {
 		j.pending.Store(inv)
 		return true, nil
-	case !again: // AwaitInvitation is not running yet
+	}
+
+	if previous == nil && len(j.config.Targets) == 0 { // AwaitInvitation is not running yet
 		j.node.Go(j.AwaitInvitation)
 	}
 	j.config.Logger.Warn("the cluster to join is not responding yet; retrying in the background", "error", err)
@@ -160,20 +161,21 @@ func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 	targets := []Target{t}
 	if t.Resolve != nil {
 		var err error
-		if targets, err = t.Resolve(ctx); err != nil {
+		targets, err = t.Resolve(ctx)
+		if err != nil {
 			return nil, err
 		}
 	}
 
-	err := errors.New("no nodes were found")
+	lastErr := errors.New("no nodes were found")
 	for _, t := range targets {
-		inv, failed := j.requestInvitation(ctx, t)
-		if failed == nil {
+		inv, err := j.requestInvitation(ctx, t)
+		if err == nil {
 			return inv, nil
 		}
-		err = fmt.Errorf("%s: %w", t.LeaderAPIAddr, failed)
+		lastErr = fmt.Errorf("%s: %w", t.LeaderAPIAddr, err)
 	}
-	return nil, err
+	return nil, lastErr
 }
 
 func (j *Joiner) targets() []Target {
@@ -202,7 +204,9 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 
 		targets = append(targets, Target{LeaderAPIAddr: "auto_join", Err: err})
 		text := err.Error()
-		if last := j.failed.Swap(&text); ctx.Err() == nil && (last == nil || *last != text) { // log each error once
+		last := j.failed.Swap(&text)
+		isNewError := last == nil || *last != text
+		if ctx.Err() == nil && isNewError {
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
 		}
 	}
@@ -210,8 +214,10 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 }
 
 func (j *Joiner) wantsNoVote() bool {
-	o := j.order.Load()
-	return j.config.NonVoter || o != nil && o.NonVoter
+	if o := j.order.Load(); o != nil && o.NonVoter {
+		return true
+	}
+	return j.config.NonVoter
 }
 
 // AwaitInvitation polls until a cluster invites this node, or the node becomes a member.
@@ -219,7 +225,11 @@ func (j *Joiner) AwaitInvitation(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 
-	for j.node.Member() == nil && !j.PollTargets(ctx) {
+	for j.node.Member() == nil {
+		if invited := j.PollTargets(ctx); invited {
+			break
+		}
+
 		j.Survey(ctx) // for NextStep
 		select {
 		case <-ctx.Done():
@@ -239,7 +249,8 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 		return true
 	}
 
-	if !timing.Sleep(ctx, time.Until(time.Unix(0, j.looked.Load()).Add(250*time.Millisecond))) {
+	nextPoll := time.Unix(0, j.looked.Load()).Add(250 * time.Millisecond)
+	if slept := timing.Sleep(ctx, time.Until(nextPoll)); !slept {
 		return false
 	}
 	return j.PollTargets(ctx)
@@ -295,7 +306,8 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 	}
 
 	inv := &invitation{target: t}
-	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
+	request := map[string]string{"server_id": j.config.Files.NodeID}
+	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", request, &inv.Challenge); err != nil {
 		return nil, err
 	}
 
@@ -326,8 +338,10 @@ func (j *Joiner) VaultDataAt() string {
 
 // AcceptInvitation joins the inviting cluster with the unseal key.
 func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Member, error) {
-	if !j.PollTargets(ctx) { // the first challenge has probably expired
-		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable. The address comes from retry_join or \"operator raft join\". Then unseal this node again")
+	if invited := j.PollTargets(ctx); !invited { // the first challenge has probably expired
+		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: "+
+			"check that its active node is unsealed and reachable. "+
+			"The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
 
 	inv := j.pending.Load()
@@ -336,7 +350,8 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge,
 		j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
 	if err != nil {
-		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", inv.Seal.Threshold)
+		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, "+
+			"but the server cannot tell which; enter them again", inv.Seal.Threshold)
 	}
 	answer.Trial = j.config.Trial
 
@@ -368,10 +383,16 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 const admitLimit = 15 * time.Second
 
 func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome *cluster.Welcome) error {
-	for end := time.Now().Add(admitLimit); ; {
+	deadline := time.Now().Add(admitLimit)
+	for {
 		err := callAPI(ctx, to, "sys/storage/raft/bootstrap/answer", answer, welcome)
-		refused := new(apiError)
-		if !errors.As(err, &refused) || refused.status != http.StatusServiceUnavailable || time.Now().After(end) || !timing.Sleep(ctx, 250*time.Millisecond) {
+		refusal, ok := errors.AsType[*apiError](err)
+		retryable := ok && refusal.status == http.StatusServiceUnavailable
+		if !retryable || time.Now().After(deadline) {
+			return err
+		}
+
+		if slept := timing.Sleep(ctx, 250*time.Millisecond); !slept {
 			return err
 		}
 	}

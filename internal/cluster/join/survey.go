@@ -38,7 +38,8 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 	var s Survey
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	empty, asked := map[string]bool{j.emptyID: true}, map[string]bool{}
+	empty := map[string]bool{j.emptyID: true}
+	asked := map[string]bool{}
 	for _, t := range j.resolveAutoJoin(ctx, j.config.Targets) {
 		address := strings.TrimSuffix(t.LeaderAPIAddr, "/")
 		if asked[address] || j.isSelf(t) {
@@ -66,7 +67,8 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 	s.Empty = len(empty)
 	slices.Sort(s.WithData)
 	slices.Sort(s.Unknown)
-	s.DataSeen = len(s.WithData) > 0 || len(s.Unknown) > 0 && j.PeerHasData()
+	dataMayBeUnreachable := len(s.Unknown) > 0 && j.PeerHasData()
+	s.DataSeen = len(s.WithData) > 0 || dataMayBeUnreachable
 
 	if ctx.Err() == nil {
 		j.surveyed.Store(&s)
@@ -83,11 +85,16 @@ func (j *Joiner) PeerHasData() bool {
 // NextStep tells anyone who asks an uninitialized node what to do. It advises "operator init" only if no peer may have data.
 func (j *Joiner) NextStep() string {
 	if j.PeerHasData() {
-		return "a node in retry_join already has data, and this node is waiting to join its cluster. Start and unseal that cluster's nodes first"
+		return "a node in retry_join already has data, and this node is waiting to join its cluster. " +
+			"Start and unseal that cluster's nodes first"
 	}
 
-	if s := j.surveyed.Load(); len(j.targets()) > 0 && (s == nil || len(s.Unknown) > 0 || j.order.Load() != nil) {
-		return "this node is waiting for its peers, which may already have data. Start them, and check that this node can reach their API addresses"
+	s := j.surveyed.Load()
+	hasTargets := len(j.targets()) > 0
+	hasUnknownPeers := s == nil || len(s.Unknown) > 0 || j.order.Load() != nil
+	if hasTargets && hasUnknownPeers {
+		return "this node is waiting for its peers, which may already have data. " +
+			"Start them, and check that this node can reach their API addresses"
 	}
 	return "run \"vault operator init\" on one node of the cluster. Each node needs a retry_join block for every node"
 }
@@ -114,12 +121,17 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	var status struct {
 		Initialized bool `json:"initialized"`
 	}
-	if err := rpc.ReadResponse(resp, &status); err != nil || status.Initialized {
+	if err := rpc.ReadResponse(resp, &status); err != nil {
 		return status.Initialized, "", err
 	}
+	if status.Initialized {
+		return true, "", nil
+	}
 
-	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {
-		return false, "", errors.New("the node did not confirm that its storage is empty: either it has Raft data but no identity file, or it runs an older version")
+	emptyID = resp.Header.Get(EmptyHeader)
+	if emptyID == "" {
+		return false, "", errors.New("the node did not confirm that its storage is empty: " +
+			"either it has Raft data but no identity file, or it runs an older version")
 	}
 	return false, emptyID, nil
 }

@@ -26,7 +26,8 @@ func (f Files) Path(name ...string) string {
 }
 
 // RejoinSteps tells the operator how to reset a member. It must not suggest deleting Vault's files, which a rollback needs.
-const RejoinSteps = "stop the node, delete its data and start it again. If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
+const RejoinSteps = "stop the node, delete its data and start it again. " +
+	"If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
 
 // RaftDir returns the directory of the replicated state.
 func (f Files) RaftDir() string { return f.Path("raft") }
@@ -41,13 +42,16 @@ func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	}
 
 	id, err := cluster.LoadIdentity(f.IdentityPath())
-	switch {
-	case errors.Is(err, os.ErrNotExist):
+	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
-	case err != nil:
+	}
+	if err != nil {
 		return nil, fmt.Errorf("node: %w", err)
-	case id.NodeID != f.NodeID:
-		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: restore the previous node_id, or use another path", f.Path(), id.NodeID, f.NodeID)
+	}
+
+	if id.NodeID != f.NodeID {
+		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: "+
+			"restore the previous node_id, or use another path", f.Path(), id.NodeID, f.NodeID)
 	}
 	return id, nil
 }

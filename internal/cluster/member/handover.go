@@ -27,7 +27,8 @@ const (
 var ErrNobodyElse = engine.Errorf(engine.Unavailable, "no other node is unsealed: nothing was changed")
 
 // ErrBehind means that every other eligible node lags too far.
-var ErrBehind = engine.Errorf(engine.Unavailable, "the other unsealed nodes are still receiving the cluster's data: nothing was changed; try again when \"vault operator raft autopilot state\" reports them as healthy")
+var ErrBehind = engine.Errorf(engine.Unavailable, "the other unsealed nodes are still receiving the cluster's data: "+
+	"nothing was changed; try again when \"vault operator raft autopilot state\" reports them as healthy")
 
 // CanServe reports whether the node could lead and serve requests.
 func CanServe(st PeerState) bool { return CanLead(st) && !st.Sealed }
@@ -193,8 +194,12 @@ func (m *Member) fetchCandidate(ctx context.Context, s raftstore.Server, fit fun
 	defer cancel()
 
 	st, err := m.FetchPeerState(brief, s.Address)
+	if err != nil {
+		return Candidate{}, ErrNobodyElse
+	}
+
 	switch {
-	case err != nil, st.NodeID != s.ID, !fit(st):
+	case st.NodeID != s.ID, !fit(st):
 		return Candidate{}, ErrNobodyElse
 	case !isCaughtUp(st, m.Store.Raft().LastIndex()):
 		return Candidate{}, ErrBehind

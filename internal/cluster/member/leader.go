@@ -24,11 +24,11 @@ type Name struct {
 // Name returns the cluster's name, or an error if this node has not received it yet.
 func (m *Member) Name(ctx context.Context) (Name, error) {
 	name, version, err := record(ctx, m, m.known.Load().names, NamePath)
-	if err == nil && version == 0 {
-		err = errors.New("it is not stored")
-	}
 	if err != nil {
 		return Name{}, fmt.Errorf("node: %s: %w", NamePath, err)
+	}
+	if version == 0 {
+		return Name{}, fmt.Errorf("node: %s: %w", NamePath, errors.New("it is not stored"))
 	}
 	return name, nil
 }
@@ -79,7 +79,8 @@ func (m *Member) Leader() (Leader, bool) {
 
 	info := Leader{leaderRecord{NodeID: id, ClusterAddr: addr}, id == m.id}
 	if rec, _, err := record(context.Background(), m, m.known.Load().leaders, LeaderPath); err == nil && rec.NodeID == id {
-		info.APIAddr, info.Since = rec.APIAddr, rec.Since
+		info.APIAddr = rec.APIAddr
+		info.Since = rec.Since
 	}
 	return info, true
 }

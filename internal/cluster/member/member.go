@@ -63,7 +63,8 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 	m.known.Store(newRecordCache())
 
 	cfg := c.Raft
-	cfg.NodeID, cfg.Logger = m.id, c.Logger.Named("raft")
+	cfg.NodeID = m.id
+	cfg.Logger = c.Logger.Named("raft")
 	if c.Files.Dir != "" {
 		cfg.Dir = c.Files.RaftDir()
 		if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
@@ -100,7 +101,8 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 		}
 		return nil, fmt.Errorf("node: %w", err)
 	}
-	m.Store, m.Barrier = store, barrier.New(store)
+	m.Store = store
+	m.Barrier = barrier.New(store)
 
 	guard := reads.Config{NodeID: m.id, Store: store, Heartbeat: c.Raft.Heartbeat, Term: store.Term}
 	if m.Port != nil { // a nil *cluster.Listener would not be a nil reads.Port

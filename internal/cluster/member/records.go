@@ -71,10 +71,13 @@ func (m *Member) CheckCertificate(serial string) error {
 	}
 
 	version, err := m.Store.Version(context.Background(), RemovedPrefix+serial)
-	if err == nil && version != 0 {
-		err = cluster.ErrRemoved
+	if err != nil {
+		return err
 	}
-	return err
+	if version != 0 {
+		return cluster.ErrRemoved
+	}
+	return nil
 }
 
 // NonVoter reports whether the member id joined as a permanent non-voter, as far as this node knows.
@@ -86,8 +89,11 @@ func (m *Member) NonVoter(ctx context.Context, id string) bool {
 // TrustedCAs reads the CAs that members trust.
 func (m *Member) TrustedCAs(ctx context.Context) (cluster.Trust, error) {
 	e, err := m.Store.Get(ctx, TrustPath)
-	if err != nil || !e.Exists() {
+	if err != nil {
 		return cluster.Trust{}, err
+	}
+	if !e.Exists() {
+		return cluster.Trust{}, nil
 	}
 	return cluster.ParseTrust(e.Value, e.Version)
 }

@@ -37,10 +37,12 @@ func (m *Member) Seal() (seal.Config, bool, error) {
 func PutEncrypted(tx *storage.Tx, b *barrier.Barrier, path string, value []byte) error {
 	box, err := b.Encrypt(path, value)
 	clear(value)
-	if err == nil {
-		tx.Put(path, box)
+	if err != nil {
+		return err
 	}
-	return err
+
+	tx.Put(path, box)
+	return nil
 }
 
 // CheckHeld returns secret.ErrOpen unless held is the unseal key of c, or its recovery key with an auto seal.

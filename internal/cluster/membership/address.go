@@ -77,8 +77,11 @@ func (a *Addresses) serve(ctx context.Context, req rpc.Request[addressRequest]) 
 // acceptNewAddress verifies that the member id has moved to addr, and redirects Raft there.
 func (a *Addresses) acceptNewAddress(ctx context.Context, m *member.Member, id, addr string) error {
 	listed, err := a.checkMove(m, id, addr)
-	if err != nil || listed == addr {
+	if err != nil {
 		return err
+	}
+	if listed == addr {
+		return nil
 	}
 
 	// The old address may still reach the sender, which then reports the new one.
@@ -100,7 +103,8 @@ func (a *Addresses) checkMove(m *member.Member, id, addr string) (listed string,
 		if s.ID == id {
 			listed = s.Address
 		} else if s.Address == addr {
-			return "", fmt.Errorf("%s is the address of the member %q. Choose another cluster_addr, or move or remove that member first", addr, s.ID)
+			return "", fmt.Errorf("%s is the address of the member %q. "+
+				"Choose another cluster_addr, or move or remove that member first", addr, s.ID)
 		}
 	}
 
@@ -108,7 +112,8 @@ func (a *Addresses) checkMove(m *member.Member, id, addr string) (listed string,
 		return "", fmt.Errorf("%q is not a member of the cluster", id)
 	}
 	if a.podByAddress && firstLabel(listed) != firstLabel(addr) { // or one pod's token could unseal another pod's node
-		return "", fmt.Errorf("with node_id_is_pod_name = false, the pod name in %s cannot change. Restore cluster_addr, or remove the node and let it rejoin", listed)
+		return "", fmt.Errorf("with node_id_is_pod_name = false, the pod name in %s cannot change. "+
+			"Restore cluster_addr, or remove the node and let it rejoin", listed)
 	}
 	return listed, nil
 }
@@ -128,8 +133,11 @@ func (a *Addresses) update(ctx context.Context, m *member.Member, id, addr strin
 	defer a.roster.mu.Unlock()
 
 	listed, err := a.checkMove(m, id, addr)
-	if err != nil || listed == addr {
+	if err != nil {
 		return err
+	}
+	if listed == addr {
+		return nil
 	}
 
 	if err := m.Store.SetAddress(ctx, id, addr); err != nil {

@@ -24,10 +24,12 @@ type Challenge struct {
 }
 
 // ErrAlone means that the node has no cluster port.
-var ErrAlone = engine.Errorf(engine.Invalid, "this server cannot have peers, because it has no cluster port: configure storage \"raft\" and cluster_addr")
+var ErrAlone = engine.Errorf(engine.Invalid, "this server cannot have peers, because it has no cluster port: "+
+	"configure storage \"raft\" and cluster_addr")
 
 // ErrTrialMismatch means that only one of a cluster and a joining node is in trial mode.
-var ErrTrialMismatch = engine.Invalidf("nodes in trial mode form a cluster only with each other: check the trial setting, and the addresses in retry_join")
+var ErrTrialMismatch = engine.Invalidf("nodes in trial mode form a cluster only with each other: " +
+	"check the trial setting, and the addresses in retry_join")
 
 // Admission admits new nodes while this node is active.
 type Admission struct {
@@ -53,9 +55,9 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	if err != nil {
 		return nil, nil, err
 	}
-	now := a.current.Load()
-	if now != nil && now.version == version {
-		return now.Challenger, m, nil
+	cached := a.current.Load()
+	if cached != nil && cached.version == version {
+		return cached.Challenger, m, nil
 	}
 
 	e, err := m.Barrier.Get(ctx, member.JoinKeyPath)
@@ -65,14 +67,17 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	defer clear(e.Value)
 
 	next := &challenger{cluster.NewChallenger(secret.Bytes(e.Value)), e.Version}
-	if !a.current.CompareAndSwap(now, next) { // use the winner's; every call rechecks the version
+	if swapped := a.current.CompareAndSwap(cached, next); !swapped {
 		next.Close()
-		next = a.current.Load()
-	} else if now != nil {
-		now.Close()
+		winner := a.current.Load() // good enough, because every call rechecks the version
+		if winner == nil {
+			return nil, nil, storage.ErrNotLeader
+		}
+		return winner.Challenger, m, nil
 	}
-	if next == nil {
-		return nil, nil, storage.ErrNotLeader
+
+	if cached != nil {
+		cached.Close()
 	}
 	return next.Challenger, m, nil
 }
@@ -132,7 +137,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	a.roster.mu.Lock()
 	defer a.roster.mu.Unlock()
 
-	forgot, err := a.takesPlace(m, answer)
+	wasVoter, err := a.takesPlace(m, answer)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +153,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 
 	// A voter that rejoins has lost its disk, and the writes that it acknowledged. Its old vote could elect a node
 	// that lacks them. The others have a majority, or this node would not be active.
-	if forgot {
+	if wasVoter {
 		if err := m.Store.RemoveServer(ctx, answer.NodeID); err != nil {
 			return nil, err
 		}
@@ -174,11 +179,21 @@ func (a *Admission) refuseAnswer(err error) error {
 // takesPlace reports whether the joining node is already a voter. It refuses a node that has another member's ID or address.
 func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter bool, err error) {
 	for _, s := range m.Store.Servers() {
-		same, there := s.ID == answer.NodeID, s.Address == answer.ClusterAddr
-		if same != there || same && s.ID == a.roster.id {
-			return false, engine.Invalidf("node ID %q or cluster address %s belongs to another member of the cluster: give the joining node a unique ID and address, or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
+		sameID := s.ID == answer.NodeID
+		sameAddress := s.Address == answer.ClusterAddr
+		if !sameID && !sameAddress {
+			continue
 		}
-		voter = voter || same && s.Voter
+
+		rejoins := sameID && sameAddress && s.ID != a.roster.id
+		if !rejoins {
+			return false, engine.Invalidf("node ID %q or cluster address %s belongs to another member of the cluster: "+
+				"give the joining node a unique ID and address, "+
+				"or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
+		}
+		if s.Voter {
+			voter = true
+		}
 	}
 	return voter, nil
 }
@@ -201,7 +216,9 @@ func (a *Admission) recordMember(ctx context.Context, m *member.Member, answer c
 		NonVoter: answer.NonVoter,
 		Joined:   time.Now().UTC(),
 	}
-	if err := errors.Join(before.Revoke(tx, answer.NodeID), storage.PutJSON(tx, member.RecordPrefix+answer.NodeID, now)); err != nil {
+	revokeErr := before.Revoke(tx, answer.NodeID)
+	putErr := storage.PutJSON(tx, member.RecordPrefix+answer.NodeID, now)
+	if err := errors.Join(revokeErr, putErr); err != nil {
 		return err
 	}
 

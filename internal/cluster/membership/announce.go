@@ -68,7 +68,8 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 	self, ok := m.FindMember(a.roster.id)
 	leader, hasLeader := m.Leader()
 	listed := self.Address == a.own
-	if !ok || listed && hasLeader { // without a leader, this node's copy of the list may be outdated
+	upToDate := listed && hasLeader // without a leader, this node's copy of the list may be outdated
+	if !ok || upToDate {
 		return nil
 	}
 
@@ -81,20 +82,29 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 	for _, response := range accepted { // the leader may have moved too
 		if addr := response.LeaderAddr; addr != "" && addr != a.own && !slices.Contains(peers, addr) {
 			more, err := a.announce(ctx, m, []string{addr})
-			accepted, refusal = append(accepted, more...), errors.Join(refusal, err)
+			accepted = append(accepted, more...)
+			refusal = errors.Join(refusal, err)
 			break
 		}
 	}
 
-	switch {
-	case slices.ContainsFunc(accepted, func(r addressResponse) bool { return r.Updated }):
+	if slices.ContainsFunc(accepted, func(r addressResponse) bool { return r.Updated }) {
 		return nil
-	case leader.Self && refusal == nil && (len(accepted) > 0 || len(peers) == 0): // only another node can confirm the address
-		return a.update(ctx, m, a.roster.id, a.own)
-	case refusal != nil || listed || len(peers) == 0:
+	}
+	if refusal != nil {
 		return refusal
+	}
+
+	alone := len(peers) == 0
+	confirmed := len(accepted) > 0 || alone // only another node can confirm the address
+	switch {
+	case leader.Self && confirmed:
+		return a.update(ctx, m, a.roster.id, a.own)
+	case listed || alone:
+		return nil
 	case len(accepted) > 0:
-		return fmt.Errorf("it has %s, and no leader has updated it yet. Check that a majority of the nodes is running, and that all run this release", self.Address)
+		return fmt.Errorf("it has %s, and no leader has updated it yet. "+
+			"Check that a majority of the nodes is running, and that all run this release", self.Address)
 	}
 	return fmt.Errorf("it has %s, and no other member accepts the change at its listed address. Start or upgrade the other nodes. "+
 		"If all of their addresses changed too, list the new ones in raft/peers.json on every node, as for a lost quorum", self.Address)
@@ -103,7 +113,8 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 // announce sends this node's address to the nodes at addrs. It returns the responses of those that accepted it, and one refusal,
 // if there is any. Unreachable nodes and earlier releases do neither.
 func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []string) (accepted []addressResponse, refusal error) {
-	responses, errs := make([]addressResponse, len(addrs)), make([]error, len(addrs))
+	responses := make([]addressResponse, len(addrs))
+	errs := make([]error, len(addrs))
 	var requests sync.WaitGroup
 	for i, addr := range addrs {
 		requests.Go(func() {
@@ -113,10 +124,14 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 	requests.Wait()
 
 	for i, err := range errs {
-		switch {
-		case err == nil:
+		if err == nil {
 			accepted = append(accepted, responses[i])
-		case rpc.Status(err) == statusDuplicate, rpc.Status(err) == statusRefused && refusal == nil:
+			continue
+		}
+
+		status := rpc.Status(err)
+		isFirstRefusal := status == statusRefused && refusal == nil
+		if status == statusDuplicate || isFirstRefusal {
 			refusal = fmt.Errorf("the node at %s responded %w", addrs[i], err)
 		}
 	}

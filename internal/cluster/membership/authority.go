@@ -49,8 +49,11 @@ type CARotator struct {
 // readCA returns nil if there is no CA at path.
 func readCA(ctx context.Context, r storage.Reader, path string) (*cluster.CA, error) {
 	e, err := r.Get(ctx, path)
-	if err != nil || !e.Exists() {
+	if err != nil {
 		return nil, err
+	}
+	if !e.Exists() {
+		return nil, nil
 	}
 	return cluster.ParseCA(e.Value)
 }
@@ -63,10 +66,13 @@ func loadIssuingCA(ctx context.Context, m *member.Member) (*cluster.CA, cluster.
 	}
 
 	trust, err := m.TrustedCAs(ctx)
-	if err == nil && (ca == nil || !trust.Has(ca.ID())) {
-		err = errForeignCA
+	if err != nil {
+		return ca, trust, err
 	}
-	return ca, trust, err
+	if ca == nil || !trust.Has(ca.ID()) {
+		return ca, trust, errForeignCA
+	}
+	return ca, trust, nil
 }
 
 // caState is the input of stepRotation: the versions of the stored records, and the issuing CA's creation time.
@@ -92,11 +98,15 @@ func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *c
 
 	st, err := a.stepRotation(ctx, m)
 	*idle = caState{}
-	if err == nil && st.Phase == "idle" {
+	if err != nil {
+		return err
+	}
+
+	if st.Phase == "idle" {
 		now.made = st.Made
 		*idle = now
 	}
-	return err
+	return nil
 }
 
 // stepRotation starts or advances a CA replacement if one is due, and returns its status.
@@ -119,16 +129,15 @@ func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.Clu
 
 	st := sys.ClusterCA{Trusted: trust.IDs(), WaitingFor: []string{}, Phase: "idle"}
 	if issuing != nil {
-		st.Issuing, st.Made = issuing.ID(), issuing.Made()
+		st.Issuing = issuing.ID()
+		st.Made = issuing.Made()
 	}
 
-	switch {
-	case next != nil && !trust.Has(next.ID()), // interrupted in beginRotation, or restored from a snapshot
-		next == nil && (issuing == nil || !trust.Has(issuing.ID())), // restored from another cluster
-		next == nil && len(trust.IDs()) == 1 && time.Since(issuing.Made()) > maxCAAge:
+	if needsNewCA(issuing, next, trust) {
 		st.Phase = "trusting"
 		return st, a.beginRotation(ctx, m, trust)
-	case next == nil && len(trust.IDs()) == 1:
+	}
+	if next == nil && len(trust.IDs()) == 1 { // no replacement is in progress
 		return st, nil
 	}
 
@@ -140,15 +149,26 @@ func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.Clu
 	return st, err
 }
 
+// needsNewCA reports whether a replacement must start, or start again.
+func needsNewCA(issuing, next *cluster.CA, trust cluster.Trust) bool {
+	if next != nil {
+		return !trust.Has(next.ID()) // interrupted in beginRotation, or restored from a snapshot
+	}
+	if issuing == nil || !trust.Has(issuing.ID()) { // restored from another cluster
+		return true
+	}
+	return len(trust.IDs()) == 1 && time.Since(issuing.Made()) > maxCAAge
+}
+
 // advanceRotation takes the next step of a replacement, or returns the nodes that it must wait for.
 func (a *CARotator) advanceRotation(
 	ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust,
 ) (waiting []string, err error) {
-	told := a.echoes.pollMembers(ctx, m)
-	late := func(done func(member.PeerState) bool) []string {
+	states := a.echoes.pollMembers(ctx, m)
+	pendingMembers := func(done func(member.PeerState) bool) []string {
 		ids := []string{}
 		for _, s := range m.Store.Servers() {
-			if st, ok := told[s.ID]; !ok || !done(st) {
+			if st, ok := states[s.ID]; !ok || !done(st) {
 				ids = append(ids, s.ID)
 			}
 		}
@@ -156,17 +176,18 @@ func (a *CARotator) advanceRotation(
 		return ids
 	}
 
-	waiting = late(func(p member.PeerState) bool { return p.Trust >= trust.Version })
+	waiting = pendingMembers(func(p member.PeerState) bool { return p.Trust >= trust.Version })
 	switch {
 	case len(waiting) > 0:
 		return waiting, nil
 	case next != nil:
 		return waiting, a.promoteCA(ctx, m, next, trust)
-	case trust.Issuing() != issuing.ID(): // an active node crashed during promote
+	case trust.Issuing() != issuing.ID(): // an active node crashed during promoteCA
 		return waiting, a.publishTrust(ctx, m, trust.First(issuing))
 	}
 
-	if waiting = late(func(p member.PeerState) bool { return p.Issuer == issuing.ID() }); len(waiting) > 0 {
+	waiting = pendingMembers(func(p member.PeerState) bool { return p.Issuer == issuing.ID() })
+	if len(waiting) > 0 {
 		return waiting, nil
 	}
 

@@ -76,10 +76,14 @@ func (p autopilotCluster) Members() []autopilot.Member {
 		m := autopilot.Member{ID: s.ID, NonVoter: p.m.NonVoter(context.Background(), s.ID)}
 		if s.ID == p.a.roster.id {
 			own := p.a.echoes.own(p.m)
-			m.Leader, m.Version, m.Stats = true, own.Version, own.Stats()
+			m.Leader = true
+			m.Version = own.Version
+			m.Stats = own.Stats()
 		} else {
-			e, _ := p.a.echoes.get(s.ID)
-			m.Heard, m.Version, m.Stats = e.heard, e.Version, e.Stats()
+			report, _ := p.a.echoes.get(s.ID)
+			m.Heard = report.heard
+			m.Version = report.Version
+			m.Stats = report.Stats()
 		}
 		out = append(out, m)
 	}
@@ -106,10 +110,10 @@ var errPilotStarts = engine.Errorf(engine.Unavailable, "autopilot has just start
 // AutopilotState implements sys.Members.
 func (a *Autopilot) AutopilotState(context.Context) (autopilot.State, error) {
 	m, err := a.node.Active()
-	switch {
-	case err != nil:
+	if err != nil {
 		return autopilot.State{}, err
-	case m.Port == nil:
+	}
+	if m.Port == nil {
 		return autopilot.State{}, ErrAlone
 	}
 

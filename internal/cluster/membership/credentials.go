@@ -27,10 +27,13 @@ type credentials struct {
 
 // adoptTrust adopts a newer set of trusted CAs.
 func (c *credentials) adoptTrust(ctx context.Context, m *member.Member) error {
-	now := m.Port.Identity()
-	v, err := m.Store.Version(ctx, member.TrustPath)
-	if err != nil || v <= now.Trust().Version {
+	current := m.Port.Identity()
+	version, err := m.Store.Version(ctx, member.TrustPath)
+	if err != nil {
 		return err
+	}
+	if version <= current.Trust().Version {
+		return nil
 	}
 
 	c.mu.Lock()
@@ -54,11 +57,11 @@ func (c *credentials) set(m *member.Member, id *cluster.Identity) error {
 
 // renew replaces this node's certificate if it is old, or is not from the issuing CA.
 func (c *credentials) renew(ctx context.Context, m *member.Member) error {
-	now := m.Port.Identity()
-	if now.Trust().Version == 0 || c.removed() {
+	current := m.Port.Identity()
+	if current.Trust().Version == 0 || c.removed() {
 		return nil // a node that has just joined has a current certificate
 	}
-	if now.Issuer() == now.Trust().Issuing() && time.Since(now.Made()) < maxCertAge {
+	if current.Issuer() == current.Trust().Issuing() && time.Since(current.Made()) < maxCertAge {
 		return nil
 	}
 

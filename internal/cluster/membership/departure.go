@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
@@ -70,13 +71,8 @@ func (d *Departure) Leave(ctx context.Context) error {
 	}
 
 	d.leaving.Store(true)
-	voters := 0
-	for _, s := range m.Store.Servers() {
-		if s.Voter && s.ID != d.files.NodeID {
-			voters++
-		}
-	}
-	if voters == 0 {
+	hasOtherVoter := slices.ContainsFunc(m.Store.Servers(), func(s raftstore.Server) bool { return s.Voter && s.ID != d.files.NodeID })
+	if !hasOtherVoter {
 		return errLastVoter
 	}
 
@@ -95,14 +91,15 @@ func (d *Departure) Leave(ctx context.Context) error {
 		if reason == nil || ctx.Err() == nil {
 			reason = err
 		}
-		if !timing.Sleep(ctx, leavePause) {
+		if slept := timing.Sleep(ctx, leavePause); !slept {
 			return fmt.Errorf("node: the cluster has not confirmed that this node was removed: %w", reason)
 		}
 	}
 
 	d.removed.Store(true)
 	d.logger.Info("this node has left the cluster", "node_id", d.files.NodeID)
-	in.Serial, in.Left = m.Port.Identity().Serial(), true
+	in.Serial = m.Port.Identity().Serial()
+	in.Left = true
 	return d.files.saveIntention(in)
 }
 
@@ -116,12 +113,14 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	defer cancel()
 
 	l, ok := m.Leader()
-	switch {
-	case !ok && d.toldRemoved(ctx, m): // a removed node has no leader
-		return nil
-	case !ok:
+	if !ok {
+		if d.toldRemoved(ctx, m) { // a removed node has no leader
+			return nil
+		}
 		return errors.New("no leader is known")
-	case l.Self:
+	}
+
+	if l.Self {
 		err := m.HandOver(ctx, member.CanServe)
 		if errors.Is(err, member.ErrNobodyElse) { // a sealed node can remove this one; left alone, it would have no quorum
 			err = m.HandOver(ctx, member.CanLead)
@@ -138,7 +137,7 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	}
 
 	// The removal closes the connection, so the response may have been lost.
-	if out, unknown := m.Port.Removed(ctx, l.ClusterAddr); unknown == nil && out {
+	if removed, checkErr := m.Port.Removed(ctx, l.ClusterAddr); checkErr == nil && removed {
 		return nil
 	}
 	return err
@@ -158,8 +157,8 @@ func (d *Departure) detectRemoval(ctx context.Context, m *member.Member) {
 	}
 
 	servers := m.Store.Servers()
-	_, _, led := m.Store.Leader()
-	if led && slices.ContainsFunc(servers, isServer(d.files.NodeID)) {
+	_, _, hasLeader := m.Store.Leader()
+	if hasLeader && slices.ContainsFunc(servers, isServer(d.files.NodeID)) {
 		d.cancelLeaveRequest()
 		return
 	}
@@ -175,7 +174,7 @@ func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 		if s.ID == d.files.NodeID {
 			continue
 		}
-		if out, err := m.Port.Removed(ctx, s.Address); err == nil && out {
+		if removed, err := m.Port.Removed(ctx, s.Address); err == nil && removed {
 			return true
 		}
 	}
@@ -184,7 +183,7 @@ func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 
 // stopServing permanently stops serving after this node was removed.
 func (d *Departure) stopServing(ctx context.Context) {
-	if d.endToRejoin() {
+	if exiting := d.endToRejoin(); exiting {
 		return
 	}
 
@@ -215,21 +214,26 @@ func (d *Departure) Resume() error {
 	}
 
 	err := d.resume()
-	_, gone := os.Stat(d.files.markerFile())
-	d.removed.Store(gone == nil)
+	_, statErr := os.Stat(d.files.markerFile())
+	d.removed.Store(statErr == nil)
 	return err
 }
 
 func (d *Departure) resume() error {
 	in, err := d.files.loadIntention()
-	if err != nil || in == nil {
+	if err != nil {
 		return err
+	}
+	if in == nil {
+		return nil
 	}
 
 	identity, err := d.files.LoadIdentity()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case identity != nil && identity.Serial() != in.Serial: // it has since rejoined
 		return d.files.forgetIntention()
 	case !in.Left:
@@ -269,7 +273,7 @@ func (d *Departure) endToRejoin() bool {
 
 // cancelLeaveRequest drops an earlier process's unconfirmed request to leave, because this node is still a member.
 func (d *Departure) cancelLeaveRequest() {
-	if d.intent.Swap(nil) == nil {
+	if in := d.intent.Swap(nil); in == nil {
 		return
 	}
 

@@ -26,7 +26,8 @@ type peerReport struct {
 func (e *peerReports) reset() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.since, e.last = time.Now(), map[string]peerReport{}
+	e.since = time.Now()
+	e.last = map[string]peerReport{}
 }
 
 func (e *peerReports) put(id string, st member.PeerState, took time.Duration) {

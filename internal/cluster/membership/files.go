@@ -41,7 +41,8 @@ func (f leavingFiles) setAside(begin bool) error {
 
 	if begin {
 		err := os.Rename(f.IdentityPath(), filepath.Join(aside, filepath.Base(f.IdentityPath())))
-		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // must be durable first
+		err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())) // must be durable before the data moves
+		if err != nil {
 			return err
 		}
 	}
@@ -65,7 +66,8 @@ func (f leavingFiles) loadIntention() (*leaveIntent, error) {
 
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
-		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file. This node will then check its membership with the cluster", f.Path(leavingFile))
+		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file. "+
+			"This node will then check its membership with the cluster", f.Path(leavingFile))
 	}
 	return in, nil
 }

@@ -119,7 +119,7 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 	stats := of.Store.Stats()
 	out.LastTerm, out.LastIndex = lastTerm(of), stats.LastIndex
 	switch {
-	case stats.State == "Leader":
+	case stats.State == "Leader": // LastContact stays 0
 	case stats.LastContact.IsZero():
 		out.LastContact = -time.Millisecond // never
 	default:
@@ -128,7 +128,9 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 
 	if of.Port != nil {
 		id := of.Port.Identity()
-		out.Serial, out.Issuer, out.Trust = id.Serial(), id.Issuer(), id.Trust().Version
+		out.Serial = id.Serial()
+		out.Issuer = id.Issuer()
+		out.Trust = id.Trust().Version
 	}
 	return out
 }

@@ -11,7 +11,12 @@ func (m *Membership) AllowsNamespaceLog() bool {
 	suspended := m.logSuspended.Load()
 	for _, s := range m.Roster.node.Member().OtherMembers() {
 		report, _ := m.Roster.echoes.get(s.ID)
-		if !report.NamespaceLog || report.Leaving || time.Since(report.heard) > maxReportAge || suspended != nil && report.heard.Before(*suspended) {
+		if !report.NamespaceLog || report.Leaving {
+			return false
+		}
+
+		predatesSuspension := suspended != nil && report.heard.Before(*suspended)
+		if time.Since(report.heard) > maxReportAge || predatesSuspension {
 			return false
 		}
 	}

@@ -153,7 +153,8 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 	}
 
 	if len(up) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
-		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: see docs/operations/data-mismatch.md", id)
+		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: "+
+			"see docs/operations/data-mismatch.md", id)
 	}
 	return nil
 }
@@ -162,8 +163,11 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) error {
 	tx := storage.Begin(m.Store)
 	rec, known, err := member.ReadRecord(ctx, tx, id)
-	if err != nil || !known {
+	if err != nil {
 		return err
+	}
+	if !known {
+		return nil
 	}
 
 	if err := rec.Revoke(tx, id); err != nil {
@@ -233,18 +237,18 @@ func (r *Roster) promote(ctx context.Context, id string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	for _, s := range m.Store.Servers() {
-		switch {
-		case s.ID != id:
-		case s.Voter, m.NonVoter(ctx, id):
-			return nil
-		case !r.isActive():
-			return fmt.Errorf("this node is not active")
-		default:
-			return m.Store.AddVoter(ctx, id, s.Address)
-		}
+	s, ok := m.FindMember(id)
+	if !ok {
+		return fmt.Errorf("%q is not a member of the cluster", id)
 	}
-	return fmt.Errorf("%q is not a member of the cluster", id)
+	if s.Voter || m.NonVoter(ctx, id) {
+		return nil
+	}
+
+	if !r.isActive() {
+		return fmt.Errorf("this node is not active")
+	}
+	return m.Store.AddVoter(ctx, id, s.Address)
 }
 
 func (r *Roster) isActive() bool {
@@ -263,17 +267,21 @@ func (r *Roster) serveVote(ctx context.Context, req rpc.Request[rpc.None]) (rpc.
 
 // serveCertificate issues a certificate to the member that asks.
 func (r *Roster) serveCertificate(ctx context.Context, req rpc.Request[rpc.Raw]) (certificateResponse, error) {
-	csr, err := req.Decode()
-	var cert []byte
-	if err == nil {
-		cert, err = r.signCSR(ctx, req.PeerID, csr)
-	}
+	cert, err := r.signRequest(ctx, req)
 	if err != nil {
 		r.logger.Warn("cannot renew the certificate of a node", "node_id", req.PeerID, "error", err)
 		return certificateResponse{}, err
 	}
 
 	return certificateResponse{cert}, nil
+}
+
+func (r *Roster) signRequest(ctx context.Context, req rpc.Request[rpc.Raw]) ([]byte, error) {
+	csr, err := req.Decode()
+	if err != nil {
+		return nil, err
+	}
+	return r.signCSR(ctx, req.PeerID, csr)
 }
 
 func (r *Roster) signCSR(ctx context.Context, id string, csr []byte) ([]byte, error) {

@@ -30,7 +30,8 @@ type confirmation struct {
 	term  uint64
 }
 
-// isValid reports whether the confirmation is of term, and younger than length by both clocks: the monotonic clock stops while a VM is paused.
+// isValid reports whether the confirmation is of term, and younger than length by both clocks:
+// the monotonic clock stops while a VM is paused.
 func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
 	c := l.confirmed.Load()
 	if c == nil || c.term != term {

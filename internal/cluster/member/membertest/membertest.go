@@ -48,7 +48,8 @@ func StartLeader(t *testing.T, kind string) (m *member.Member, files member.File
 	check(m.Bootstrap())
 	m.SetTerm(<-m.Store.Leadership())
 
-	root, key := secret.NewKey(), seal.Key(secret.NewKey())
+	root := secret.NewKey()
+	key := seal.Key(secret.NewKey())
 	c := seal.Config{Type: kind, Shares: 1, Threshold: 1}
 	c.Wrapped, err = key.Wrap(t.Context(), root)
 	check(err)
