@@ -27,10 +27,12 @@ func (r *Restorer) Run(ctx context.Context) {
 	if r.config.Source == nil {
 		return
 	}
+
 	// When volumes are deleted one after another, the first empty node is invited by a cluster that is about to vanish.
 	var expiry sync.WaitGroup
 	defer expiry.Wait()
 	expiry.Go(func() { r.config.Joiner.ExpireInvitations(ctx) })
+
 	for retry := firstRetry; r.config.Node.Member() == nil; {
 		pause := idlePoll
 		if r.hasCluster() {
@@ -63,6 +65,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 	if errors.Is(err, offsite.ErrEmpty) && expectsSnapshot {
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}
+
 	if r.ctx.Err() == nil && r.config.Node.Member() == nil {
 		r.progress.recordSelection(err)
 	}
@@ -80,12 +83,15 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	if waited { // otherwise a retry keeps showing why the last attempt failed
 		r.progress.setReason(reasonRestoring, nil)
 	}
+
 	s, err := r.selectSnapshot(ctx) // again: a peer may have uploaded a newer one before it lost its data
 	if err != nil {
 		return err
 	}
+
 	if s.Ignored != "" {
-		r.config.Logger.Warn("ignoring a later snapshot from another copy of the cluster; to restore it, name it in the restore block", "url", s.Ignored)
+		r.config.Logger.Warn("ignoring a later snapshot from another copy of the cluster; to restore it, name it in the restore block",
+			"url", s.Ignored)
 	}
 	if s.Newer != "" {
 		r.config.Logger.Warn("ignoring a snapshot that may be newer, because it has no upload receipt; to restore it, name it in the restore block",
@@ -94,6 +100,7 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	if s.Skipped != "" {
 		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it or its cluster_id in the restore block", "url", s.Skipped)
 	}
+
 	r.config.Logger.Info("downloading a snapshot", "url", s.URL, "bytes", s.Size)
 	a, err := r.download(ctx, s)
 	if err == nil {
@@ -113,19 +120,23 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		return nil, err
 	}
 	defer catalog.Close()
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	body, sender := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		sender.CloseWithError(catalog.Download(ctx, s, sender, nil))
 	}()
+
 	source := &failureReader{from: body}
 	a, err := receiveSnapshot(ctx, r.config.Files.Path(), source)
 	cancel()
 	body.Close()
 	<-done
+
 	switch want := r.config.Source.ClusterID; {
 	case err != nil && source.err != nil:
 		return nil, source.err
@@ -135,7 +146,8 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		return nil, err
 	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who can write to the bucket can choose the object names
 		a.file.Close()
-		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s", offsite.ErrNoMatch, sanitizeText(a.Meta.ClusterID))
+		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s",
+			offsite.ErrNoMatch, sanitizeText(a.Meta.ClusterID))
 	}
 	return a, nil
 }

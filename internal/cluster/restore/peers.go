@@ -43,6 +43,7 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 	default:
 		return nil
 	}
+
 	r.progress.setReason(reason, details)
 	return details
 }

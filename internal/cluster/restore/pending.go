@@ -82,6 +82,7 @@ func (r *record) verify(ctx context.Context, m *member.Member, rootKey secret.By
 	if err := b.Unseal(ctx, rootKey); err != nil {
 		return err
 	}
+
 	sums, err := b.Decrypt(snapshot.SealPath, r.SealedSums)
 	if errors.Is(err, barrier.ErrCorrupt) || errors.Is(err, barrier.ErrSealed) || err == nil && subtle.ConstantTimeCompare(sums, r.Sums) != 1 {
 		return errAltered
@@ -108,15 +109,18 @@ func (p *Pending) resume() error {
 	if p.files.Dir == "" || !exists(p.files.Path(RecordFile)) {
 		return nil
 	}
+
 	unlock, err := p.lock()
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	if !exists(p.files.IdentityPath()) {
 		p.logger.Warn("a restore was interrupted; removing its data, which leaves this server uninitialized")
 		return p.abort()
 	}
+
 	text, err := os.ReadFile(p.files.Path(RecordFile))
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
@@ -125,13 +129,15 @@ func (p *Pending) resume() error {
 	if err := json.Unmarshal(text, r); err != nil {
 		return fmt.Errorf("restore: %s is damaged, so the restored snapshot cannot be verified: %s", p.files.Path(RecordFile), startOver)
 	}
+
 	p.record.Store(r)
 	p.log("this server has a restored snapshot that has not been unsealed yet", r)
 	return nil
 }
 
 func (p *Pending) log(message string, r *record) {
-	p.logger.Warn(message, "id", r.ID, "created", r.Created.Format(time.RFC3339), "cluster_name", r.ClusterName, "cluster_id", r.ClusterID, "source", r.Source)
+	p.logger.Warn(message, "id", r.ID, "created", r.Created.Format(time.RFC3339),
+		"cluster_name", r.ClusterName, "cluster_id", r.ClusterID, "source", r.Source)
 }
 
 // lock keeps a second server on the same directory from removing a restore that is still running.
@@ -140,9 +146,11 @@ func (p *Pending) lock() (unlock func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
+
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		file.Close()
-		return nil, fmt.Errorf("restore: another server is restoring a snapshot in %s: stop that server, or use another storage path", p.files.Path())
+		return nil, fmt.Errorf("restore: another server is restoring a snapshot in %s: stop that server, or use another storage path",
+			p.files.Path())
 	}
 	return func() { file.Close() }, nil
 }
@@ -153,6 +161,7 @@ func (p *Pending) begin(r *record) (unlock func(), err error) {
 	if p.files.Dir == "" {
 		return func() {}, nil
 	}
+
 	text, err := json.Marshal(r)
 	if err == nil {
 		err = atomicfile.Write(p.files.Path(RecordFile), append(text, '\n'), 0o600)
@@ -186,6 +195,7 @@ func (p *Pending) clear() error {
 			return fmt.Errorf("restore: %w", err)
 		}
 	}
+
 	p.record.Store(nil)
 	return nil
 }
@@ -214,6 +224,7 @@ func (p *Pending) Verify(ctx context.Context, m *member.Member, rootKey secret.B
 	case err != nil:
 		return err
 	}
+
 	if err := p.clear(); err != nil {
 		return err
 	}

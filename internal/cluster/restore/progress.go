@@ -52,8 +52,10 @@ func newProgress(founder bool, logger hclog.Logger) *progress {
 func (p *progress) recordSelection(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	hadFound, wasEmpty := p.found, p.empty
 	p.selectedAt, p.found, p.empty = time.Now(), err == nil, errors.Is(err, offsite.ErrEmpty)
+
 	switch {
 	case p.empty && !wasEmpty:
 		p.reason = ""
@@ -67,6 +69,7 @@ func (p *progress) recordSelection(err error) {
 	default:
 		p.reportLocked(describeFailure(err), err)
 	}
+
 	if wasEmpty && !p.empty {
 		select {
 		case p.wake <- struct{}{}:
@@ -115,6 +118,7 @@ func describeFailure(err error) string {
 	case errors.Is(err, bucket.ErrUnavailable):
 		return "the bucket is unreachable"
 	}
+
 	if _, ours := errors.AsType[*engine.Error](err); ours {
 		return "this server cannot use the snapshot"
 	}
@@ -139,11 +143,13 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 	if r.hasCluster() { // not left to the caller, as the invitation may expire before it checks
 		return engine.Invalidf("Vault is already initialized: this server has found a cluster to join; unseal this server")
 	}
+
 	release, err := r.progress.selecting.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
+
 	if _, _, age := r.progress.get(); age > selectionAge {
 		ctx, cancel := context.WithTimeout(r.ctx, selectionTimeout)
 		defer cancel()
@@ -151,6 +157,7 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 			return r.ctx.Err()
 		}
 	}
+
 	if empty, reason, _ := r.progress.get(); !empty && r.config.Node.Member() == nil {
 		if r.config.Joiner.PeerHasData() {
 			return engine.Invalidf("This server is waiting for the restore, but %s", r.config.Joiner.NextStep())

@@ -55,10 +55,12 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
+
 	file, err := tempfile.Unlinked(dir, ".restore-*")
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
+
 	a := &archive{file: file}
 	a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir, a.captureInstallation)
 	if err != nil {
@@ -73,10 +75,12 @@ func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) er
 	if err != nil {
 		return nil, err
 	}
+
 	if usage, err := vfs.Default.GetDiskUsage(dir); err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies {
 		return nil, engine.Invalidf("the snapshot has %d MiB of data. The free space in the server's data directory must be at least %d times that size plus %d MiB; nothing was changed. Use a larger volume",
 			meta.Size>>20, copies, diskReserve>>20)
 	}
+
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
 	checked, err := snapshot.Scan(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), visit)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
@@ -92,7 +96,11 @@ func describeReceiveError(err error) error {
 	if errors.Is(err, snapshot.ErrDamaged) {
 		return &engine.Error{Kind: engine.Invalid, Text: err.Error() + "; nothing was changed", Err: err}
 	}
-	return &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Send it again", Err: err}
+	return &engine.Error{
+		Kind: engine.Unavailable,
+		Text: "the snapshot was not received completely; nothing was changed. Send it again",
+		Err:  err,
+	}
 }
 
 // spool is a reader that copies what it reads to a file, up to a limit.
@@ -108,12 +116,18 @@ func (s *spool) Read(p []byte) (int, error) {
 	if s.ctx.Err() != nil {
 		return 0, context.Cause(s.ctx)
 	}
+
 	n, err := s.from.Read(p)
 	if s.size += int64(n); s.size > s.limit {
 		return 0, fmt.Errorf("%w: the snapshot is longer than its header specifies", snapshot.ErrDamaged)
 	}
+
 	if _, err := s.file.Write(p[:n]); err != nil {
-		return 0, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot could not be stored; nothing was changed. Check that the server's data directory has room for the snapshot", Err: err}
+		return 0, &engine.Error{
+			Kind: engine.Unavailable,
+			Text: "the snapshot could not be stored; nothing was changed. Check that the server's data directory has room for the snapshot",
+			Err:  err,
+		}
 	}
 	return n, err
 }

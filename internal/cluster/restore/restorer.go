@@ -117,20 +117,25 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. Try again when that upload has finished, or restart the server")
 	}
 	defer r.uploading.Unlock()
+
 	if err := r.admitUpload(ctx); err != nil {
 		return nil, err
 	}
-	receiving, cancel := context.WithTimeoutCause(ctx, uploadLimit, engine.Invalidf("the upload took more than an hour; nothing was changed. Send the snapshot from a machine closer to the server"))
+
+	receiving, cancel := context.WithTimeoutCause(ctx, uploadLimit,
+		engine.Invalidf("the upload took more than an hour; nothing was changed. Send the snapshot from a machine closer to the server"))
 	defer cancel()
 	a, err := receiveSnapshot(receiving, r.config.Files.Path(), whileEmpty{r, body})
 	if err != nil {
 		return nil, err
 	}
 	defer a.file.Close()
+
 	var peers join.Survey
 	if err := r.installSnapshot(ctx, a, fromUpload, func() error { peers = r.config.Joiner.Survey(ctx); return checkNoData(peers) }); err != nil {
 		return nil, err
 	}
+
 	if status := r.Status(); status != nil {
 		warnings = append(warnings, status.Text)
 	}
@@ -177,12 +182,14 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 		return err
 	}
 	defer release()
+
 	if err := cmp.Or(checkPeers(), r.checkEmpty(), ctx.Err()); err != nil {
 		return err
 	}
 	if err := c.Volume.Prepare(c.Files.NodeID); err != nil {
 		return err
 	}
+
 	rec := newRecord(a.Checked, source)
 	unlock, err := c.Pending.begin(rec)
 	if err == nil {
@@ -201,6 +208,7 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 		}
 		return err
 	}
+
 	c.Pending.log("restored a snapshot", rec)
 	return nil
 }
@@ -211,17 +219,20 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	if _, nameErr := m.Name(ctx); err != nil || !ok || nameErr != nil || c.Validate() != nil || len(c.Wrapped) == 0 {
 		return engine.Invalidf("the snapshot has no valid seal configuration or cluster name; nothing was changed")
 	}
+
 	enabled := seal.Enabled(r.config.Seals.Configured())
 	several := r.config.Seals.MultiSeal() || c.Type == seal.Multi
 	if !several && c.Type != enabled[0].Type {
 		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
 			sanitizeText(c.Type), enabled[0].Type)
 	}
+
 	// Anyone who can write to the bucket can plant a snapshot sealed with their own shares. A server with only auto seals refuses it.
 	sharesSuffice := c.SharesUnseal() && (rec.Source == fromUpload || slices.ContainsFunc(enabled, func(n seal.Named) bool { return n.Type == seal.Shamir }))
 	if sharesSuffice && (rec.Source == fromUpload || !c.Auto()) {
 		return nil // the first unseal verifies it
 	}
+
 	key, err := r.config.Seals.UnsealKey(ctx, c)
 	defer clear(key)
 	switch {
@@ -235,6 +246,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	default:
 		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. Configure one of the snapshot's seals. Check that the seal is reachable and has the key that was in use when the snapshot was taken. A TPM seal cannot decrypt a snapshot from another server", c.Describe())
 	}
+
 	root, err := key.Unwrap(ctx, c.Wrapped)
 	defer clear(root)
 	if err == nil {

@@ -49,6 +49,7 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 		if previous := r.changeText.Swap(change.Text); change.Text != "" && change.Text != previous {
 			r.config.Logger.Warn(change.Text)
 		}
+
 		if !timing.Sleep(ctx, settingsPoll) {
 			return
 		}

@@ -36,6 +36,7 @@ func (s *Source) Open() (*offsite.Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c.Endpoint, c.Region, c.ForcePathStyle, c.Getenv = s.Endpoint, s.Region, s.ForcePathStyle, s.Getenv
 	if s.CACertFile != "" {
 		pem, err := usertext.ReadPEM(s.CACertFile)
@@ -44,6 +45,7 @@ func (s *Source) Open() (*offsite.Catalog, error) {
 		}
 		c.CACert = string(pem)
 	}
+
 	if c, err = bucket.FromEnv(c); err != nil {
 		return nil, err
 	}
@@ -57,5 +59,6 @@ func (s *Source) Select(ctx context.Context) (offsite.Snapshot, error) {
 		return offsite.Snapshot{}, err
 	}
 	defer catalog.Close()
+
 	return catalog.Select(ctx, offsite.Query{At: s.At, ClusterID: s.ClusterID})
 }

@@ -21,10 +21,12 @@ func (r *Restorer) Status() *Status {
 	if r.config.Node.Member() == nil {
 		return r.blockStatus()
 	}
+
 	rec := r.config.Pending.record.Load()
 	if rec == nil {
 		return nil
 	}
+
 	next := "run \"vault operator unseal\" here with that cluster's unseal keys"
 	switch c, _, _ := r.config.Node.Member().Seal(); {
 	case !c.Auto():
@@ -37,6 +39,7 @@ func (r *Restorer) Status() *Status {
 	default:
 		next = "wait for the auto seal to unseal this server"
 	}
+
 	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If that is the right snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
 		rec.Snapshot, next, startOver)}
 }
@@ -45,6 +48,7 @@ func (r *Restorer) blockStatus() *Status {
 	if r.config.Source == nil || r.hasCluster() || r.config.Volume.Notice() != nil {
 		return nil
 	}
+
 	empty, reason, _ := r.progress.get()
 	if empty && r.config.Joiner.PeerHasData() {
 		return nil
@@ -56,5 +60,6 @@ func (r *Restorer) blockStatus() *Status {
 }
 
 func waitingText(reason string) string {
-	return "This server is configured with a restore block, and is waiting for the restore: " + reason + ". The server's log has the details."
+	return "This server is configured with a restore block, and is waiting for the restore: " + reason +
+		". The server's log has the details."
 }

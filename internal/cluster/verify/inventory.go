@@ -119,9 +119,11 @@ func (v *inventory) add(key string, value []byte) error {
 	if !keep {
 		return err
 	}
+
 	if key == namespace.Key {
 		return json.Unmarshal(value, &struct{ Namespaces *[]namespace.Namespace }{&v.tree})
 	}
+
 	area, id, rest := splitKey(key)
 	if area == "mount" {
 		if folder, _, nested := strings.Cut(rest, "/"); nested {
@@ -131,6 +133,7 @@ func (v *inventory) add(key string, value []byte) error {
 	if area != "ns" {
 		return nil
 	}
+
 	counts := v.namespace(id)
 	switch {
 	case key == mount.Key(id):
@@ -172,11 +175,13 @@ func (v *inventory) addDamaged(key string) {
 
 func (v *inventory) report() *Report {
 	r := &Report{Records: v.records, DamagedRecords: v.damagedCount, Damaged: []DamagedRecord{}}
+
 	served := slices.DeleteFunc(slices.Clone(v.tree), func(n namespace.Namespace) bool { return n.Root() || n.Deleting })
 	mountPaths := map[string]string{} // by UUID
 	for _, n := range slices.Insert(served, 0, namespace.Namespace{ID: namespace.RootID}) {
 		counts := *v.namespace(n.ID)
 		counts.Path = n.Path
+
 		entries := v.mounts[n.ID]
 		slices.SortFunc(entries, func(a, b mount.Entry) int { return cmp.Compare(a.Path, b.Path) })
 		for _, e := range entries {
@@ -191,6 +196,7 @@ func (v *inventory) report() *Report {
 		}
 		r.Namespaces = append(r.Namespaces, counts)
 	}
+
 	for _, key := range v.damaged {
 		_, id, _ := splitKey(key)
 		r.Damaged = append(r.Damaged, DamagedRecord{Key: key, Mount: mountPaths[id]})

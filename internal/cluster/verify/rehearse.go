@@ -18,6 +18,7 @@ func CheckRestorable(ctx context.Context, m *member.Member, file io.ReadSeeker) 
 	if err != nil {
 		return err
 	}
+
 	current, _, err := m.Seal()
 	if err != nil {
 		return err
@@ -29,15 +30,18 @@ func CheckRestorable(ctx context.Context, m *member.Member, file io.ReadSeeker) 
 	if !reflect.DeepEqual(s.Seal, current) || !bytes.Equal(s.recoveryBox, recovery.Value) {
 		return schedule.ErrOldKeys
 	}
+
 	root, err := m.Barrier.RootKey(ctx)
 	if err != nil {
 		return err
 	}
 	defer root.Zero()
+
 	if err := s.openKeyring(ctx, root); err != nil {
 		return err
 	}
 	defer s.barrier.Seal()
+
 	report, err := s.Verify(ctx)
 	if err == nil && report.DamagedRecords > 0 {
 		err = fmt.Errorf("%d of its %d records do not decrypt; \"vault operator raft snapshot verify\" lists them", report.DamagedRecords, report.Records)

@@ -39,6 +39,7 @@ func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejecte
 			return false
 		}
 		defer clear(key)
+
 		root, err := key.Unwrap(ctx, s.Seal.Wrapped)
 		clear(root)
 		return err == nil
@@ -47,6 +48,7 @@ func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejecte
 		return nil, err
 	}
 	defer clear(held)
+
 	key, err := s.Seal.UnsealKeyOf(held)
 	if err != nil {
 		return nil, err
@@ -61,6 +63,7 @@ func (s *Snapshot) CheckRecoveryKeys(keys []string) (rejected []int, err error) 
 	if err != nil || s.Seal.Threshold < 1 {
 		return nil, ErrWrongKeys
 	}
+
 	key, rejected, err := combineShares(keys, s.Seal.Threshold, func(key seal.Key) bool { return key.Verify(verifier) })
 	clear(key)
 	return rejected, err
@@ -83,6 +86,7 @@ func combineShares(keys []string, threshold int, valid func(seal.Key) bool) (key
 	if len(shares) < threshold {
 		return nil, nil, problems
 	}
+
 	matches := func(chosen []share) bool {
 		key := keyOf(chosen)
 		defer clear(key)
@@ -93,6 +97,7 @@ func combineShares(keys []string, threshold int, valid func(seal.Key) bool) (key
 	if found == nil {
 		return nil, nil, ErrWrongKeys
 	}
+
 	rejected = problems.Malformed
 	for _, other := range shares {
 		used := slices.ContainsFunc(found, func(s share) bool { return s.position == other.position })
@@ -112,6 +117,7 @@ func searchShareSets(chosen, rest []share, size int, budget *int, matches func([
 		}
 		return nil
 	}
+
 	for i := 0; i <= len(rest)-(size-len(chosen)) && *budget > 0; i++ {
 		if found := searchShareSets(append(chosen, rest[i]), rest[i+1:], size, budget, matches); found != nil {
 			return found
@@ -125,6 +131,7 @@ func keyOf(shares []share) seal.Key {
 	if len(shares) == 1 {
 		return bytes.Clone(shares[0].value)
 	}
+
 	var values [][]byte
 	for _, s := range shares {
 		values = append(values, s.value)
@@ -139,6 +146,7 @@ func decodeShares(keys []string, threshold int) ([]share, *TooFewKeysError) {
 	if threshold == 1 {
 		size = secret.KeySize
 	}
+
 	var shares []share
 	problems := &TooFewKeysError{}
 	seen := map[string]bool{}
@@ -147,6 +155,7 @@ func decodeShares(keys []string, threshold int) ([]share, *TooFewKeysError) {
 		if err != nil {
 			value, err = base64.StdEncoding.DecodeString(text)
 		}
+
 		switch {
 		case err != nil || len(value) != size:
 			problems.Malformed = append(problems.Malformed, i+1)
@@ -158,6 +167,7 @@ func decodeShares(keys []string, threshold int) ([]share, *TooFewKeysError) {
 			shares = append(shares, share{i + 1, value})
 		}
 	}
+
 	problems.Usable = len(shares)
 	return shares, problems
 }

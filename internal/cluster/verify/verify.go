@@ -54,9 +54,11 @@ func Open(ctx context.Context, file io.ReadSeeker) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if json.Unmarshal(sealConfig, &s.Seal) != nil || s.Seal.Type == "" || s.Seal.SharesUnseal() && s.Seal.Validate() != nil || s.keyring == nil {
 		return nil, fmt.Errorf("%w: its seal configuration is missing or invalid, or its keyring is missing", snapshot.ErrDamaged)
 	}
+
 	s.Meta = checked.Meta
 	return s, nil
 }
@@ -87,10 +89,12 @@ func (s *Snapshot) openKeyring(ctx context.Context, root []byte) error {
 	if err := store.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: barrier.KeyringPath, Value: s.keyring}}}); err != nil {
 		return err
 	}
+
 	b := barrier.New(store)
 	if err := b.Unseal(ctx, root); err != nil {
 		return fmt.Errorf("the keys are right, but the snapshot's keyring is damaged: %w", err)
 	}
+
 	s.barrier = b
 	return nil
 }
@@ -104,6 +108,7 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 		if outsideBarrier(key, value) {
 			return
 		}
+
 		plain, err := s.barrier.Decrypt(key, value)
 		if err == nil {
 			err = counts.add(key, plain)
@@ -116,9 +121,11 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if sums, err := s.barrier.Decrypt(snapshot.SealPath, checked.Sealed); err != nil || subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
 		return nil, ErrAltered
 	}
+
 	report := counts.report()
 	meta := checked.Meta
 	report.Created, report.ClusterID, report.ClusterName, report.ServerVersion = meta.Created, meta.ClusterID, meta.ClusterName, meta.ServerVersion
