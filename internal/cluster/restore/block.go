@@ -33,19 +33,29 @@ func (r *Restorer) Run(ctx context.Context) {
 	defer expiry.Wait()
 	expiry.Go(func() { r.config.Joiner.ExpireInvitations(ctx) })
 
-	for retry := firstRetry; r.config.Node.Member() == nil; {
-		pause := idlePoll
-		if r.hasCluster() {
-			pause = peerPoll
-		} else if _, err := r.selectSnapshot(ctx); err == nil && r.config.Founder {
-			if err = r.restoreFromBucket(ctx); err == nil {
-				continue
+	retry := firstRetry
+	for r.config.Node.Member() == nil {
+		pause := peerPoll
+		if !r.hasCluster() {
+			_, err := r.selectSnapshot(ctx)
+			switch {
+			case errors.Is(err, offsite.ErrEmpty):
+				pause = idlePoll
+			case err != nil:
+				pause = min(retry, maxListRetry)
+				retry = timing.NextBackoff(retry, firstRetry, maxListRetry)
+			case !r.config.Founder:
+				pause = idlePoll
+			default:
+				if err := r.restoreFromBucket(ctx); err == nil {
+					continue
+				}
+				pause = retry
+				retry = timing.NextBackoff(retry, firstRetry, maxDownloadRetry)
 			}
-			pause, retry = retry, timing.NextBackoff(retry, firstRetry, maxDownloadRetry)
-		} else if err != nil && !errors.Is(err, offsite.ErrEmpty) {
-			pause, retry = min(retry, maxListRetry), timing.NextBackoff(retry, firstRetry, maxListRetry)
 		}
-		if !timing.SleepOrWake(ctx, pause, r.progress.wake) {
+
+		if running := timing.SleepOrWake(ctx, pause, r.progress.wake); !running {
 			return
 		}
 	}
@@ -75,10 +85,16 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 // restoreFromBucket waits until every peer is known to be empty, and then restores.
 func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	waited := false
-	for ; r.checkReady(ctx) != nil; waited = true {
-		if !timing.Sleep(ctx, peerPoll) || r.hasCluster() {
+	for {
+		if err := r.checkReady(ctx); err == nil {
+			break
+		}
+
+		slept := timing.Sleep(ctx, peerPoll)
+		if !slept || r.hasCluster() {
 			return ctx.Err()
 		}
+		waited = true
 	}
 	if waited { // otherwise a retry keeps showing why the last attempt failed
 		r.progress.setReason(reasonRestoring, nil)
@@ -94,24 +110,40 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 			"url", s.Ignored)
 	}
 	if s.Newer != "" {
-		r.config.Logger.Warn("ignoring a snapshot that may be newer, because it has no upload receipt; to restore it, name it in the restore block",
+		r.config.Logger.Warn("ignoring a snapshot that may be newer, because it has no upload receipt; "+
+			"to restore it, name it in the restore block",
 			"url", s.Newer)
 	}
 	if s.Skipped != "" {
-		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it or its cluster_id in the restore block", "url", s.Skipped)
+		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; "+
+			"to restore it, name it or its cluster_id in the restore block", "url", s.Skipped)
 	}
 
 	r.config.Logger.Info("downloading a snapshot", "url", s.URL, "bytes", s.Size)
 	a, err := r.download(ctx, s)
-	if err == nil {
-		defer a.file.Close()
-		err = r.installSnapshot(ctx, a, fromBucket, func() error { return r.checkReady(ctx) })
+	if err != nil {
+		r.reportFailure(ctx, s, err)
+		return err
 	}
-	isReported := errors.Is(err, errPeers) || errors.Is(err, errOutdated)
-	if err != nil && ctx.Err() == nil && !r.hasCluster() && !isReported {
-		r.progress.setReason(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
+	defer a.file.Close()
+
+	checkReady := func() error { return r.checkReady(ctx) }
+	if err := r.installSnapshot(ctx, a, fromBucket, checkReady); err != nil {
+		r.reportFailure(ctx, s, err)
+		return err
 	}
-	return err
+	return nil
+}
+
+// reportFailure records why s was not restored, unless the restore is no longer needed.
+func (r *Restorer) reportFailure(ctx context.Context, s offsite.Snapshot, err error) {
+	if ctx.Err() != nil || r.hasCluster() {
+		return
+	}
+	if errors.Is(err, errPeers) || errors.Is(err, errOutdated) { // checkReady has reported these
+		return
+	}
+	r.progress.setReason(describeFailure(err), fmt.Errorf("%s: %w", s.URL, err))
 }
 
 func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, error) {
@@ -137,14 +169,18 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 	body.Close()
 	<-done
 
-	switch want := r.config.Source.ClusterID; {
-	case err != nil && source.err != nil:
-		return nil, source.err
-	case err != nil && isDamaged(err) && s.Previous != "":
-		return nil, fmt.Errorf("%w. To use the previous snapshot, set url to %s", err, s.Previous)
-	case err != nil:
+	if err != nil {
+		if source.err != nil {
+			return nil, source.err
+		}
+		if isDamaged(err) && s.Previous != "" {
+			return nil, fmt.Errorf("%w. To use the previous snapshot, set url to %s", err, s.Previous)
+		}
 		return nil, err
-	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who can write to the bucket can choose the object names
+	}
+
+	// Anyone who can write to the bucket can choose the object names.
+	if want := r.config.Source.ClusterID; want != "" && !strings.EqualFold(a.Meta.ClusterID, want) {
 		a.file.Close()
 		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s",
 			offsite.ErrNoMatch, sanitizeText(a.Meta.ClusterID))

@@ -17,7 +17,8 @@ func checkNoData(s join.Survey) error {
 		return nil
 	}
 	return engine.Invalidf("the node at %s is already initialized, so a restore here would start a second cluster; nothing was changed. "+
-		"Unseal the existing cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.WithData, " and "))
+		"Unseal the existing cluster, and this node will join it. "+
+		"To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.WithData, " and "))
 }
 
 var errPeers = errors.New("a peer may have data")
@@ -27,19 +28,27 @@ var errPeers = errors.New("a peer may have data")
 func (r *Restorer) checkPeers(ctx context.Context) error {
 	addresses, known := r.config.Joiner.AddressCount()
 	want := cmp.Or(r.config.Source.Nodes, addresses)
+
+	s := r.config.Joiner.Survey(ctx)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
 	var reason string
 	var details error
-	switch s := r.config.Joiner.Survey(ctx); {
-	case ctx.Err() != nil:
-		return ctx.Err()
+	switch {
 	case len(s.WithData) > 0:
 		reason = "another node has data. Unseal that node first, then unseal this node to join that node's cluster"
-		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.WithData, " and "))
+		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, "+
+			"either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.WithData, " and "))
 	case want == 0 && !known:
-		reason, details = "with auto_join, the restore block must set the nodes parameter", errPeers
+		reason = "with auto_join, the restore block must set the nodes parameter"
+		details = errPeers
 	case s.Empty < want:
 		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.Empty, want)
-		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block (with Helm, server.ha.replicas). Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))
+		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. "+
+			"If the cluster has fewer nodes now, lower the nodes parameter in the restore block (with Helm, server.ha.replicas). "+
+			"Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))
 	default:
 		return nil
 	}

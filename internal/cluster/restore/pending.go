@@ -60,7 +60,17 @@ type record struct {
 
 func newRecord(c *snapshot.Checked, source string) *record {
 	m := c.Meta
-	return &record{Snapshot{sanitizeText(m.ID), m.Created.UTC(), sanitizeText(m.ClusterID), sanitizeText(m.ClusterName), source}, c.Sums, c.Sealed}
+	return &record{
+		Snapshot: Snapshot{
+			ID:          sanitizeText(m.ID),
+			Created:     m.Created.UTC(),
+			ClusterID:   sanitizeText(m.ClusterID),
+			ClusterName: sanitizeText(m.ClusterName),
+			Source:      source,
+		},
+		Sums:       c.Sums,
+		SealedSums: c.Sealed,
+	}
 }
 
 // sanitizeText makes a string from an unverified snapshot safe for logs and terminals.
@@ -84,10 +94,17 @@ func (r *record) verify(ctx context.Context, m *member.Member, rootKey secret.By
 	}
 
 	sums, err := b.Decrypt(snapshot.SealPath, r.SealedSums)
-	if errors.Is(err, barrier.ErrCorrupt) || errors.Is(err, barrier.ErrSealed) || err == nil && subtle.ConstantTimeCompare(sums, r.Sums) != 1 {
+	if errors.Is(err, barrier.ErrCorrupt) || errors.Is(err, barrier.ErrSealed) {
 		return errAltered
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	if subtle.ConstantTimeCompare(sums, r.Sums) != 1 {
+		return errAltered
+	}
+	return nil
 }
 
 // Pending is a restore whose data was never unsealed. It is safe for concurrent use.
@@ -163,10 +180,10 @@ func (p *Pending) begin(r *record) (unlock func(), err error) {
 	}
 
 	text, err := json.Marshal(r)
-	if err == nil {
-		err = atomicfile.Write(p.files.Path(RecordFile), append(text, '\n'), 0o600)
-	}
 	if err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
+	}
+	if err := atomicfile.Write(p.files.Path(RecordFile), append(text, '\n'), 0o600); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
 	return p.lock()

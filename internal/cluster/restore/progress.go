@@ -26,7 +26,9 @@ const (
 const (
 	reasonChecking   = "it is checking the bucket"
 	reasonRestoring  = "it is restoring a snapshot from the bucket"
-	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. With auto_join, the first node is the pod whose name ends in -0. Otherwise it is the node listed first in retry_join. Check the first node's status, and unseal it before this node"
+	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. " +
+		"With auto_join, the first node is the pod whose name ends in -0. Otherwise it is the node listed first in retry_join. " +
+		"Check the first node's status, and unseal it before this node"
 )
 
 // progress is the latest status of a node's restore block. It is safe for concurrent use.
@@ -54,13 +56,16 @@ func (p *progress) recordSelection(err error) {
 	defer p.mu.Unlock()
 
 	hadFound, wasEmpty := p.found, p.empty
-	p.selectedAt, p.found, p.empty = time.Now(), err == nil, errors.Is(err, offsite.ErrEmpty)
+	p.selectedAt = time.Now()
+	p.found = err == nil
+	p.empty = errors.Is(err, offsite.ErrEmpty)
 
 	switch {
 	case p.empty && !wasEmpty:
 		p.reason = ""
 		p.logger.Warn("nothing to restore, so this cluster can be initialized", "reason", err)
-	case p.empty, p.found && hadFound: // keep the reason of a later step
+	case p.empty: // already logged
+	case p.found && hadFound: // keep the reason of a later step
 	case p.found && p.founder:
 		p.reason = reasonRestoring
 	case p.found:
@@ -86,7 +91,8 @@ func (p *progress) setReason(reason string, details error) {
 }
 
 func (p *progress) reportLocked(reason string, details error) {
-	if details != nil && (reason != p.reason || time.Since(p.loggedAt) > logRepeat) {
+	logIsDue := reason != p.reason || time.Since(p.loggedAt) > logRepeat
+	if details != nil && logIsDue {
 		p.loggedAt = time.Now()
 		p.logger.Warn("cannot restore yet: "+reason, "error", details)
 	}
@@ -110,7 +116,8 @@ func (p *progress) hasFailed() bool {
 func describeFailure(err error) string {
 	switch {
 	case errors.Is(err, offsite.ErrAmbiguous):
-		return "the bucket has snapshots of several clusters, or of several copies of one cluster: the restore block must specify which to restore"
+		return "the bucket has snapshots of several clusters, or of several copies of one cluster: " +
+			"the restore block must specify which to restore"
 	case errors.Is(err, offsite.ErrNoMatch):
 		return "no snapshot in the bucket matches the restore block"
 	case isDamaged(err):
@@ -153,7 +160,8 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 	if _, _, age := r.progress.get(); age > selectionAge {
 		ctx, cancel := context.WithTimeout(r.ctx, selectionTimeout)
 		defer cancel()
-		if _, err := r.selectSnapshot(ctx); err != nil && r.ctx.Err() != nil {
+		_, err := r.selectSnapshot(ctx) // records its outcome in r.progress
+		if err != nil && r.ctx.Err() != nil {
 			return r.ctx.Err()
 		}
 	}
@@ -162,7 +170,8 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 		if r.config.Joiner.PeerHasData() {
 			return engine.Invalidf("This server is waiting for the restore, but %s", r.config.Joiner.NextStep())
 		}
-		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, remove the restore block and restart the servers", waitingText(reason))
+		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, "+
+			"remove the restore block and restart the servers", waitingText(reason))
 	}
 	return nil
 }

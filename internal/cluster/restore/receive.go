@@ -76,15 +76,20 @@ func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) er
 		return nil, err
 	}
 
-	if usage, err := vfs.Default.GetDiskUsage(dir); err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies {
-		return nil, engine.Invalidf("the snapshot has %d MiB of data. The free space in the server's data directory must be at least %d times that size plus %d MiB; nothing was changed. Use a larger volume",
+	usage, err := vfs.Default.GetDiskUsage(dir)
+	lacksSpace := err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies
+	if lacksSpace {
+		return nil, engine.Invalidf("the snapshot has %d MiB of data. "+
+			"The free space in the server's data directory must be at least %d times that size plus %d MiB; "+
+			"nothing was changed. Use a larger volume",
 			meta.Size>>20, copies, diskReserve>>20)
 	}
 
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
 	checked, err := snapshot.Scan(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), visit)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
-		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. " +
+			"Import it into a new cluster with \"vault operator import\"")
 	}
 	return checked, err
 }
@@ -118,7 +123,8 @@ func (s *spool) Read(p []byte) (int, error) {
 	}
 
 	n, err := s.from.Read(p)
-	if s.size += int64(n); s.size > s.limit {
+	s.size += int64(n)
+	if s.size > s.limit {
 		return 0, fmt.Errorf("%w: the snapshot is longer than its header specifies", snapshot.ErrDamaged)
 	}
 

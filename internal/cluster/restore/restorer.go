@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,16 +92,22 @@ func (r *Restorer) EmptyID() string {
 func (r *Restorer) checkEmpty() error {
 	c := r.config
 	if c.Node.Member() != nil {
-		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal the server and send the restore request with a token")
+		return engine.Invalidf("this server is already initialized; nothing was changed. " +
+			"To replace its data, unseal the server and send the restore request with a token")
 	}
 	if _, invited := c.Joiner.Invitation(); invited {
-		return engine.Invalidf("this server has found a cluster to join; nothing was changed. To join that cluster, unseal this server. To restore the snapshot into that cluster, send it the restore request with a token. If that cluster no longer exists, restart this server")
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. " +
+			"To join that cluster, unseal this server. " +
+			"To restore the snapshot into that cluster, send it the restore request with a token. " +
+			"If that cluster no longer exists, restart this server")
 	}
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
 	if c.Files.Dir != "" && exists(c.Files.RaftDir()) {
-		return engine.Invalidf("either this server is being initialized, or its data directory has Raft data but no identity file (node-identity.pem); nothing was changed. If no initialization is running, move the subdirectory \"raft\" out of the data directory")
+		return engine.Invalidf("either this server is being initialized, " +
+			"or its data directory has Raft data but no identity file (node-identity.pem); nothing was changed. " +
+			"If no initialization is running, move the subdirectory \"raft\" out of the data directory")
 	}
 	return nil
 }
@@ -113,8 +118,9 @@ const uploadLimit = time.Hour
 // Upload restores the snapshot in body, for a client without a token. It is allowed only where sys/init is.
 // It returns the next steps for the client. After an error the node is as it was.
 func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []string, err error) {
-	if !r.uploading.TryLock() {
-		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. Try again when that upload has finished, or restart the server")
+	if locked := r.uploading.TryLock(); !locked {
+		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. "+
+			"Try again when that upload has finished, or restart the server")
 	}
 	defer r.uploading.Unlock()
 
@@ -132,7 +138,11 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 	defer a.file.Close()
 
 	var peers join.Survey
-	if err := r.installSnapshot(ctx, a, fromUpload, func() error { peers = r.config.Joiner.Survey(ctx); return checkNoData(peers) }); err != nil {
+	checkPeers := func() error {
+		peers = r.config.Joiner.Survey(ctx)
+		return checkNoData(peers)
+	}
+	if err := r.installSnapshot(ctx, a, fromUpload, checkPeers); err != nil {
 		return nil, err
 	}
 
@@ -140,7 +150,8 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 		warnings = append(warnings, status.Text)
 	}
 	if n := len(peers.Unknown); n > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. If a node still has data, it will not join this cluster, and its data may be newer than the snapshot.", n))
+		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. "+
+			"If a node still has data, it will not join this cluster, and its data may be newer than the snapshot.", n))
 	}
 	return warnings, nil
 }
@@ -154,7 +165,9 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 		return err
 	}
 	if r.config.SelfInitializes { // otherwise a stranger could take over the cluster with their own snapshot
-		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, so it does not accept unauthenticated snapshot uploads. Specify the snapshot in a restore block, or remove the initialize blocks")
+		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, " +
+			"so it does not accept unauthenticated snapshot uploads. " +
+			"Specify the snapshot in a restore block, or remove the initialize blocks")
 	}
 	return checkNoData(r.config.Joiner.Survey(ctx))
 }
@@ -183,29 +196,37 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 	}
 	defer release()
 
-	if err := cmp.Or(checkPeers(), r.checkEmpty(), ctx.Err()); err != nil {
+	if err := checkPeers(); err != nil {
 		return err
 	}
+	if err := r.checkEmpty(); err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
 	if err := c.Volume.Prepare(c.Files.NodeID); err != nil {
 		return err
 	}
 
 	rec := newRecord(a.Checked, source)
 	unlock, err := c.Pending.begin(rec)
-	if err == nil {
-		defer unlock()
-		// From here on the restore finishes, even if the client disconnects.
-		err = c.Node.CreateCluster(r.ctx, a.state, func(m *member.Member) error {
-			if err := r.checkSeal(r.ctx, m, rec); err != nil {
-				return err
-			}
-			return schedule.RecordRestore(r.ctx, m.Store, a.Meta, a.installation)
-		})
-	}
 	if err != nil {
-		if err := c.Pending.abort(); err != nil {
-			c.Node.Fail(err) // the next start cleans up; until then the node must not join or found a cluster
+		r.abortInstall()
+		return err
+	}
+	defer unlock()
+
+	// From here on the restore finishes, even if the client disconnects.
+	err = c.Node.CreateCluster(r.ctx, a.state, func(m *member.Member) error {
+		if err := r.checkSeal(r.ctx, m, rec); err != nil {
+			return err
 		}
+		return schedule.RecordRestore(r.ctx, m.Store, a.Meta, a.installation)
+	})
+	if err != nil {
+		r.abortInstall()
 		return err
 	}
 
@@ -213,47 +234,72 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 	return nil
 }
 
+// abortInstall removes what a failed installSnapshot has written.
+func (r *Restorer) abortInstall() {
+	if err := r.config.Pending.abort(); err != nil {
+		r.config.Node.Fail(err) // the next start cleans up; until then the node must not join or found a cluster
+	}
+}
+
 // checkSeal refuses a snapshot that this server could never unseal. If an auto seal opens it, it also verifies the sealed checksums.
 func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record) error {
 	c, ok, err := m.Seal()
-	if _, nameErr := m.Name(ctx); err != nil || !ok || nameErr != nil || c.Validate() != nil || len(c.Wrapped) == 0 {
+	_, nameErr := m.Name(ctx)
+	hasValidSeal := err == nil && ok && c.Validate() == nil && len(c.Wrapped) > 0
+	if !hasValidSeal || nameErr != nil {
 		return engine.Invalidf("the snapshot has no valid seal configuration or cluster name; nothing was changed")
 	}
 
 	enabled := seal.Enabled(r.config.Seals.Configured())
 	several := r.config.Seals.MultiSeal() || c.Type == seal.Multi
 	if !several && c.Type != enabled[0].Type {
-		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
+		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. "+
+			"Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
 			sanitizeText(c.Type), enabled[0].Type)
 	}
 
 	// Anyone who can write to the bucket can plant a snapshot sealed with their own shares. A server with only auto seals refuses it.
-	sharesSuffice := c.SharesUnseal() && (rec.Source == fromUpload || slices.ContainsFunc(enabled, func(n seal.Named) bool { return n.Type == seal.Shamir }))
-	if sharesSuffice && (rec.Source == fromUpload || !c.Auto()) {
+	uploaded := rec.Source == fromUpload
+	acceptsShares := uploaded || slices.ContainsFunc(enabled, func(n seal.Named) bool { return n.Type == seal.Shamir })
+	sharesSuffice := c.SharesUnseal() && acceptsShares
+	waitsForShares := uploaded || !c.Auto()
+	if sharesSuffice && waitsForShares {
 		return nil // the first unseal verifies it
 	}
 
 	key, err := r.config.Seals.UnsealKey(ctx, c)
 	defer clear(key)
-	switch {
-	case err == nil:
-	case sharesSuffice:
-		return nil
-	case !several:
-		return engine.Invalidf("this server's %s seal cannot decrypt the snapshot; nothing was changed. Check that the seal is reachable and has the key that was in use when the snapshot was taken", enabled[0].Type)
-	case c.SharesUnseal():
-		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. To decrypt the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
-	default:
-		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. Configure one of the snapshot's seals. Check that the seal is reachable and has the key that was in use when the snapshot was taken. A TPM seal cannot decrypt a snapshot from another server", c.Describe())
+	if err != nil {
+		switch {
+		case sharesSuffice:
+			return nil
+		case !several:
+			return engine.Invalidf("this server's %s seal cannot decrypt the snapshot; nothing was changed. "+
+				"Check that the seal is reachable and has the key that was in use when the snapshot was taken", enabled[0].Type)
+		case c.SharesUnseal():
+			return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; "+
+				"nothing was changed. To decrypt the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
+		default:
+			return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; "+
+				"nothing was changed. Configure one of the snapshot's seals. "+
+				"Check that the seal is reachable and has the key that was in use when the snapshot was taken. "+
+				"A TPM seal cannot decrypt a snapshot from another server", c.Describe())
+		}
 	}
 
-	root, err := key.Unwrap(ctx, c.Wrapped)
-	defer clear(root)
-	if err == nil {
-		err = rec.verify(ctx, m, root)
-	}
+	err = rec.verifyWithUnsealKey(ctx, m, key, c.Wrapped)
 	if errors.Is(err, errAltered) || errors.Is(err, secret.ErrOpen) {
 		return engine.Invalidf("%v; nothing was changed", errAltered)
 	}
 	return err
+}
+
+// verifyWithUnsealKey unwraps the root key, and checks the sealed checksums with it.
+func (r *record) verifyWithUnsealKey(ctx context.Context, m *member.Member, key seal.Key, wrappedRoot []byte) error {
+	root, err := key.Unwrap(ctx, wrappedRoot)
+	defer clear(root)
+	if err != nil {
+		return err
+	}
+	return r.verify(ctx, m, root)
 }

@@ -33,7 +33,8 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 		return
 	}
 
-	for started := time.Now(); r.isRecovering(); {
+	started := time.Now()
+	for r.isRecovering() {
 		if !r.hasCluster() {
 			r.setJoinDelay(time.Since(started))
 		} else if r.mayFound() && !r.config.Joiner.PeerHasData() {
@@ -46,11 +47,12 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 			change.Text += " " + r.restart(ctx)
 		}
 
-		if previous := r.changeText.Swap(change.Text); change.Text != "" && change.Text != previous {
+		previous := r.changeText.Swap(change.Text)
+		if change.Text != "" && change.Text != previous {
 			r.config.Logger.Warn(change.Text)
 		}
 
-		if !timing.Sleep(ctx, settingsPoll) {
+		if slept := timing.Sleep(ctx, settingsPoll); !slept {
 			return
 		}
 	}
@@ -81,7 +83,7 @@ func (r *Restorer) DelaysJoin() bool {
 // restart makes the process exit, or returns why it must not.
 func (r *Restorer) restart(ctx context.Context) (obstacle string) {
 	c := r.config
-	if !r.uploading.TryLock() {
+	if locked := r.uploading.TryLock(); !locked {
 		return "This server restarts after the upload of a snapshot."
 	}
 	defer r.uploading.Unlock()
@@ -104,7 +106,8 @@ func (r *Restorer) restart(ctx context.Context) (obstacle string) {
 		peers := c.Joiner.Survey(ctx)
 		peerIsGone := r.sawData && c.Source != nil && peers.Empty < c.Source.Nodes // auto_join does not list a deleted pod
 		if peers.DataSeen || peerIsGone || r.hasCluster() {
-			return "This server does not restart itself, because another node has data that may be newer than the backup. To apply the change anyway, delete this pod."
+			return "This server does not restart itself, because another node has data that may be newer than the backup. " +
+				"To apply the change anyway, delete this pod."
 		}
 	}
 
@@ -151,7 +154,8 @@ func (r *Restorer) SettingsWarning() string {
 		return "This server could not use the bucket, so it waits up to two minutes for corrected settings before it joins the cluster."
 	}
 	if status := r.Status(); status != nil && status.State == Waiting {
-		return "If you correct the Helm values or the Secret, this server notices within two minutes. Then delete any server pod that still cannot start."
+		return "If you correct the Helm values or the Secret, this server notices within two minutes. " +
+			"Then delete any server pod that still cannot start."
 	}
 	return ""
 }

@@ -37,7 +37,10 @@ func (s *Source) Open() (*offsite.Catalog, error) {
 		return nil, err
 	}
 
-	c.Endpoint, c.Region, c.ForcePathStyle, c.Getenv = s.Endpoint, s.Region, s.ForcePathStyle, s.Getenv
+	c.Endpoint = s.Endpoint
+	c.Region = s.Region
+	c.ForcePathStyle = s.ForcePathStyle
+	c.Getenv = s.Getenv
 	if s.CACertFile != "" {
 		pem, err := usertext.ReadPEM(s.CACertFile)
 		if err != nil {
@@ -46,7 +49,8 @@ func (s *Source) Open() (*offsite.Catalog, error) {
 		c.CACert = string(pem)
 	}
 
-	if c, err = bucket.FromEnv(c); err != nil {
+	c, err = bucket.FromEnv(c)
+	if err != nil {
 		return nil, err
 	}
 	return offsite.Open(c)

@@ -27,20 +27,23 @@ func (r *Restorer) Status() *Status {
 		return nil
 	}
 
-	next := "run \"vault operator unseal\" here with that cluster's unseal keys"
+	var next string
 	switch c, _, _ := r.config.Node.Member().Seal(); {
 	case !c.Auto():
+		next = "run \"vault operator unseal\" here with that cluster's unseal keys"
 	case c.SharesUnseal() && r.config.Pending.NeedsKeys():
 		next = "run \"vault operator unseal\" here with that cluster's key shares"
 	case c.SharesUnseal():
 		next = "wait for an auto seal to unseal this server, or run \"vault operator unseal\" here with that cluster's key shares"
 	case r.config.Pending.NeedsKeys():
-		next = "run \"vault operator unseal\" here with that cluster's recovery keys. An uploaded snapshot requires those keys in addition to the auto seal"
+		next = "run \"vault operator unseal\" here with that cluster's recovery keys. " +
+			"An uploaded snapshot requires those keys in addition to the auto seal"
 	default:
 		next = "wait for the auto seal to unseal this server"
 	}
 
-	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If that is the right snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
+	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If that is the right snapshot, %s. "+
+		"Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
 		rec.Snapshot, next, startOver)}
 }
 
@@ -54,7 +57,8 @@ func (r *Restorer) blockStatus() *Status {
 		return nil
 	}
 	if empty {
-		return &Status{State: NoSnapshot, Text: "No snapshot was found in the restore block's bucket, so you can initialize this cluster. If you expected a snapshot, check the url setting in that block first."}
+		return &Status{State: NoSnapshot, Text: "No snapshot was found in the restore block's bucket, " +
+			"so you can initialize this cluster. If you expected a snapshot, check the url setting in that block first."}
 	}
 	return &Status{State: Waiting, Text: waitingText(reason)}
 }

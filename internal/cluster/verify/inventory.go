@@ -121,7 +121,8 @@ func (v *inventory) add(key string, value []byte) error {
 	}
 
 	if key == namespace.Key {
-		return json.Unmarshal(value, &struct{ Namespaces *[]namespace.Namespace }{&v.tree})
+		tree := struct{ Namespaces *[]namespace.Namespace }{&v.tree}
+		return json.Unmarshal(value, &tree)
 	}
 
 	area, id, rest := splitKey(key)
@@ -168,7 +169,8 @@ func (v *inventory) namespace(id string) *Namespace {
 }
 
 func (v *inventory) addDamaged(key string) {
-	if v.damagedCount++; len(v.damaged) < maxListed {
+	v.damagedCount++
+	if len(v.damaged) < maxListed {
 		v.damaged = append(v.damaged, key)
 	}
 }

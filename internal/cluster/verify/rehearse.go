@@ -43,8 +43,12 @@ func CheckRestorable(ctx context.Context, m *member.Member, file io.ReadSeeker) 
 	defer s.barrier.Seal()
 
 	report, err := s.Verify(ctx)
-	if err == nil && report.DamagedRecords > 0 {
-		err = fmt.Errorf("%d of its %d records do not decrypt; \"vault operator raft snapshot verify\" lists them", report.DamagedRecords, report.Records)
+	if err != nil {
+		return err
 	}
-	return err
+	if report.DamagedRecords > 0 {
+		return fmt.Errorf("%d of its %d records do not decrypt; \"vault operator raft snapshot verify\" lists them",
+			report.DamagedRecords, report.Records)
+	}
+	return nil
 }

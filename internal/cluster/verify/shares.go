@@ -112,13 +112,15 @@ func combineShares(keys []string, threshold int, valid func(seal.Key) bool) (key
 // searchShareSets extends chosen with shares from rest until a set of the given size matches. It returns nil if none does.
 func searchShareSets(chosen, rest []share, size int, budget *int, matches func([]share) bool) []share {
 	if len(chosen) == size {
-		if *budget--; matches(chosen) {
+		*budget--
+		if matches(chosen) {
 			return chosen
 		}
 		return nil
 	}
 
-	for i := 0; i <= len(rest)-(size-len(chosen)) && *budget > 0; i++ {
+	missing := size - len(chosen)
+	for i := 0; i <= len(rest)-missing && *budget > 0; i++ {
 		if found := searchShareSets(append(chosen, rest[i]), rest[i+1:], size, budget, matches); found != nil {
 			return found
 		}

@@ -46,21 +46,35 @@ func Open(ctx context.Context, file io.ReadSeeker) (*Snapshot, error) {
 			*to = bytes.Clone(value)
 		}
 	})
-	if errors.Is(err, snapshot.ErrDamaged) {
-		if _, seekErr := file.Seek(0, io.SeekStart); seekErr == nil && snapshot.CheckOther(file) == nil {
-			return nil, ErrForeign
-		}
+	if errors.Is(err, snapshot.ErrDamaged) && isForeign(file) {
+		return nil, ErrForeign
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	if json.Unmarshal(sealConfig, &s.Seal) != nil || s.Seal.Type == "" || s.Seal.SharesUnseal() && s.Seal.Validate() != nil || s.keyring == nil {
+	err = json.Unmarshal(sealConfig, &s.Seal)
+	if err != nil || !isValidSeal(s.Seal) || s.keyring == nil {
 		return nil, fmt.Errorf("%w: its seal configuration is missing or invalid, or its keyring is missing", snapshot.ErrDamaged)
 	}
 
 	s.Meta = checked.Meta
 	return s, nil
+}
+
+// isForeign rereads file, and reports whether it is a snapshot of Vault or OpenBao.
+func isForeign(file io.ReadSeeker) bool {
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return false
+	}
+	return snapshot.CheckOther(file) == nil
+}
+
+func isValidSeal(c seal.Config) bool {
+	if c.Type == "" {
+		return false
+	}
+	return !c.SharesUnseal() || c.Validate() == nil
 }
 
 // scan reads the whole archive from its start.
@@ -110,10 +124,13 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 		}
 
 		plain, err := s.barrier.Decrypt(key, value)
-		if err == nil {
-			err = counts.add(key, plain)
-			clear(plain)
+		if err != nil {
+			counts.addDamaged(key)
+			return
 		}
+
+		err = counts.add(key, plain)
+		clear(plain)
 		if err != nil {
 			counts.addDamaged(key)
 		}
@@ -122,13 +139,16 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 
-	if sums, err := s.barrier.Decrypt(snapshot.SealPath, checked.Sealed); err != nil || subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
+	sums, err := s.barrier.Decrypt(snapshot.SealPath, checked.Sealed)
+	if err != nil || subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
 		return nil, ErrAltered
 	}
 
 	report := counts.report()
-	meta := checked.Meta
-	report.Created, report.ClusterID, report.ClusterName, report.ServerVersion = meta.Created, meta.ClusterID, meta.ClusterName, meta.ServerVersion
+	report.Created = checked.Meta.Created
+	report.ClusterID = checked.Meta.ClusterID
+	report.ClusterName = checked.Meta.ClusterName
+	report.ServerVersion = checked.Meta.ServerVersion
 	report.Seal = SealReport{Type: s.Seal.Type, Shares: s.Seal.Shares, Threshold: s.Seal.Threshold}
 	for _, p := range s.Seal.Copies {
 		report.Seal.Seals = append(report.Seal.Seals, NamedSeal{p.Name, p.Type})
@@ -140,5 +160,11 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 // outsideBarrier reports whether a record is one that sealed nodes read: the keyring, or JSON or PEM below core/.
 // An encrypted value starts with a control byte, so it is neither. The sealed checksums cover these records too.
 func outsideBarrier(key string, value []byte) bool {
-	return key == barrier.KeyringPath || strings.HasPrefix(key, "core/") && (json.Valid(value) || bytes.HasPrefix(value, []byte("-----BEGIN ")))
+	if key == barrier.KeyringPath {
+		return true
+	}
+	if !strings.HasPrefix(key, "core/") {
+		return false
+	}
+	return json.Valid(value) || bytes.HasPrefix(value, []byte("-----BEGIN "))
 }
