@@ -20,6 +20,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 			u.logger.Warn(text, args...)
 		}
 	}
+
 	wait, next := firstAsk, time.Time{}
 	for {
 		select {
@@ -27,6 +28,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 			return
 		case <-clocktick.Next(pollInterval(u.node.Member())):
 		}
+
 		m := u.node.Member()
 		switch {
 		case m == nil || m.Port == nil:
@@ -40,11 +42,13 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		case time.Now().Before(next):
 			continue
 		}
+
 		limit := longestAsk
 		if peer, err := u.unsealByPeers(ctx, m); err != nil && ctx.Err() == nil {
 			limit = longestDenied
 			say("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
 		}
+
 		next = time.Now().Add(wait)
 		wait = timing.NextBackoff(wait, firstAsk, limit)
 	}
@@ -55,6 +59,7 @@ func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer st
 	if _, ok, err := m.Seal(); err != nil || !ok { // still catching up
 		return u.id, err
 	}
+
 	for _, s := range m.Store.Servers() {
 		if s.ID == u.id {
 			continue
@@ -62,6 +67,7 @@ func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer st
 		if st, down := m.FetchPeerState(ctx, s.Address); down != nil || st.Sealed {
 			continue
 		}
+
 		root, refused := u.askUnseal(ctx, m, s.Address)
 		if refused == nil {
 			refused = u.openWithRoot(ctx, m, root, s.ID)
@@ -93,16 +99,19 @@ func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secr
 		return err
 	}
 	defer end()
+
 	seals := u.sealings.Load()
 	if !m.Barrier.Sealed() || u.byHand.Load() {
 		return nil
 	}
+
 	if err := u.open(ctx, m, root); err != nil { // nothing is served until the key is verified
 		return fmt.Errorf("the root key from the peer does not decrypt this node's data; this node may need to catch up with the cluster first: %w", err)
 	}
 	if u.sealings.Load() != seals { // sealed on purpose since the check above
 		return u.Seal(ctx)
 	}
+
 	u.DiscardShares()
 	u.logger.Info("unsealed by a peer", "node_id", u.id, "peer", peer)
 	return nil

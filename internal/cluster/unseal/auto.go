@@ -37,22 +37,26 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 			return
 		case <-clocktick.Next(pollInterval(u.node.Member())):
 		}
+
 		in := u.currentInput()
 		if !in.equal(failed) {
 			pause = 0
 		} else if time.Now().Before(next) {
 			continue
 		}
+
 		err := u.unsealAlone(ctx, in)
 		if err == nil || ctx.Err() != nil {
 			logged, failed = "", nil
 			continue
 		}
+
 		if in.member == nil && u.node.Member() == nil {
 			u.joiner.PollTargets(ctx) // the cluster may have changed its seals since it invited this node
 		}
 		pause = timing.NextBackoff(pause, lookAlone, longestAlone)
 		failed, next = in, time.Now().Add(pause)
+
 		if err.Error() == logged {
 			continue
 		}
@@ -89,19 +93,23 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	case len(seals) == 0:
 		return errNeedsShares
 	}
+
 	got, err := u.clusterKey(ctx, m, seals, c)
 	if err != nil {
 		return err
 	}
 	defer clear(got.key)
+
 	release, err := u.lock.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
+
 	if u.node.Member() != m || m != nil && (!m.Barrier.Sealed() || u.byHand.Load()) || u.sealings.Load() != sealings || u.restore.NeedsKeys() {
 		return nil // an init, a restore or a person came first
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if _, err := u.openWith(ctx, m, got.key, nil); err != nil {
@@ -110,6 +118,7 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	if u.sealings.Load() != sealings { // sealed on purpose while it was unsealing
 		return u.Seal(ctx)
 	}
+
 	u.DiscardShares()
 	u.logger.Info("unsealed by an auto seal", "seal", got.seal.Name, "type", got.seal.Type)
 	return nil
@@ -117,7 +126,9 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 
 // unsealKeyOf returns the unseal key, given the key held that the shares combine to. If shares unseal, it calls no
 // seal. Otherwise a seal returns the key, and the caller must still verify held as the recovery key.
-func (s *sealManager) unsealKeyOf(ctx context.Context, m *member.Member, c seal.Config, seals []seal.Named, held seal.Key) (seal.Key, error) {
+func (s *sealManager) unsealKeyOf(
+	ctx context.Context, m *member.Member, c seal.Config, seals []seal.Named, held seal.Key,
+) (seal.Key, error) {
 	if c.SharesUnseal() {
 		return c.UnsealKeyOf(held)
 	}

@@ -57,6 +57,7 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 	s.mu.Lock()
 	results := maps.Clone(s.results)
 	s.mu.Unlock()
+
 	owned, unowned := assignCopies(configured, c.AllCopies(), results)
 	var all []SealHealth
 	for _, n := range configured {
@@ -64,8 +65,17 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		if n.Disabled && !enrolled {
 			continue
 		}
-		h := SealHealth{Name: n.Name, Type: n.Type, Priority: n.Priority, Configured: true, Enrolled: enrolled, Disabled: n.Disabled,
-			KeyChanged: stored.Key != "" && stored.Key != n.Key}
+
+		h := SealHealth{
+			Name:       n.Name,
+			Type:       n.Type,
+			Priority:   n.Priority,
+			Configured: true,
+			Enrolled:   enrolled,
+			Disabled:   n.Disabled,
+			KeyChanged: stored.Key != "" && stored.Key != n.Key,
+		}
+
 		r, checked := results[idOf(n)]
 		if n.PerNode && enrolled && r.copyErr == nil && !bytes.Equal(r.opened, stored.Sealed) {
 			r, checked = checkResult{}, false // the check is older than this copy, whose node key may not be stored yet
@@ -73,6 +83,7 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		if h.LastCheck, h.Err = r.at, r.probeErr; enrolled {
 			h.Err = cmp.Or(r.copyErr, r.probeErr)
 		}
+
 		switch {
 		case n.Type != seal.Shamir && !checked:
 			h.Problem = ProblemUnchecked
@@ -83,6 +94,7 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		}
 		all = append(all, h)
 	}
+
 	for _, stored := range unowned {
 		h := SealHealth{Name: cmp.Or(stored.Name, stored.Type), Type: stored.Type, Enrolled: true, Healthy: stored.Type == seal.Shamir}
 		if !h.Healthy {
@@ -103,7 +115,9 @@ func problemOf(err error) string {
 
 // assignCopies gives each configured seal at most one copy of its type.
 // A copy with an unknown name, or with none, goes to the seal that most likely made it.
-func assignCopies(configured []seal.Named, copies []seal.Copy, results map[sealID]checkResult) (owned map[sealID]seal.Copy, unowned []seal.Copy) {
+func assignCopies(
+	configured []seal.Named, copies []seal.Copy, results map[sealID]checkResult,
+) (owned map[sealID]seal.Copy, unowned []seal.Copy) {
 	owned, unowned = map[sealID]seal.Copy{}, slices.Clone(copies)
 	for _, matches := range []func(seal.Named, seal.Copy) bool{
 		func(n seal.Named, c seal.Copy) bool { return c.Name == n.Name },

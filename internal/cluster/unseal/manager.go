@@ -43,8 +43,17 @@ type sealID struct {
 func idOf(n seal.Named) sealID { return sealID{n.Name, n.Type, n.Key, n.Disabled} }
 
 func newSealManager(c Config) *sealManager {
-	s := &sealManager{node: c.Node, joiner: c.Joiner, removed: c.Removed, nodeKeys: newNodeKeys(c.Files, c.Logger), logger: c.Logger,
-		reconfigured: make(chan struct{}, 1), recheck: make(chan time.Time), results: map[sealID]checkResult{}, logged: map[sealID]string{}}
+	s := &sealManager{
+		node:         c.Node,
+		joiner:       c.Joiner,
+		removed:      c.Removed,
+		nodeKeys:     newNodeKeys(c.Files, c.Logger),
+		logger:       c.Logger,
+		reconfigured: make(chan struct{}, 1),
+		recheck:      make(chan time.Time),
+		results:      map[sealID]checkResult{},
+		logged:       map[sealID]string{},
+	}
 	s.instance.ID = rand.Text()
 	s.seals.Store(s.adoptSeals(c.Options))
 	return s
@@ -61,6 +70,7 @@ func (s *sealManager) MultiSeal() bool { return s.Seals().Multi }
 // Reconfigure replaces the configured seals, and closes those that o does not have. It changes nothing in storage. o.Peers is ignored.
 func (s *sealManager) Reconfigure(o Options) {
 	next := s.adoptSeals(o)
+
 	s.mu.Lock()
 	closed, previous := s.closed, s.seals.Swap(next)
 	for id := range s.results {
@@ -70,10 +80,12 @@ func (s *sealManager) Reconfigure(o Options) {
 	}
 	clear(s.logged) // whoever reloads wants to know whether the problem is still there
 	s.mu.Unlock()
+
 	select {
 	case s.reconfigured <- struct{}{}:
 	default:
 	}
+
 	if closed {
 		s.closeSeals(next.Configured, previous.Configured)
 	} else {
@@ -87,6 +99,7 @@ func (s *sealManager) Close() {
 	closed, seals := s.closed, s.Seals()
 	s.closed = true
 	s.mu.Unlock()
+
 	if !closed {
 		s.closeSeals(seals.Configured, nil)
 	}
@@ -98,6 +111,7 @@ func (s *sealManager) closeSeals(seals, except []seal.Named) {
 		if !ok || reflect.ValueOf(n.Auto).Comparable() && slices.ContainsFunc(except, func(kept seal.Named) bool { return kept.Auto == n.Auto }) {
 			continue
 		}
+
 		if err := closer.Close(); err != nil {
 			s.logger.Warn("cannot close a seal", "seal", n.Name, "error", err)
 		}
@@ -116,6 +130,7 @@ func (s *sealManager) renewTokens(ctx context.Context) {
 				})
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-s.reconfigured:
@@ -131,10 +146,12 @@ func (s *sealManager) logProblem(n seal.Named, err error) {
 	if err != nil {
 		text = err.Error()
 	}
+
 	s.mu.Lock()
 	last := s.logged[idOf(n)]
 	s.logged[idOf(n)] = text
 	s.mu.Unlock()
+
 	switch {
 	case text == last:
 	case err == nil:

@@ -39,7 +39,12 @@ type checkInput struct {
 }
 
 func (a *checkInput) equal(b *checkInput) bool {
-	return b != nil && a.seals == b.seals && a.member == b.member && a.session == b.session && a.sealed == b.sealed && reflect.DeepEqual(a.stored, b.stored)
+	return b != nil &&
+		a.seals == b.seals &&
+		a.member == b.member &&
+		a.session == b.session &&
+		a.sealed == b.sealed &&
+		reflect.DeepEqual(a.stored, b.stored)
 }
 
 // requiresRecheck reports whether the change from before to a requires a new check of n. Sealing the node does not.
@@ -56,6 +61,7 @@ func (s *sealManager) storedSeal() (seal.Config, *member.Member) {
 		c, _ := s.joiner.Invitation()
 		return c, nil
 	}
+
 	c, _, _ := m.Seal() // zero until it has arrived; a failed storage stops the node
 	return c, m
 }
@@ -87,6 +93,7 @@ type checkSchedule struct {
 func (s *sealManager) monitor(ctx context.Context) {
 	var checks sync.WaitGroup
 	defer checks.Wait()
+
 	var seals *Seals
 	var schedules []checkSchedule
 	var pruned *checkInput
@@ -96,17 +103,20 @@ func (s *sealManager) monitor(ctx context.Context) {
 		if in.seals != seals {
 			seals, schedules = in.seals, make([]checkSchedule, len(in.seals.Configured))
 		}
+
 		for i, n := range seals.Configured {
 			due := &schedules[i]
 			if n.Auto == nil || due.running.Load() || in.member != nil && in.stored.Type == "" {
 				continue
 			}
+
 			outdated := in.requiresRecheck(due.input, n)
 			if due.input = in; outdated {
 				due.pause = 0
 			} else if time.Now().Before(due.next) && !s.passedBefore(n, since) {
 				continue
 			}
+
 			due.running.Store(true)
 			checks.Go(func() {
 				defer due.running.Store(false)
@@ -116,11 +126,13 @@ func (s *sealManager) monitor(ctx context.Context) {
 				}
 			})
 		}
+
 		if removed := s.removed(); removed || !in.sealed && !in.equal(pruned) {
 			if s.nodeKeys.prune(ctx, in.member, removed) {
 				pruned = in
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -137,6 +149,7 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 	if ctx.Err() != nil || s.Seals() != in.seals { // the seal may have been closed during the check
 		return false
 	}
+
 	s.mu.Lock()
 	if r.at = time.Now(); r.copyErr != nil || r.probeErr != nil {
 		if r.failingSince = s.results[idOf(n)].failingSince; r.failingSince.IsZero() {
@@ -145,6 +158,7 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 	}
 	s.results[idOf(n)] = r
 	s.mu.Unlock()
+
 	all := s.healthOf(in.seals.Configured, in.stored)
 	i := slices.IndexFunc(all, func(h SealHealth) bool { return h.Configured && h.Name == n.Name && h.Disabled == n.Disabled })
 	if i < 0 {
@@ -157,6 +171,7 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 	if !worksNow || r.opened == nil || in.session == nil {
 		return all[i].Healthy
 	}
+
 	err := s.rewrap(ctx, in, n, r.opened)
 	if err != nil && ctx.Err() == nil {
 		s.logger.Warn("cannot rewrap the unseal key with the seal's newest key; trying again", "seal", n.Name, "error", err)
@@ -172,13 +187,17 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		copies = copies[:1]
 	} else {
 		copies = slices.DeleteFunc(copies, func(c seal.Copy) bool {
-			return slices.ContainsFunc(in.seals.Configured, func(other seal.Named) bool { return other.Name == c.Name && other.Type == c.Type })
+			return slices.ContainsFunc(in.seals.Configured, func(other seal.Named) bool {
+				return other.Name == c.Name && other.Type == c.Type
+			})
 		})
 	}
+
 	var repairErr error
 	if n.PerNode && !in.sealed {
 		repairErr = s.nodeKeys.ensureKey(ctx, in.member, n, in.approved)
 	}
+
 	if len(copies) > 0 {
 		isKey := s.keyCheck(ctx, in.member, in.stored)
 		key, opened, err := s.unwrapAny(ctx, n, copies, isKey)
@@ -186,6 +205,7 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		if repairErr != nil && !errors.Is(repairErr, barrier.ErrSealed) { // even if the old entry opens: it may lack PCRs that now apply
 			err = repairErr
 		}
+
 		if err == nil {
 			err = s.checkNextStart(ctx, n, opened, isKey)
 		} else if !in.sealed {
@@ -193,6 +213,7 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		}
 		r.opened, r.copyErr = opened.Sealed, explainUnreachable(ctx, n, err)
 	}
+
 	switch {
 	case named || r.opened != nil || n.Disabled:
 	case errors.Is(r.copyErr, seal.ErrNoKey): // the test key would make a transit engine create a new key under the deleted one's name
@@ -208,6 +229,7 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 func (s *sealManager) approveNodeKeys(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeKeysTimeout)
 	defer cancel()
+
 	in := s.currentInput()
 	in.approved = true
 	for _, n := range in.seals.Configured {

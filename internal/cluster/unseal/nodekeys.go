@@ -55,6 +55,7 @@ func (k *nodeKeys) load() ([]seal.Copy, error) {
 		defer k.mu.Unlock()
 		return slices.Clone(k.memory), nil
 	}
+
 	file, err := os.Open(k.files.Path(NodeKeysFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -63,6 +64,7 @@ func (k *nodeKeys) load() ([]seal.Copy, error) {
 		return nil, fmt.Errorf("%v: %w", err, errNoNodeKey)
 	}
 	defer file.Close()
+
 	var record nodeKeysRecord
 	if json.NewDecoder(io.LimitReader(file, maxNodeKeysFile)).Decode(&record) != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", file.Name(), errNoNodeKey)
@@ -78,6 +80,7 @@ func (k *nodeKeys) store(entries []seal.Copy) error {
 		k.memory = entries
 		return nil
 	}
+
 	if len(entries) == 0 {
 		err := os.Remove(k.files.Path(NodeKeysFile))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -85,6 +88,7 @@ func (k *nodeKeys) store(entries []seal.Copy) error {
 		}
 		return errors.Join(err, atomicfile.SyncDir(k.files.Path()))
 	}
+
 	text, err := json.Marshal(nodeKeysRecord{entries})
 	if err != nil {
 		return err
@@ -106,6 +110,7 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 	if i < 0 {
 		return nil, errNoNodeKey
 	}
+
 	nodeKey, err := n.Auto.Unwrap(ctx, entries[i].Sealed)
 	if err != nil {
 		return nil, err
@@ -115,7 +120,8 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 
 	key, err := seal.Key(nodeKey).OpenCopy(stored)
 	if err != nil {
-		return nil, fmt.Errorf("the key in %s does not match the cluster's data, which can happen after a snapshot restore: %w", NodeKeysFile, errNoNodeKey)
+		return nil, fmt.Errorf("the key in %s does not match the cluster's data, which can happen after a snapshot restore: %w",
+			NodeKeysFile, errNoNodeKey)
 	}
 	return key, nil
 }
@@ -147,11 +153,13 @@ func findConsentedEntry(e seal.Enrollment, n seal.Named) (seal.Enrolled, bool) {
 func (k *nodeKeys) ensureKey(ctx context.Context, m *member.Member, n seal.Named, approved bool) error {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
+
 	release, err := k.writing.Acquire(ctx)
 	if err != nil {
 		return ctx.Err()
 	}
 	defer release()
+
 	enrollment, err := readEnrollment(ctx, m)
 	defer enrollment.Zero()
 	if err != nil {
@@ -166,6 +174,7 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 	if !ok || len(enrolled.NodeKey) == 0 {
 		return nil
 	}
+
 	entries, _ := k.load() // a damaged file is replaced
 	if i := indexOfEntry(entries, enrolled.Name, enrolled.Type); i >= 0 {
 		k.bindings.MarkStored(enrolled.Name, entries[i].Sealed)
@@ -174,6 +183,7 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 		}
 		entries = slices.Delete(entries, i, i+1)
 	}
+
 	wrapped, err := seal.WrapChecked(ctx, n.Auto, enrolled.NodeKey)
 	if err != nil {
 		return err
@@ -185,6 +195,7 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 	if err := k.store(append(entries, seal.Copy{Name: enrolled.Name, Type: n.Type, Key: n.Key, Sealed: wrapped})); err != nil {
 		return fmt.Errorf("cannot store this node's key; check that the node's data directory is writable and has room: %w", err)
 	}
+
 	k.bindings.MarkStored(enrolled.Name, wrapped)
 	k.bindings.MarkOpened(enrolled.Name, wrapped)
 	k.logger.Info("stored this node's wrapped key for a per-node seal", "seal", n.Name, "type", n.Type)
@@ -196,6 +207,7 @@ func isCurrent(ctx context.Context, n seal.Named, entry seal.Copy, nodeKey []byt
 	if entry.Key != n.Key {
 		return false, nil
 	}
+
 	got, err := n.Auto.Unwrap(ctx, entry.Sealed)
 	defer clear(got)
 	if isDown(err) {
@@ -204,6 +216,7 @@ func isCurrent(ctx context.Context, n seal.Named, entry seal.Copy, nodeKey []byt
 	if err != nil || subtle.ConstantTimeCompare(got, nodeKey) != 1 {
 		return false, nil
 	}
+
 	stale, err := n.Auto.Stale(ctx, entry.Sealed)
 	return err != nil || !stale, nil
 }
@@ -217,10 +230,12 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 	default:
 		return false
 	}
+
 	entries, err := k.load()
 	if err != nil || len(entries) == 0 {
 		return true
 	}
+
 	var kept []seal.Copy
 	if !removed {
 		if kept, err = stillEnrolled(ctx, m, entries); err != nil || len(kept) == len(entries) {
@@ -233,6 +248,7 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 			return err == nil
 		}
 	}
+
 	if err := k.store(kept); err != nil {
 		k.logger.Warn("cannot delete this node's key for a seal that the node no longer uses", "error", err)
 		return true
@@ -256,6 +272,7 @@ func (s *sealManager) InitNodeKeys(ctx context.Context, seals []seal.Named, enro
 		return err
 	}
 	defer release()
+
 	if err := s.nodeKeys.store(nil); err != nil {
 		return err
 	}

@@ -78,6 +78,7 @@ func (p *Peers) identifyPod(ctx context.Context, token string) (pod, error) {
 	if err != nil {
 		return pod{}, err
 	}
+
 	one := func(key string) string {
 		if v := r.User.Extra[key]; len(v) == 1 {
 			return v[0]
@@ -105,6 +106,7 @@ func (p *Peers) expectedIdentity(ctx context.Context) (pod, error) {
 	if want.Namespace != "" && want.ServiceAccount != "" && want.Name != "" {
 		return want, nil
 	}
+
 	token, err := p.Token()
 	if err != nil {
 		return pod{}, err
@@ -113,11 +115,18 @@ func (p *Peers) expectedIdentity(ctx context.Context) (pod, error) {
 	if err != nil {
 		return pod{}, fmt.Errorf("this node's own token: %w", err)
 	}
+
 	set, ok := statefulSet(own.Name)
 	if !ok && want.Name == "" {
-		return pod{}, refuseUnseal("this node's pod %q does not belong to a StatefulSet: set statefulset in the seal \"peer\" stanza", own.Name)
+		return pod{}, refuseUnseal("this node's pod %q does not belong to a StatefulSet: set statefulset in the seal \"peer\" stanza",
+			own.Name)
 	}
-	return pod{Namespace: orOwn(want.Namespace, own.Namespace), ServiceAccount: orOwn(want.ServiceAccount, own.ServiceAccount), Name: orOwn(want.Name, set)}, nil
+
+	return pod{
+		Namespace:      orOwn(want.Namespace, own.Namespace),
+		ServiceAccount: orOwn(want.ServiceAccount, own.ServiceAccount),
+		Name:           orOwn(want.Name, set),
+	}, nil
 }
 
 func orOwn(configured, own string) string {
@@ -133,6 +142,7 @@ func statefulSet(podName string) (set string, ok bool) {
 	if i < 1 {
 		return "", false
 	}
+
 	ordinal, err := strconv.ParseUint(podName[i+1:], 10, 31)
 	return podName[:i], err == nil && strconv.FormatUint(ordinal, 10) == podName[i+1:]
 }
@@ -142,6 +152,7 @@ func (p *Peers) checkPod(who, want pod, member raftstore.Server) error {
 	set, ok := statefulSet(who.Name)
 	host, _, _ := net.SplitHostPort(member.Address)
 	label, _, _ := strings.Cut(host, ".")
+
 	switch {
 	case who.Namespace != want.Namespace:
 		return refuseUnseal("the token is from namespace %q, not %q", who.Namespace, want.Namespace)
@@ -168,6 +179,7 @@ func readUnsealRequest(body io.Reader) (unsealRequest, error) {
 	if err != nil {
 		return unsealRequest{}, err
 	}
+
 	var r unsealRequest
 	if len(text) > maxToken || json.Unmarshal(text, &r) != nil || r.Token == "" {
 		return unsealRequest{}, refuseUnseal("the request must be {\"token\": …} and must not exceed %d bytes", maxToken)

@@ -17,6 +17,7 @@ func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
 		case s.recheck <- since:
 		default:
 		}
+
 		if !timing.Sleep(ctx, 20*time.Millisecond) {
 			return
 		}

@@ -29,6 +29,7 @@ func (u *Unsealer) ReplaceSeal(ctx context.Context, i int, next seal.Named) (rep
 		return false
 	}
 	defer release()
+
 	if !u.AcceptsNewFiles() {
 		return false
 	}

@@ -40,6 +40,7 @@ func (u *Unsealer) Report() Report {
 	seals := u.Seals()
 	all, hasCluster := u.healthOf(seals.Configured, c), c.Type != ""
 	stranded := !slices.ContainsFunc(all, func(h SealHealth) bool { return h.Enrolled && h.Healthy })
+
 	r := Report{Multi: seals.byConsent(c), Healthy: true, SharesUnseal: c.SharesUnseal()}
 	for _, h := range all {
 		enabled := h.Configured && !h.Disabled
@@ -47,6 +48,7 @@ func (u *Unsealer) Report() Report {
 		if hasCluster && r.Multi && m != nil { // an invitation leaves out the per-node seals
 			state.Pending = pendingChange(h)
 		}
+
 		if state.Pending != "" {
 			r.Pending++
 		}
@@ -59,6 +61,7 @@ func (u *Unsealer) Report() Report {
 				r.UnhealthySince = since
 			}
 		}
+
 		r.Seals = append(r.Seals, state)
 	}
 	return r

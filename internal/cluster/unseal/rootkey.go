@@ -41,7 +41,8 @@ func (s *rootKeyServer) serve(ctx context.Context, req rpc.Request[unsealRequest
 	root, who, err := s.releaseRootKey(ctx, req.PeerID, req.Body)
 	switch {
 	case err == nil:
-		s.logger.Info("sending the root key to a peer so that it can unseal itself", "node_id", req.PeerID, "pod", who.Name, "pod_uid", who.UID,
+		s.logger.Info("sending the root key to a peer so that it can unseal itself",
+			"node_id", req.PeerID, "pod", who.Name, "pod_uid", who.UID,
 			"namespace", who.Namespace, "service_account", who.ServiceAccount)
 		return rpc.Key{Bytes: root}, nil
 	case errors.Is(err, errTooOften):
@@ -67,6 +68,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	case m == nil || m.Barrier.Sealed():
 		return nil, pod{}, barrier.ErrSealed
 	}
+
 	asker, ok := m.FindMember(id)
 	if !ok || id == s.id {
 		return nil, pod{}, refuseUnseal("%q is not one of the other members of the cluster", id)
@@ -74,10 +76,12 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	if !s.allow(id, time.Now()) {
 		return nil, pod{}, errTooOften
 	}
+
 	request, err := readUnsealRequest(body)
 	if err != nil {
 		return nil, pod{}, err
 	}
+
 	who, err := p.identifyPod(ctx, request.Token)
 	if err != nil {
 		return nil, pod{}, err
@@ -89,6 +93,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	if err := p.checkPod(who, want, asker); err != nil {
 		return nil, pod{}, err
 	}
+
 	// A lagging node may not know that the requester was removed.
 	if m.VerifyLeader(ctx) != nil && !m.CaughtUp() {
 		return nil, pod{}, reads.ErrBehind
@@ -96,6 +101,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	if _, ok := m.FindMember(id); !ok {
 		return nil, pod{}, refuseUnseal("%q was removed from the cluster", id)
 	}
+
 	// An older release cannot update the copies of the unseal key. After its rekey, the new key shares would not unseal.
 	switch c, _, err := m.Seal(); {
 	case err != nil:
@@ -103,6 +109,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	case c.Type == seal.Multi && !request.MultiSeal:
 		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. To downgrade the cluster instead, first switch it back to a single seal", id)
 	}
+
 	root, err := m.Barrier.RootKey(ctx)
 	return root, who, err
 }
@@ -111,9 +118,11 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 func (s *rootKeyServer) allow(id string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if last, ok := s.last[id]; ok && now.Sub(last) < unsealGap {
 		return false
 	}
+
 	if s.last == nil {
 		s.last = map[string]time.Time{}
 	}

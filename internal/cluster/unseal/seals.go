@@ -35,6 +35,7 @@ func newSeals(o Options) *Seals {
 	if len(s.Configured) > 0 {
 		return s
 	}
+
 	if s.Configured = seal.Enabled(nil); o.Seal != nil {
 		s.Configured = []seal.Named{{Name: o.Seal.Type(), Type: o.Seal.Type(), Auto: o.Seal}}
 	}
@@ -77,6 +78,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 		if s.isForeign(c.Sealed) {
 			return old, true, nil
 		}
+
 		key, err := current.Unwrap(ctx, c.Sealed)
 		clear(key)
 		if errors.Is(err, secret.ErrOpen) {
@@ -89,6 +91,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 	case is(old):
 		return old, true, nil
 	}
+
 	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from the cluster's seal, also set disabled = \"true\" in the stanza that you add", c.Type, s.Type())
 }
 
@@ -116,7 +119,9 @@ func (s *Seals) byConsent(c seal.Config) bool { return s.Multi || c.Type == seal
 
 // withCopy returns the configured auto seals that may open a copy in c, in order of priority.
 func (s *Seals) withCopy(c seal.Config) []seal.Named {
-	return slices.DeleteFunc(slices.Clone(s.Configured), func(n seal.Named) bool { return n.Auto == nil || len(copiesFor(n, c.AllCopies())) == 0 })
+	return slices.DeleteFunc(slices.Clone(s.Configured), func(n seal.Named) bool {
+		return n.Auto == nil || len(copiesFor(n, c.AllCopies())) == 0
+	})
 }
 
 // openers returns the auto seals to ask for the unseal key of c, and whether this node is to migrate the cluster.
@@ -129,6 +134,7 @@ func (s *Seals) openers(ctx context.Context, c seal.Config) (seals []seal.Named,
 		}
 		return seals, false, err
 	}
+
 	opener, migrate, err := s.opener(ctx, c)
 	if opener == nil {
 		return nil, migrate, err

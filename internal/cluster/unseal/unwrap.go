@@ -71,12 +71,14 @@ func (s *sealManager) unwrapCopy(ctx context.Context, n seal.Named, stored seal.
 func (s *sealManager) unwrapAny(ctx context.Context, n seal.Named, copies []seal.Copy, isKey keyCheck) (seal.Key, seal.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
 	defer cancel()
+
 	var first error
 	for _, stored := range copies {
 		key, err := s.unwrapCopy(ctx, n, stored, isKey)
 		if err == nil {
 			return key, stored, nil
 		}
+
 		if first == nil {
 			first = err
 		}
@@ -100,9 +102,12 @@ type unwrapResult struct {
 
 // firstKey asks seals in order, and returns the first attempt that succeeds. The next seal is asked when the one before
 // fails or has used its head start. Each seal must have a copy in c. report gets each failure.
-func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error)) (unwrapResult, error) {
+func (s *sealManager) firstKey(
+	ctx context.Context, seals []seal.Named, c seal.Config, isKey keyCheck, report func(seal.Named, error),
+) (unwrapResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	results := make(chan unwrapResult)
 	ask := func(n seal.Named) {
 		key, _, err := s.unwrapAny(ctx, n, copiesFor(n, c.AllCopies()), isKey)
@@ -112,6 +117,7 @@ func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.C
 			clear(key)
 		}
 	}
+
 	var problems []string
 	kind := engine.Invalid // until a failure may be temporary
 	for asked := 0; len(problems) < len(seals); {
@@ -122,6 +128,7 @@ func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.C
 				slow = time.After(headStart)
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return unwrapResult{}, ctx.Err()
@@ -131,6 +138,7 @@ func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.C
 			if a.err == nil || ctx.Err() != nil {
 				return a, a.err
 			}
+
 			report(a.seal, a.err)
 			if !errors.Is(a.err, secret.ErrOpen) {
 				kind = engine.Unavailable
@@ -138,6 +146,7 @@ func (s *sealManager) firstKey(ctx context.Context, seals []seal.Named, c seal.C
 			problems = append(problems, a.seal.Name+": "+problemOf(a.err))
 		}
 	}
+
 	// A seal's own error can name its server and its key, so omit it: this error reaches unauthenticated clients.
 	return unwrapResult{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
 }
@@ -158,8 +167,10 @@ func (s *sealManager) UnsealKey(ctx context.Context, c seal.Config) (seal.Key, e
 	if len(seals) == 0 {
 		return nil, errNoSeal(c)
 	}
+
 	a, err := s.firstKey(ctx, seals, c, opensRootKey(ctx, c), func(n seal.Named, err error) {
-		s.logger.Warn("one of the seals cannot decrypt the snapshot's key", "seal", n.Name, "type", n.Type, "problem", problemOf(err), "error", err)
+		s.logger.Warn("one of the seals cannot decrypt the snapshot's key",
+			"seal", n.Name, "type", n.Type, "problem", problemOf(err), "error", err)
 	})
 	return a.key, err
 }
