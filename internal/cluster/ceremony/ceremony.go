@@ -101,7 +101,7 @@ func (l *leadership) lockCeremonies() (m *member.Member, release func(), err err
 	return m, l.mu.Unlock, nil
 }
 
-// holdSeal is hold, and also returns the cluster's seal.
+// holdSeal is lockCeremonies, and also returns the cluster's seal.
 func (l *leadership) holdSeal() (*member.Member, seal.Config, func(), error) {
 	m, release, err := l.lockCeremonies()
 	if err != nil {

@@ -151,7 +151,8 @@ func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
 	last := s.newest.status.Last.Index
 	switch {
 	case present <= voters/2:
-		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.",
+		return fmt.Sprintf("Only %d of %d voters responded. "+
+			"Everything that Vault wrote after Raft index %d is lost, including revocations.",
 			present, voters, last), true
 	case unreadable && present < voters: // a missing voter may be the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true

@@ -7,21 +7,23 @@ import (
 
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // askPeers asks peers to unseal this node whenever it is sealed, unless it was sealed on purpose. It runs until ctx is done.
 func (u *Unsealer) askPeers(ctx context.Context) {
-	var said string
-	say := func(text string, args ...any) { // suppresses repeats
-		if all := fmt.Sprint(text, args); all != said {
-			said = all
+	var logged string
+	warnOnce := func(text string, args ...any) {
+		if all := fmt.Sprint(text, args); all != logged {
+			logged = all
 			u.logger.Warn(text, args...)
 		}
 	}
 
-	wait, next := firstAsk, time.Time{}
+	wait := firstAsk
+	var next time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -34,19 +36,22 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		case m == nil || m.Port == nil:
 			continue
 		case !m.Barrier.Sealed():
-			said, wait, next = "", firstAsk, time.Time{}
+			logged = ""
+			wait = firstAsk
+			next = time.Time{}
 			continue
 		case u.byHand.Load():
-			say("this node was sealed on purpose, so its peers will not unseal it; restart it, or unseal it with key shares")
+			warnOnce("this node was sealed on purpose, so its peers will not unseal it; restart it, or unseal it with key shares")
 			continue
 		case time.Now().Before(next):
 			continue
 		}
 
 		limit := longestAsk
-		if peer, err := u.unsealByPeers(ctx, m); err != nil && ctx.Err() == nil {
+		peer, err := u.unsealByPeers(ctx, m)
+		if err != nil && ctx.Err() == nil {
 			limit = longestDenied
-			say("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
+			warnOnce("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
 		}
 
 		next = time.Now().Add(wait)
@@ -56,29 +61,40 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 
 // unsealByPeers asks each member once. It returns no error if none is unsealed. peer is the node that err refers to.
 func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer string, err error) {
-	if _, ok, err := m.Seal(); err != nil || !ok { // still catching up
+	_, hasSeal, err := m.Seal()
+	if err != nil {
 		return u.id, err
+	}
+	if !hasSeal { // still catching up
+		return u.id, nil
 	}
 
 	for _, s := range m.Store.Servers() {
 		if s.ID == u.id {
 			continue
 		}
-		if st, down := m.FetchPeerState(ctx, s.Address); down != nil || st.Sealed {
+		if st, err := m.FetchPeerState(ctx, s.Address); err != nil || st.Sealed {
 			continue
 		}
 
-		root, refused := u.askUnseal(ctx, m, s.Address)
-		if refused == nil {
-			refused = u.openWithRoot(ctx, m, root, s.ID)
-			root.Zero()
+		peer = s.ID
+		err = u.unsealByPeer(ctx, m, s)
+		if err == nil {
+			return peer, nil
 		}
-		if refused == nil {
-			return s.ID, nil
-		}
-		peer, err = s.ID, refused
 	}
 	return peer, err
+}
+
+// unsealByPeer asks peer for the root key, and unseals this node with it.
+func (u *Unsealer) unsealByPeer(ctx context.Context, m *member.Member, peer raftstore.Server) error {
+	root, err := u.askUnseal(ctx, m, peer.Address)
+	if err != nil {
+		return err
+	}
+	defer root.Zero()
+
+	return u.openWithRoot(ctx, m, root, peer.ID)
 }
 
 // askUnseal asks the node at addr for the root key.
@@ -94,21 +110,22 @@ func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string)
 
 // openWithRoot unseals with the root key from peer, unless the node was meanwhile unsealed, or sealed on purpose.
 func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secret.Bytes, peer string) error {
-	end, err := u.lock.Acquire(ctx)
+	release, err := u.lock.Acquire(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer release()
 
-	seals := u.sealings.Load()
+	sealings := u.sealings.Load()
 	if !m.Barrier.Sealed() || u.byHand.Load() {
 		return nil
 	}
 
 	if err := u.open(ctx, m, root); err != nil { // nothing is served until the key is verified
-		return fmt.Errorf("the root key from the peer does not decrypt this node's data; this node may need to catch up with the cluster first: %w", err)
+		return fmt.Errorf("the root key from the peer does not decrypt this node's data; "+
+			"this node may need to catch up with the cluster first: %w", err)
 	}
-	if u.sealings.Load() != seals { // sealed on purpose since the check above
+	if u.sealings.Load() != sealings { // sealed on purpose since the check above
 		return u.Seal(ctx)
 	}
 

@@ -47,7 +47,8 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 
 		err := u.unsealAlone(ctx, in)
 		if err == nil || ctx.Err() != nil {
-			logged, failed = "", nil
+			logged = ""
+			failed = nil
 			continue
 		}
 
@@ -55,12 +56,14 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 			u.joiner.PollTargets(ctx) // the cluster may have changed its seals since it invited this node
 		}
 		pause = timing.NextBackoff(pause, lookAlone, longestAlone)
-		failed, next = in, time.Now().Add(pause)
+		failed = in
+		next = time.Now().Add(pause)
 
 		if err.Error() == logged {
 			continue
 		}
-		if logged = err.Error(); errors.Is(err, errNeedsShares) {
+		logged = err.Error()
+		if errors.Is(err, errNeedsShares) {
 			u.logger.Warn(logged)
 		} else {
 			u.logger.Error("this node cannot unseal itself; trying again", "error", err, "key_shares_unseal", in.stored.SharesUnseal())
@@ -68,13 +71,22 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 	}
 }
 
-var errNeedsShares = errors.New("none of this node's auto seals has a usable copy of the unseal key: run \"vault operator unseal\". Then run \"vault operator seals\" to see whether a seal is waiting for approval")
+var errNeedsShares = errors.New("none of this node's auto seals has a usable copy of the unseal key: run \"vault operator unseal\". " +
+	"Then run \"vault operator seals\" to see whether a seal is waiting for approval")
 
 // unsealAlone unseals this node with an auto seal, if that is allowed. It takes the lock only once it has the
 // unseal key, so that a slow seal does not delay people with key shares.
 func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
-	m, c, sealings := in.member, in.stored, u.sealings.Load()
-	if !in.sealed || c.Type == "" || m != nil && u.byHand.Load() || !in.seals.HasAuto() || u.restore.NeedsKeys() {
+	m := in.member
+	c := in.stored
+	sealings := u.sealings.Load()
+	if !in.sealed || c.Type == "" {
+		return nil
+	}
+	if m != nil && u.byHand.Load() { // sealed on purpose
+		return nil
+	}
+	if !in.seals.HasAuto() || u.restore.NeedsKeys() {
 		return nil
 	}
 	if m == nil && u.delaysJoin() {
@@ -82,15 +94,17 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	}
 
 	seals, migrate, err := in.seals.openers(ctx, c)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case migrate:
-		if u.saidMigrating.CompareAndSwap(false, true) {
-			u.logger.Warn("entering seal migration mode; this node will not unseal itself: enter the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"", "from", c.Type, "to", in.seals.Type())
+	}
+	if migrate {
+		if first := u.saidMigrating.CompareAndSwap(false, true); first {
+			u.logger.Warn("entering seal migration mode; this node will not unseal itself: "+
+				"enter the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"", "from", c.Type, "to", in.seals.Type())
 		}
 		return nil
-	case len(seals) == 0:
+	}
+	if len(seals) == 0 {
 		return errNeedsShares
 	}
 
@@ -106,8 +120,17 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	}
 	defer release()
 
-	if u.node.Member() != m || m != nil && (!m.Barrier.Sealed() || u.byHand.Load()) || u.sealings.Load() != sealings || u.restore.NeedsKeys() {
-		return nil // an init, a restore or a person came first
+	// An init, a restore or a person may have come first.
+	if u.node.Member() != m {
+		return nil
+	}
+	if m != nil {
+		if !m.Barrier.Sealed() || u.byHand.Load() {
+			return nil
+		}
+	}
+	if u.sealings.Load() != sealings || u.restore.NeedsKeys() {
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

@@ -77,10 +77,13 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		}
 
 		r, checked := results[idOf(n)]
-		if n.PerNode && enrolled && r.copyErr == nil && !bytes.Equal(r.opened, stored.Sealed) {
+		openedOtherCopy := enrolled && r.copyErr == nil && !bytes.Equal(r.opened, stored.Sealed)
+		if n.PerNode && openedOtherCopy {
 			r, checked = checkResult{}, false // the check is older than this copy, whose node key may not be stored yet
 		}
-		if h.LastCheck, h.Err = r.at, r.probeErr; enrolled {
+		h.LastCheck = r.at
+		h.Err = r.probeErr
+		if enrolled {
 			h.Err = cmp.Or(r.copyErr, r.probeErr)
 		}
 
@@ -88,7 +91,8 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		case n.Type != seal.Shamir && !checked:
 			h.Problem = ProblemUnchecked
 		case h.Err != nil:
-			h.Problem, h.UnhealthySince = problemOf(h.Err), r.failingSince
+			h.Problem = problemOf(h.Err)
+			h.UnhealthySince = r.failingSince
 		default:
 			h.Healthy = true
 		}
@@ -99,7 +103,8 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		h := SealHealth{Name: cmp.Or(stored.Name, stored.Type), Type: stored.Type, Enrolled: true, Healthy: stored.Type == seal.Shamir}
 		if !h.Healthy {
 			h.Problem = ProblemNotConfigured
-			h.Err = fmt.Errorf("this node has no stanza for the %s seal %q: add the stanza, or remove the seal from the cluster with \"vault operator seals apply\"", h.Type, h.Name)
+			h.Err = fmt.Errorf("this node has no stanza for the %s seal %q: "+
+				"add the stanza, or remove the seal from the cluster with \"vault operator seals apply\"", h.Type, h.Name)
 		}
 		all = append(all, h)
 	}
@@ -118,14 +123,18 @@ func problemOf(err error) string {
 func assignCopies(
 	configured []seal.Named, copies []seal.Copy, results map[sealID]checkResult,
 ) (owned map[sealID]seal.Copy, unowned []seal.Copy) {
-	owned, unowned = map[sealID]seal.Copy{}, slices.Clone(copies)
-	for _, matches := range []func(seal.Named, seal.Copy) bool{
+	// The strongest evidence comes first.
+	rules := []func(seal.Named, seal.Copy) bool{
 		func(n seal.Named, c seal.Copy) bool { return c.Name == n.Name },
 		func(n seal.Named, c seal.Copy) bool { return bytes.Equal(c.Sealed, results[idOf(n)].opened) },
 		func(n seal.Named, c seal.Copy) bool { return c.Key != "" && c.Key == n.Key },
 		func(n seal.Named, _ seal.Copy) bool { return results[idOf(n)].copyErr == nil },
 		func(seal.Named, seal.Copy) bool { return true },
-	} {
+	}
+
+	owned = map[sealID]seal.Copy{}
+	unowned = slices.Clone(copies)
+	for _, matches := range rules {
 		for _, n := range configured {
 			i := slices.IndexFunc(unowned, func(c seal.Copy) bool { return c.Type == n.Type && matches(n, c) })
 			if _, has := owned[idOf(n)]; !has && i >= 0 {

@@ -72,7 +72,8 @@ func (s *sealManager) Reconfigure(o Options) {
 	next := s.adoptSeals(o)
 
 	s.mu.Lock()
-	closed, previous := s.closed, s.seals.Swap(next)
+	closed := s.closed
+	previous := s.seals.Swap(next)
 	for id := range s.results {
 		if !slices.ContainsFunc(next.Configured, func(n seal.Named) bool { return idOf(n) == id }) {
 			delete(s.results, id)
@@ -96,7 +97,8 @@ func (s *sealManager) Reconfigure(o Options) {
 // Close closes the seals that have a process or a connection. Call it after Run has returned.
 func (s *sealManager) Close() {
 	s.mu.Lock()
-	closed, seals := s.closed, s.Seals()
+	closed := s.closed
+	seals := s.Seals()
 	s.closed = true
 	s.mu.Unlock()
 
@@ -108,7 +110,12 @@ func (s *sealManager) Close() {
 func (s *sealManager) closeSeals(seals, except []seal.Named) {
 	for _, n := range seals {
 		closer, ok := n.Auto.(io.Closer)
-		if !ok || reflect.ValueOf(n.Auto).Comparable() && slices.ContainsFunc(except, func(kept seal.Named) bool { return kept.Auto == n.Auto }) {
+		if !ok {
+			continue
+		}
+
+		canCompare := reflect.ValueOf(n.Auto).Comparable() // otherwise == panics
+		if canCompare && slices.ContainsFunc(except, func(kept seal.Named) bool { return kept.Auto == n.Auto }) {
 			continue
 		}
 

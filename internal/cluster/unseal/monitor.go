@@ -49,9 +49,13 @@ func (a *checkInput) equal(b *checkInput) bool {
 
 // requiresRecheck reports whether the change from before to a requires a new check of n. Sealing the node does not.
 func (a *checkInput) requiresRecheck(before *checkInput, n seal.Named) bool {
-	return before == nil || !reflect.DeepEqual(a.stored.AllCopies(), before.stored.AllCopies()) ||
-		a.session != nil && a.session != before.session || // it may have to rewrap
-		n.PerNode && !a.sealed && before.sealed // it may have to write its key
+	if before == nil || !reflect.DeepEqual(a.stored.AllCopies(), before.stored.AllCopies()) {
+		return true
+	}
+
+	becameActive := a.session != nil && a.session != before.session // it may have to rewrap
+	mayNeedNodeKey := n.PerNode && !a.sealed && before.sealed
+	return becameActive || mayNeedNodeKey
 }
 
 // storedSeal returns the cluster's seal as this node knows it, from its own data or from an invitation.
@@ -101,17 +105,20 @@ func (s *sealManager) monitor(ctx context.Context) {
 	for {
 		in := s.currentInput()
 		if in.seals != seals {
-			seals, schedules = in.seals, make([]checkSchedule, len(in.seals.Configured))
+			seals = in.seals
+			schedules = make([]checkSchedule, len(in.seals.Configured))
 		}
 
+		awaitsStoredSeal := in.member != nil && in.stored.Type == ""
 		for i, n := range seals.Configured {
 			due := &schedules[i]
-			if n.Auto == nil || due.running.Load() || in.member != nil && in.stored.Type == "" {
+			if n.Auto == nil || due.running.Load() || awaitsStoredSeal {
 				continue
 			}
 
 			outdated := in.requiresRecheck(due.input, n)
-			if due.input = in; outdated {
+			due.input = in
+			if outdated {
 				due.pause = 0
 			} else if time.Now().Before(due.next) && !s.passedBefore(n, since) {
 				continue
@@ -121,14 +128,18 @@ func (s *sealManager) monitor(ctx context.Context) {
 			checks.Go(func() {
 				defer due.running.Store(false)
 				due.pause = timing.NextBackoff(due.pause, firstRecheck, longestRecheck)
-				if due.next = time.Now().Add(due.pause); s.repairAndCheck(ctx, n, in) {
-					due.next, due.pause = time.Now().Add(healthyPause), 0
+				due.next = time.Now().Add(due.pause)
+				if healthy := s.repairAndCheck(ctx, n, in); healthy {
+					due.next = time.Now().Add(healthyPause)
+					due.pause = 0
 				}
 			})
 		}
 
-		if removed := s.removed(); removed || !in.sealed && !in.equal(pruned) {
-			if s.nodeKeys.prune(ctx, in.member, removed) {
+		removed := s.removed()
+		changedSincePrune := !in.sealed && !in.equal(pruned)
+		if removed || changedSincePrune {
+			if done := s.nodeKeys.prune(ctx, in.member, removed); done {
 				pruned = in
 			}
 		}
@@ -151,8 +162,10 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 	}
 
 	s.mu.Lock()
-	if r.at = time.Now(); r.copyErr != nil || r.probeErr != nil {
-		if r.failingSince = s.results[idOf(n)].failingSince; r.failingSince.IsZero() {
+	r.at = time.Now()
+	if r.copyErr != nil || r.probeErr != nil {
+		r.failingSince = s.results[idOf(n)].failingSince
+		if r.failingSince.IsZero() {
 			r.failingSince = r.at
 		}
 	}
@@ -211,11 +224,12 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		} else if !in.sealed {
 			err = s.explainCorrected(ctx, n, copies[0], isKey, err)
 		}
-		r.opened, r.copyErr = opened.Sealed, explainUnreachable(ctx, n, err)
+		r.opened = opened.Sealed
+		r.copyErr = explainUnreachable(ctx, n, err)
 	}
 
 	switch {
-	case named || r.opened != nil || n.Disabled:
+	case named || r.opened != nil || n.Disabled: // needs no test key
 	case errors.Is(r.copyErr, seal.ErrNoKey): // the test key would make a transit engine create a new key under the deleted one's name
 		r.probeErr = r.copyErr
 	default:

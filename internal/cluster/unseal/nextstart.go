@@ -65,7 +65,8 @@ func (s *sealManager) adoptSeals(o Options) *Seals {
 // checkMigrationTarget refuses a migration that can never succeed. The migration itself retries other failures.
 func checkMigrationTarget(ctx context.Context, target seal.Auto) error {
 	if err := seal.CheckNextStart(ctx, target); errors.Is(err, seal.ErrOwnCluster) {
-		return engine.Invalidf("the seal was not migrated, because %v. Restore this node's previous seal configuration, and restart it", err)
+		return engine.Invalidf("the seal was not migrated, because %v. "+
+			"Restore this node's previous seal configuration, and restart it", err)
 	}
 	return nil
 }

@@ -25,7 +25,8 @@ const NodeKeysFile = "node-keys.json"
 
 const maxNodeKeysFile = 1 << 20
 
-var errNoNodeKey = errors.New("this node has no usable key for this seal yet. Unseal the node once with key shares or another seal, and the node will store the key")
+var errNoNodeKey = errors.New("this node has no usable key for this seal yet. " +
+	"Unseal the node once with key shares or another seal, and the node will store the key")
 
 // nodeKeysRecord is the content of NodeKeysFile. Sealed is the wrapped node key.
 type nodeKeysRecord struct {
@@ -66,7 +67,7 @@ func (k *nodeKeys) load() ([]seal.Copy, error) {
 	defer file.Close()
 
 	var record nodeKeysRecord
-	if json.NewDecoder(io.LimitReader(file, maxNodeKeysFile)).Decode(&record) != nil {
+	if err := json.NewDecoder(io.LimitReader(file, maxNodeKeysFile)).Decode(&record); err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", file.Name(), errNoNodeKey)
 	}
 	return record.Seals, nil
@@ -129,11 +130,16 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 // readEnrollment returns what key holders have consented to. It is empty with one seal. The caller zeroes it.
 func readEnrollment(ctx context.Context, m *member.Member) (e seal.Enrollment, err error) {
 	entry, err := m.Barrier.Get(ctx, member.EnrollmentPath)
-	if err != nil || len(entry.Value) == 0 {
+	if err != nil {
 		return e, err
 	}
+	if len(entry.Value) == 0 {
+		return e, nil
+	}
 	defer clear(entry.Value)
-	return e, json.Unmarshal(entry.Value, &e)
+
+	err = json.Unmarshal(entry.Value, &e)
+	return e, err
 }
 
 // findConsentedEntry returns the entry with n's type and key. The name may differ: a renamed stanza is still the same seal.
@@ -178,8 +184,12 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 	entries, _ := k.load() // a damaged file is replaced
 	if i := indexOfEntry(entries, enrolled.Name, enrolled.Type); i >= 0 {
 		k.bindings.MarkStored(enrolled.Name, entries[i].Sealed)
-		if current, err := isCurrent(ctx, n, entries[i], enrolled.NodeKey); current || err != nil {
+		current, err := isCurrent(ctx, n, entries[i], enrolled.NodeKey)
+		if err != nil {
 			return err
+		}
+		if current {
+			return nil
 		}
 		entries = slices.Delete(entries, i, i+1)
 	}
@@ -218,7 +228,10 @@ func isCurrent(ctx context.Context, n seal.Named, entry seal.Copy, nodeKey []byt
 	}
 
 	stale, err := n.Auto.Stale(ctx, entry.Sealed)
-	return err != nil || !stale, nil
+	if err != nil {
+		return true, nil // the entry opens, so keep it
+	}
+	return !stale, nil
 }
 
 // prune deletes the keys of seals that are no longer enrolled, or all of them on a node that was removed from its cluster.
@@ -238,14 +251,24 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 
 	var kept []seal.Copy
 	if !removed {
-		if kept, err = stillEnrolled(ctx, m, entries); err != nil || len(kept) == len(entries) {
-			return err == nil
-		}
-		if m.VerifyLeader(ctx) != nil && !m.CaughtUp() {
+		kept, err = stillEnrolled(ctx, m, entries)
+		if err != nil {
 			return false
 		}
-		if kept, err = stillEnrolled(ctx, m, entries); err != nil || len(kept) == len(entries) {
-			return err == nil
+		if len(kept) == len(entries) {
+			return true
+		}
+
+		// Catch up, and check again before deleting a key.
+		if caughtUp := catchUp(ctx, m); !caughtUp {
+			return false
+		}
+		kept, err = stillEnrolled(ctx, m, entries)
+		if err != nil {
+			return false
+		}
+		if len(kept) == len(entries) {
+			return true
 		}
 	}
 
@@ -257,12 +280,25 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 	return true
 }
 
+// catchUp waits briefly until m, as leader or standby, has every acknowledged write. It reports whether it does.
+func catchUp(ctx context.Context, m *member.Member) bool {
+	if err := m.VerifyLeader(ctx); err == nil {
+		return true
+	}
+	return m.CaughtUp()
+}
+
 func stillEnrolled(ctx context.Context, m *member.Member, entries []seal.Copy) ([]seal.Copy, error) {
 	enrollment, err := readEnrollment(ctx, m)
 	defer enrollment.Zero()
-	return slices.DeleteFunc(slices.Clone(entries), func(e seal.Copy) bool {
+	if err != nil {
+		return nil, err
+	}
+
+	isUnenrolled := func(e seal.Copy) bool {
 		return !slices.ContainsFunc(enrollment.Seals, func(s seal.Enrolled) bool { return s.Name == e.Name && s.Type == e.Type })
-	}), err
+	}
+	return slices.DeleteFunc(slices.Clone(entries), isUnenrolled), nil
 }
 
 // InitNodeKeys writes this node's keys for a cluster that it is founding, and drops those of any earlier one.

@@ -79,22 +79,27 @@ func (p *Peers) identifyPod(ctx context.Context, token string) (pod, error) {
 		return pod{}, err
 	}
 
-	one := func(key string) string {
+	if !r.Authenticated || r.Error != "" {
+		return pod{}, refuseUnseal("Kubernetes rejected the token: it may be expired or for another audience, " +
+			"or its pod or service account may have been deleted")
+	}
+	if p.Audience != "" && !slices.Contains(r.Audiences, p.Audience) { // the API server ignores audiences
+		return pod{}, refuseUnseal("Kubernetes did not confirm the token's audience %q", p.Audience)
+	}
+
+	account, err := kube.ParseUsername(r.User.Username)
+	if err != nil {
+		return pod{}, refuseUnseal("the token is not a service account token")
+	}
+
+	extra := func(key string) string {
 		if v := r.User.Extra[key]; len(v) == 1 {
 			return v[0]
 		}
 		return ""
 	}
-	account, err := kube.ParseUsername(r.User.Username)
-	who := pod{account.Namespace, account.Name, one(kube.ExtraPodName), one(kube.ExtraPodUID)}
-	switch {
-	case !r.Authenticated || r.Error != "":
-		return pod{}, refuseUnseal("Kubernetes rejected the token: it may be expired or for another audience, or its pod or service account may have been deleted")
-	case p.Audience != "" && !slices.Contains(r.Audiences, p.Audience): // the API server ignores audiences
-		return pod{}, refuseUnseal("Kubernetes did not confirm the token's audience %q", p.Audience)
-	case err != nil:
-		return pod{}, refuseUnseal("the token is not a service account token")
-	case who.Name == "" || who.UID == "":
+	who := pod{account.Namespace, account.Name, extra(kube.ExtraPodName), extra(kube.ExtraPodUID)}
+	if who.Name == "" || who.UID == "" {
 		return pod{}, refuseUnseal("the token is not bound to a pod: use the pod's projected token (Kubernetes 1.21 or later)")
 	}
 	return who, nil
@@ -163,7 +168,8 @@ func (p *Peers) checkPod(who, want pod, member raftstore.Server) error {
 	case p.PodByAddress && label != who.Name:
 		return refuseUnseal("the pod %q does not match the node's cluster address %s", who.Name, member.Address)
 	case !p.PodByAddress && member.ID != who.Name:
-		return refuseUnseal("the pod %q does not match the node %q: node_id must be the pod's name, unless you set node_id_is_pod_name = false", who.Name, member.ID)
+		return refuseUnseal("the pod %q does not match the node %q: "+
+			"node_id must be the pod's name, unless you set node_id_is_pod_name = false", who.Name, member.ID)
 	}
 	return nil
 }
@@ -181,7 +187,8 @@ func readUnsealRequest(body io.Reader) (unsealRequest, error) {
 	}
 
 	var r unsealRequest
-	if len(text) > maxToken || json.Unmarshal(text, &r) != nil || r.Token == "" {
+	decoded := len(text) <= maxToken && json.Unmarshal(text, &r) == nil
+	if !decoded || r.Token == "" {
 		return unsealRequest{}, refuseUnseal("the request must be {\"token\": …} and must not exceed %d bytes", maxToken)
 	}
 	if strings.ContainsFunc(r.Token, func(c rune) bool { return c <= ' ' || c > '~' }) {

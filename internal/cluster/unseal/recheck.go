@@ -12,13 +12,14 @@ import (
 // Recheck has the monitor check the healthy seals that it last checked before since, and waits for that until ctx is done.
 // A failing seal keeps its own backoff, because too many attempts can lock a device.
 func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
-	for slices.ContainsFunc(s.Seals().Configured, func(n seal.Named) bool { return s.passedBefore(n, since) }) {
+	isDue := func(n seal.Named) bool { return s.passedBefore(n, since) }
+	for slices.ContainsFunc(s.Seals().Configured, isDue) {
 		select {
 		case s.recheck <- since:
 		default:
 		}
 
-		if !timing.Sleep(ctx, 20*time.Millisecond) {
+		if slept := timing.Sleep(ctx, 20*time.Millisecond); !slept {
 			return
 		}
 	}

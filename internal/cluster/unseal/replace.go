@@ -38,7 +38,7 @@ func (u *Unsealer) ReplaceSeal(ctx context.Context, i int, next seal.Named) (rep
 	o := Options{Seal: seals.Current, OldSeal: seals.Old, Multi: seals.Multi, Configured: slices.Clone(seals.Configured)}
 	o.Configured[i] = next
 	switch {
-	case o.Multi:
+	case o.Multi: // Seal and OldSeal stay nil
 	case next.Disabled:
 		o.OldSeal = next.Auto
 	default:

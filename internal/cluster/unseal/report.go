@@ -38,13 +38,15 @@ type Report struct {
 func (u *Unsealer) Report() Report {
 	c, m := u.storedSeal()
 	seals := u.Seals()
-	all, hasCluster := u.healthOf(seals.Configured, c), c.Type != ""
-	stranded := !slices.ContainsFunc(all, func(h SealHealth) bool { return h.Enrolled && h.Healthy })
+	all := u.healthOf(seals.Configured, c)
+	hasCluster := c.Type != ""
+	noSealOpens := !slices.ContainsFunc(all, func(h SealHealth) bool { return h.Enrolled && h.Healthy })
 
 	r := Report{Multi: seals.byConsent(c), Healthy: true, SharesUnseal: c.SharesUnseal()}
 	for _, h := range all {
 		enabled := h.Configured && !h.Disabled
-		state := SealState{SealHealth: h, Needed: enabled || h.Enrolled && stranded}
+		isLastResort := h.Enrolled && noSealOpens
+		state := SealState{SealHealth: h, Needed: enabled || isLastResort}
 		if hasCluster && r.Multi && m != nil { // an invitation leaves out the per-node seals
 			state.Pending = pendingChange(h)
 		}
@@ -57,8 +59,9 @@ func (u *Unsealer) Report() Report {
 		}
 		if state.Needed && !h.Healthy {
 			r.Healthy = false
-			if since := h.UnhealthySince; !since.IsZero() && (r.UnhealthySince.IsZero() || since.Before(r.UnhealthySince)) {
-				r.UnhealthySince = since
+			isEarliest := r.UnhealthySince.IsZero() || h.UnhealthySince.Before(r.UnhealthySince)
+			if !h.UnhealthySince.IsZero() && isEarliest {
+				r.UnhealthySince = h.UnhealthySince
 			}
 		}
 

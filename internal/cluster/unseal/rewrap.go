@@ -29,11 +29,19 @@ func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, 
 	}
 
 	target, err := rewrapTarget(ctx, in, &c, n, opened)
-	if target == nil {
+	if err != nil {
 		return err
 	}
-	if stale, err := n.Auto.Stale(ctx, opened); err != nil || !stale {
+	if target == nil {
+		return nil
+	}
+
+	stale, err := n.Auto.Stale(ctx, opened)
+	if err != nil {
 		return err
+	}
+	if !stale {
+		return nil
 	}
 
 	key, err := s.unwrapCopy(ctx, n, seal.Copy{Sealed: opened}, opensRootKey(ctx, c))
@@ -42,7 +50,8 @@ func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, 
 	}
 	defer clear(key)
 
-	if *target, err = seal.WrapChecked(ctx, n.Auto, key); err != nil {
+	*target, err = seal.WrapChecked(ctx, n.Auto, key)
+	if err != nil {
 		return err
 	}
 	if stale, _ := n.Auto.Stale(ctx, *target); stale { // storing it would start the next rewrap at once

@@ -61,7 +61,8 @@ func (s *rootKeyServer) serve(ctx context.Context, req rpc.Request[unsealRequest
 // releaseRootKey returns the root key for the member id, if body proves that it is
 // asking from its own pod.
 func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.Reader) (secret.Bytes, pod, error) {
-	p, m := s.peers, s.member()
+	p := s.peers
+	m := s.member()
 	switch {
 	case p == nil:
 		return nil, pod{}, refuseUnseal("this node does not unseal its peers: it has no seal \"peer\" stanza")
@@ -73,7 +74,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	if !ok || id == s.id {
 		return nil, pod{}, refuseUnseal("%q is not one of the other members of the cluster", id)
 	}
-	if !s.allow(id, time.Now()) {
+	if allowed := s.allow(id, time.Now()); !allowed {
 		return nil, pod{}, errTooOften
 	}
 
@@ -95,7 +96,7 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	}
 
 	// A lagging node may not know that the requester was removed.
-	if m.VerifyLeader(ctx) != nil && !m.CaughtUp() {
+	if caughtUp := catchUp(ctx, m); !caughtUp {
 		return nil, pod{}, reads.ErrBehind
 	}
 	if _, ok := m.FindMember(id); !ok {
@@ -103,11 +104,13 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	}
 
 	// An older release cannot update the copies of the unseal key. After its rekey, the new key shares would not unseal.
-	switch c, _, err := m.Seal(); {
-	case err != nil:
+	c, _, err := m.Seal()
+	if err != nil {
 		return nil, pod{}, err
-	case c.Type == seal.Multi && !request.MultiSeal:
-		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. To downgrade the cluster instead, first switch it back to a single seal", id)
+	}
+	if c.Type == seal.Multi && !request.MultiSeal {
+		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. "+
+			"To downgrade the cluster instead, first switch it back to a single seal", id)
 	}
 
 	root, err := m.Barrier.RootKey(ctx)

@@ -36,7 +36,8 @@ func newSeals(o Options) *Seals {
 		return s
 	}
 
-	if s.Configured = seal.Enabled(nil); o.Seal != nil {
+	s.Configured = seal.Enabled(nil)
+	if o.Seal != nil {
 		s.Configured = []seal.Named{{Name: o.Seal.Type(), Type: o.Seal.Type(), Auto: o.Seal}}
 	}
 	if o.OldSeal != nil {
@@ -69,12 +70,12 @@ func (s *Seals) Type() string {
 // opener returns the seal that opens c, or nil for Shamir, and whether this node must migrate the cluster away
 // from it. It calls the current seal only if both seals have c's type.
 func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, migrate bool, err error) {
-	is := func(a seal.Auto) bool { return a != nil && a.Type() == c.Type }
+	hasClusterType := func(a seal.Auto) bool { return a != nil && a.Type() == c.Type }
 	current, old := s.Current, s.Old
 	switch {
 	case !c.Auto():
 		return nil, current != nil, nil
-	case is(current) && is(old):
+	case hasClusterType(current) && hasClusterType(old):
 		if s.isForeign(c.Sealed) {
 			return old, true, nil
 		}
@@ -86,13 +87,15 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 			return old, true, nil
 		}
 		return current, false, err
-	case is(current):
+	case hasClusterType(current):
 		return current, false, nil
-	case is(old):
+	case hasClusterType(old):
 		return old, true, nil
 	}
 
-	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from the cluster's seal, also set disabled = \"true\" in the stanza that you add", c.Type, s.Type())
+	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: "+
+		"add a seal %[1]q stanza. "+
+		"To migrate away from the cluster's seal, also set disabled = \"true\" in the stanza that you add", c.Type, s.Type())
 }
 
 // Migrating returns opener's migrate result, as far as it is known without calling a seal.
@@ -130,18 +133,22 @@ func (s *Seals) openers(ctx context.Context, c seal.Config) (seals []seal.Named,
 	seals = s.withCopy(c)
 	if s.byConsent(c) {
 		if len(seals) == 0 && !c.SharesUnseal() {
-			err = errNoSeal(c)
+			return seals, false, errNoSeal(c)
 		}
-		return seals, false, err
+		return seals, false, nil
 	}
 
 	opener, migrate, err := s.opener(ctx, c)
 	if opener == nil {
 		return nil, migrate, err
 	}
-	return slices.DeleteFunc(seals, func(n seal.Named) bool { return n.Disabled != migrate }), migrate, err
+
+	// A migration opens the cluster with the disabled seal, and any other unseal with the enabled one.
+	seals = slices.DeleteFunc(seals, func(n seal.Named) bool { return n.Disabled != migrate })
+	return seals, migrate, err
 }
 
 func errNoSeal(c seal.Config) error {
-	return engine.Errorf(engine.Unavailable, "this node is not configured with any of the cluster's seals (%s): add a stanza for one of them", c.Describe())
+	return engine.Errorf(engine.Unavailable, "this node is not configured with any of the cluster's seals (%s): "+
+		"add a stanza for one of them", c.Describe())
 }

@@ -21,7 +21,8 @@ const (
 	sealTimeout = 30 * time.Second
 )
 
-var errWrongKey = fmt.Errorf("the seal returned a key that does not unseal this cluster. Check that the address in the seal stanza points to the right service: %w", seal.ErrBadResponse)
+var errWrongKey = fmt.Errorf("the seal returned a key that does not unseal this cluster. "+
+	"Check that the address in the seal stanza points to the right service: %w", seal.ErrBadResponse)
 
 // keyCheck reports whether a key is the cluster's unseal key.
 type keyCheck func(seal.Key) bool
@@ -57,12 +58,14 @@ func (s *sealManager) unwrapCopy(ctx context.Context, n seal.Named, stored seal.
 	} else {
 		key, err = n.Auto.Unwrap(ctx, stored.Sealed)
 	}
-	if err == nil && !isKey(key) {
-		err = errWrongKey
-	}
 	if err != nil {
 		clear(key)
 		return nil, err
+	}
+
+	if !isKey(key) {
+		clear(key)
+		return nil, errWrongKey
 	}
 	return key, nil
 }
@@ -120,11 +123,13 @@ func (s *sealManager) firstKey(
 
 	var problems []string
 	kind := engine.Invalid // until a failure may be temporary
-	for asked := 0; len(problems) < len(seals); {
+	asked := 0
+	for len(problems) < len(seals) {
 		var slow <-chan time.Time
 		if asked < len(seals) {
 			go ask(seals[asked])
-			if asked++; asked < len(seals) {
+			asked++
+			if asked < len(seals) {
 				slow = time.After(headStart)
 			}
 		}
@@ -148,7 +153,8 @@ func (s *sealManager) firstKey(
 	}
 
 	// A seal's own error can name its server and its key, so omit it: this error reaches unauthenticated clients.
-	return unwrapResult{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
+	return unwrapResult{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). "+
+		"The server's log explains how to fix the problem", strings.Join(problems, ", "))
 }
 
 // clusterKey is firstKey for the cluster's own seal c. m is nil on a node that is only invited.
