@@ -88,11 +88,11 @@ func (m *Membership) Serve(mux *http.ServeMux) {
 }
 
 func (m *Membership) serveState(context.Context, rpc.Request[rpc.None]) (member.PeerState, error) {
-	now := m.Roster.node.Member()
-	if now == nil {
+	self := m.Roster.node.Member()
+	if self == nil {
 		return member.PeerState{}, errors.New("this node is starting")
 	}
-	return m.state(now), nil
+	return m.state(self), nil
 }
 
 // state returns the status that this node reports to its peers.
@@ -143,15 +143,15 @@ func lastTerm(m *member.Member) uint64 {
 // SyncTrust keeps the cluster port's trusted CAs and revoked certificates in sync with the state, until ctx is done.
 func (m *Membership) SyncTrust(ctx context.Context) {
 	for ctx.Err() == nil {
-		now := m.Roster.node.Member()
-		if now == nil || now.Port == nil {
+		self := m.Roster.node.Member()
+		if self == nil || self.Port == nil {
 			timing.Sleep(ctx, clocktick.Until(followEvery))
 			continue
 		}
 
-		written := now.Store.NextApplied()
-		now.Port.Recheck()
-		if err := m.credentials.adoptTrust(ctx, now); err != nil {
+		written := self.Store.NextApplied()
+		self.Port.Recheck()
+		if err := m.credentials.adoptTrust(ctx, self); err != nil {
 			m.config.Logger.Error("cannot apply a change of the cluster CA", "error", err)
 		}
 
@@ -170,13 +170,13 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 
 	var idle caState
 	for timing.SleepOrWake(ctx, clocktick.Until(tendEvery), m.poked) {
-		now := m.Roster.node.Member()
-		if now == nil || now.Port == nil {
+		self := m.Roster.node.Member()
+		if self == nil || self.Port == nil {
 			continue
 		}
 
-		m.Departure.detectRemoval(ctx, now)
-		if err := m.credentials.renew(ctx, now); err != nil {
+		m.Departure.detectRemoval(ctx, self)
+		if err := m.credentials.renew(ctx, self); err != nil {
 			m.config.Logger.Debug("cannot renew this node's certificate yet", "error", err)
 		}
 
@@ -185,11 +185,11 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 			continue
 		}
 
-		m.Autopilot.start(ctx, now)
-		if err := m.dropStrays(ctx, now); err != nil {
+		m.Autopilot.start(ctx, self)
+		if err := m.dropStrays(ctx, self); err != nil {
 			m.config.Logger.Warn("cannot revoke the certificate of a node that was removed", "error", err)
 		}
-		if err := m.CARotator.stepIfChanged(ctx, now, &idle); err != nil {
+		if err := m.CARotator.stepIfChanged(ctx, self, &idle); err != nil {
 			m.config.Logger.Warn("cannot continue replacing the cluster CA", "error", err)
 		}
 	}
