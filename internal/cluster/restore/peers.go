@@ -40,7 +40,8 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 	case len(s.WithData) > 0:
 		reason = "another node has data. Unseal that node first, then unseal this node to join that node's cluster"
 		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, "+
-			"either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.WithData, " and "))
+			"either recover the quorum, or delete the data of every node and restart the nodes",
+			errPeers, strings.Join(s.WithData, " and "))
 	case want == 0 && !known:
 		reason = "with auto_join, the restore block must set the nodes parameter"
 		details = errPeers

@@ -100,7 +100,8 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	if migrate {
 		if first := u.saidMigrating.CompareAndSwap(false, true); first {
 			u.logger.Warn("entering seal migration mode; this node will not unseal itself: "+
-				"enter the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"", "from", c.Type, "to", in.seals.Type())
+				"enter the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"",
+				"from", c.Type, "to", in.seals.Type())
 		}
 		return nil
 	}
