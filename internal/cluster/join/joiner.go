@@ -194,8 +194,8 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 			continue
 		}
 
-		ctx, cancel := context.WithTimeout(ctx, autoJoinLimit)
-		found, err := t.Resolve(ctx)
+		attempt, cancel := context.WithTimeout(ctx, autoJoinLimit)
+		found, err := t.Resolve(attempt)
 		cancel()
 		if err == nil {
 			targets = append(targets, found...)
@@ -203,10 +203,13 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 		}
 
 		targets = append(targets, Target{LeaderAPIAddr: "auto_join", Err: err})
+		if ctx.Err() != nil {
+			continue
+		}
+
 		text := err.Error()
 		last := j.failed.Swap(&text)
-		isNewError := last == nil || *last != text
-		if ctx.Err() == nil && isNewError {
+		if last == nil || *last != text { // log each error once
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
 		}
 	}
