@@ -72,6 +72,7 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		d.Endpoint = r.Plan.Address()
 		d.ConfirmedOffsite = r.Plan.ConfirmedOffsite()
 		d.RestorePinned, d.RestoreClusterID = pinned, correctID
+
 		if !d.Stale {
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)

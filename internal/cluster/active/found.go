@@ -17,5 +17,12 @@ func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, 
 		return nil, err
 	}
 	defer s.Close()
-	return migrate.Run(ctx, migrate.Config{Store: c.Store, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importer.audit, Logger: c.Logger}, from, o)
+
+	return migrate.Run(ctx, migrate.Config{
+		Store:   c.Store,
+		Mounts:  s.mounts,
+		Plugins: s.plugins.Catalog,
+		Audit:   s.importer.audit,
+		Logger:  c.Logger,
+	}, from, o)
 }

@@ -33,7 +33,9 @@ type importer struct {
 
 // Import imports a Vault or OpenBao snapshot that is already open.
 func (s *Session) Import(ctx context.Context, snapshot *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
-	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, snapshot, o) })
+	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) {
+		return migrate.Run(ctx, c, snapshot, o)
+	})
 	if err == nil && !o.DryRun {
 		s.importer.loadLockouts(context.WithoutCancel(ctx), s.store)
 	}
@@ -49,7 +51,9 @@ func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 
 // ImportRecords imports the records of an export into the namespace o.Namespace.
 func (s *Session) ImportRecords(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
-	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.FromExport(ctx, c, records, o) })
+	return s.runImport(func(c migrate.Config) (*takeover.Report, error) {
+		return migrate.FromExport(ctx, c, records, o)
+	})
 }
 
 // runImport calls run with a new temporary store (a [StagingStore]). It fails if another import is in progress.
@@ -59,14 +63,24 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 	}
 	defer s.importer.busy.Store(false)
 	defer s.requeued.Store(false) // an export may come from an earlier release
+
 	scratch, err := s.importer.openScratch()
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err := scratch.Close(); err != nil {
-			s.importer.logger.Warn("cannot delete the temporary files of an import; the server will delete them when it next starts", "error", err)
+			s.importer.logger.Warn("cannot delete the temporary files of an import; the server will delete them when it next starts",
+				"error", err)
 		}
 	}()
-	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importer.audit, Logger: s.importer.logger})
+
+	return run(migrate.Config{
+		Store:   s.store,
+		Scratch: scratch,
+		Mounts:  s.mounts,
+		Plugins: s.plugins.Catalog,
+		Audit:   s.importer.audit,
+		Logger:  s.importer.logger,
+	})
 }

@@ -17,6 +17,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
+
 	if c.Trial {
 		context.AfterFunc(ctx, s.schedules.WatchChanges()) // a snapshot that is saved by hand includes the revision
 	} else {
@@ -57,22 +58,30 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 		"expire tokens and engine records": func(ctx context.Context) (int, error) {
 			return lease.Sweep(ctx, c.Store, map[string]lease.Expirer{token.LeaseKind: root.Tokens.Expire, gateway.DueKind: s.Expire})
 		},
-		"revoke the children of expired and revoked tokens":   func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
-		"remove entities' memberships in deleted groups":      func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
+		"revoke the children of expired and revoked tokens": func(ctx context.Context) (int, error) {
+			return root.Tokens.SweepBroken(ctx, c.Store)
+		},
+		"remove entities' memberships in deleted groups": func(ctx context.Context) (int, error) {
+			return root.Identities.Sweep(ctx, c.Store)
+		},
 		"delete the cubbyholes of expired and revoked tokens": s.SweepPersonal,
 		"count leases for quotas":                             s.Recount,
 		"count encryptions and rotate the encryption key":     c.Node.TendKey,
 		"delete expired Kubernetes secret usage reports":      consumers.Sweep,
-		"tidy tokens": func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
+		"tidy tokens": func(ctx context.Context) (int, error) {
+			return root.Tokens.Tidy(ctx, c.Store)
+		},
 	}
 }
 
 // leaseJobs returns the jobs that start revocations in external systems, or check whether those are done. None waits for such a system.
 func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]lease.Job {
 	jobs := map[string]lease.Job{
-		"revoke leases by prefix":            leases.SweepLater,
-		"revoke the leases of moved mounts":  leases.SweepMoved,
-		"delete the data of disabled mounts": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
+		"revoke leases by prefix":           leases.SweepLater,
+		"revoke the leases of moved mounts": leases.SweepMoved,
+		"delete the data of disabled mounts": func(ctx context.Context) (int, error) {
+			return mount.Sweep(ctx, c.Store, leases.Settle)
+		},
 		"requeue leases that an earlier release postponed": func(ctx context.Context) (n int, err error) {
 			if !s.requeued.Swap(true) {
 				if n, err = lease.RequeuePostponed(ctx, c.Store); err != nil {

@@ -41,6 +41,7 @@ func (c *leaseCounter) get(ctx context.Context) *history.Leases {
 		case <-ctx.Done():
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
@@ -49,8 +50,10 @@ func (c *leaseCounter) get(ctx context.Context) *history.Leases {
 // refresh starts a count if one is due. It returns nil if none is running.
 func (c *leaseCounter) refresh(ctx context.Context) <-chan struct{} {
 	version, err := lease.IndexVersion(ctx, c.store)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	unchanged := err == nil && version != 0 && version == c.version && c.last != nil
 	if c.running == nil && !unchanged && !time.Now().Before(c.notBefore) {
 		c.running = make(chan struct{})
@@ -62,14 +65,17 @@ func (c *leaseCounter) refresh(ctx context.Context) <-chan struct{} {
 func (c *leaseCounter) count(version uint64) {
 	start := time.Now()
 	total, tokens, err := lease.Count(c.ctx, c.store, token.LeaseKind, gateway.DueKind)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.last, c.version, c.notBefore = nil, version, start.Add(countPause*time.Since(start))
 	if err == nil {
 		c.last = &history.Leases{Total: total, Tokens: tokens}
 	} else if c.ctx.Err() == nil {
 		c.logger.Debug("cannot count the leases for the metrics history", "error", err)
 	}
+
 	close(c.running)
 	c.running = nil
 }

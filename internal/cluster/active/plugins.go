@@ -10,8 +10,17 @@ import (
 )
 
 func newPluginHost(c Config, mounts *mount.Manager, root call.Realm) *pluginmount.Host {
-	return pluginmount.New(pluginmount.Config{Store: c.Store, Catalog: &c.Plugins, Mounts: mounts, Identities: root.Identities, Passwords: gateway.Passwords,
-		ClusterID: c.Host.ClusterID, Version: c.Version, Logger: c.Logger.Named("plugin"), Standby: c.Standby})
+	return pluginmount.New(pluginmount.Config{
+		Store:      c.Store,
+		Catalog:    &c.Plugins,
+		Mounts:     mounts,
+		Identities: root.Identities,
+		Passwords:  gateway.Passwords,
+		ClusterID:  c.Host.ClusterID,
+		Version:    c.Version,
+		Logger:     c.Logger.Named("plugin"),
+		Standby:    c.Standby,
+	})
 }
 
 // MayReachPlugin reports whether a request for path may be sent to a plugin. It is true for a mount that this node does not know yet.

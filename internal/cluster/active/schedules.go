@@ -11,7 +11,11 @@ import (
 )
 
 func newScheduler(c Config) *schedule.Scheduler {
-	return schedule.New(schedule.Config{Host: c.Host, Store: c.Store, Source: c.Node, Logger: c.Logger.Named("snapshot"),
+	return schedule.New(schedule.Config{
+		Host:   c.Host,
+		Store:  c.Store,
+		Source: c.Node,
+		Logger: c.Logger.Named("snapshot"),
 		Observe: func(name, storageType string, took time.Duration, failed bool) {
 			labels := scheduleLabels(name, storageType)
 			if failed {
@@ -19,7 +23,8 @@ func newScheduler(c Config) *schedule.Scheduler {
 			} else {
 				c.Metrics.Summary("autosnapshots.save.duration", labels...).Observe(took)
 			}
-		}})
+		},
+	})
 }
 
 // FlushBackups takes a snapshot for every schedule that has pending changes; see schedule.Scheduler.Flush.

@@ -120,6 +120,7 @@ func (c *Collector) Run(ctx context.Context) {
 				r = &result{began: time.Now(), maxAge: req.maxAge, session: session}
 				r.Report = doctor.Evaluate(c.collectFacts(ctx, session, req.maxAge))
 			}
+
 			if session == nil || session != c.Node.Session() {
 				r = nil
 			}
@@ -135,6 +136,7 @@ func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Durati
 	case c.requests <- req:
 	case <-ctx.Done():
 	}
+
 	select {
 	case r := <-req.done:
 		if r == nil {
@@ -167,6 +169,7 @@ func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
 	if c.Dev || c.Trial || session == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, scrapeWait)
 	defer cancel()
 	report, err := c.get(ctx, time.Now().Add(-scrapeReuse), scrapeMaxAge)
@@ -179,15 +182,19 @@ func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
 	default:
 		report = doctor.Outage{Err: err}.Report(time.Now())
 	}
+
 	for _, check := range report.Checks {
 		id := metrics.Label{Name: "check", Value: check.ID}
 		emit("doctor.status", float64(check.Status.Rank()), id)
+
 		counts := map[doctor.Finding]float64{}
 		for _, f := range check.Findings {
 			counts[doctor.Finding{Code: f.Code, Severity: f.Severity}]++
 		}
 		for f, n := range counts {
-			emit("doctor.findings", n, id, metrics.Label{Name: "code", Value: f.Code}, metrics.Label{Name: "severity", Value: string(f.Severity)})
+			emit("doctor.findings", n, id,
+				metrics.Label{Name: "code", Value: f.Code},
+				metrics.Label{Name: "severity", Value: string(f.Severity)})
 		}
 	}
 }

@@ -21,16 +21,20 @@ import (
 func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge time.Duration) doctor.Facts {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+
 	m := c.Node.Member()
 	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile, Recommended: c.Recommended}
 	var keysErr, policiesErr, schedulesErr, ceremoniesErr, quotasErr error
+
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
 	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge > 0) })
 	checks.Go(func() { f.Ceremonies, ceremoniesErr = c.Ceremonies.InProgress(ctx) })
+
 	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
+
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
 	f.FailingLeases, f.OverdueLeases, f.FailingRotations = max(failing, stuck.IrrevocableLeases), stuck.OverdueLeases, stuck.FailingRotations
@@ -67,6 +71,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 	pilot, _ := c.Membership.AutopilotState(ctx) // without it, every standby's health is unknown
 	all := make([]doctor.Member, len(servers))
 	verdict := m.Store.Verdict()
+
 	var asked sync.WaitGroup
 	for i, s := range servers {
 		d := &all[i]
@@ -76,12 +81,14 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		if m.Port != nil {
 			d.Address = s.Address
 		}
+
 		if s.ID == c.Files.NodeID {
 			d.Active, d.Responds, d.Autopilot, d.APIAddr, d.Version = true, true, doctor.OK, c.APIAddr, c.Version
 			d.Data.Unreadable = isUnreadable(m.DataState())
 			asked.Go(func() { d.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
 			continue
 		}
+
 		if health, known := pilot.Servers[s.ID]; health.Healthy {
 			d.Autopilot = doctor.OK
 		} else if known {
@@ -90,6 +97,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		asked.Go(func() { askMember(ctx, m, d, maxAge) })
 	}
 	asked.Wait()
+
 	slices.SortFunc(all, func(a, b doctor.Member) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }

@@ -53,17 +53,20 @@ func (c *Collector) serveCheckup(ctx context.Context, req rpc.Request[rpc.None])
 func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge time.Duration) (l doctor.Local) {
 	ctx, cancel := context.WithTimeout(ctx, localTimeout)
 	defer cancel()
+
 	since := time.Now().Add(-maxAge)
 	var checks sync.WaitGroup
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
 	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
 	checks.Go(func() { l.Files = c.checkFiles(ctx, m, maxAge == 0) })
 	checks.Go(func() { l.Pod = c.Pod.check(ctx) })
+
 	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
 	l.HostIP = c.HostIP
 	l.Addresses = localAddresses()
 	l.SavedData = c.savedData(m)
 	l.Access = c.checkAccess()
+
 	if c.TLSIssuer != nil {
 		l.TLSIssuer = c.TLSIssuer()
 	}
@@ -118,6 +121,7 @@ func unreachableMembers(ctx context.Context, m *member.Member) []string {
 		})
 	}
 	asked.Wait()
+
 	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 }
 
@@ -129,10 +133,12 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 	report, seals := c.Unsealer.Report(), c.Unsealer.Seals()
 	stored, known, _ := m.Seal() // a failed storage stops the node
 	l.SealChange, l.SealMigration = report.Pending > 0, known && seals.Migrating(stored)
+
 	for _, s := range report.Seals {
 		if s.Type == seal.Shamir || !s.Needed && !s.Healthy {
 			continue
 		}
+
 		status := doctor.OK
 		switch {
 		case s.Failed():
@@ -140,8 +146,13 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 		case s.Problem == unseal.ProblemUnchecked, s.Enrolled && s.LastCheck.Before(since):
 			status = doctor.Unknown
 		}
+
 		perNode := slices.ContainsFunc(seals.Configured, func(n seal.Named) bool { return n.Name == s.Name && n.PerNode })
-		state := doctor.Seal{Reading: doctor.Reading{Name: s.Name, Status: status, Text: s.Problem}, Enrolled: s.Enrolled, PerNode: perNode}
+		state := doctor.Seal{
+			Reading:  doctor.Reading{Name: s.Name, Status: status, Text: s.Problem},
+			Enrolled: s.Enrolled,
+			PerNode:  perNode,
+		}
 		state.Transit = s.Type == "transit"
 		state.OwnCluster = errors.Is(s.Err, seal.ErrOwnCluster)
 		c.describeSealFiles(ctx, seals.Configured, &state)
@@ -155,8 +166,10 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 	if s == nil || c.Node.Session() == nil && !m.CaughtUp() {
 		return nil
 	}
+
 	devices, err := s.TestAudit(ctx, since)
 	l.AuditChecked = err == nil
+
 	for _, h := range devices {
 		if h.Discards {
 			l.AuditDiscards = append(l.AuditDiscards, h.Path)
@@ -200,6 +213,7 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 	if dir := logDirectory(c.LogFile); dir != "" {
 		dirs = append(dirs, dir)
 	}
+
 	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.IdentityPath())

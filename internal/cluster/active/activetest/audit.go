@@ -23,6 +23,7 @@ type Collector struct {
 func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var lines []string
 	s := bufio.NewScanner(r.Body)
 	for s.Buffer(nil, 64<<20); s.Scan(); {
@@ -31,6 +32,7 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+
 	c.kept = append(c.kept, lines...)
 }
 
@@ -57,7 +59,10 @@ func StartAudited(t testing.TB) (*Server, *Collector) {
 	device := httptest.NewServer(c)
 	t.Cleanup(device.Close)
 	c.URL = device.URL
-	log, err := audit.Open([]audit.Spec{{Path: "c", Type: "http", Options: map[string]string{"uri": c.URL}}}, audit.Options{AllowAPI: true, Node: "node-1"})
+
+	log, err := audit.Open(
+		[]audit.Spec{{Path: "c", Type: "http", Options: map[string]string{"uri": c.URL}}},
+		audit.Options{AllowAPI: true, Node: "node-1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,6 +71,7 @@ func StartAudited(t testing.TB) (*Server, *Collector) {
 			t.Error(err)
 		}
 	})
+
 	s.Session.Close()
 	s.Audit = log
 	s.Reopen()

@@ -76,11 +76,13 @@ func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
 	a.mu.Lock()
 	refuses, stalls, delay := a.refuses, a.stalls, a.delay
 	a.mu.Unlock()
+
 	if delay > 0 {
 		if !timing.Sleep(ctx, delay) {
 			return ctx.Err()
 		}
 	}
+
 	switch {
 	case stalls:
 		<-ctx.Done()
@@ -88,6 +90,7 @@ func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
 	case refuses:
 		return errors.New("the other system is out of order")
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	f()
@@ -108,8 +111,12 @@ func (l leasingEngine) creds(_ context.Context, req *engine.Request) (*engine.Re
 	a.made++
 	user := fmt.Sprintf("%s-%03d", req.Data.String("name"), a.made)
 	a.mu.Unlock()
+
 	return &engine.Response{Data: map[string]any{"user": user}, Lease: &engine.Lease{
-		TTL: req.Data.Duration("ttl"), MaxTTL: req.Data.Duration("max_ttl"), Renewable: true, Revoke: []byte(user),
+		TTL:       req.Data.Duration("ttl"),
+		MaxTTL:    req.Data.Duration("max_ttl"),
+		Renewable: true,
+		Revoke:    []byte(user),
 		Act: func(ctx context.Context) error {
 			if a.Gate != nil {
 				<-a.Gate
@@ -124,6 +131,7 @@ func (l leasingEngine) Revoke(ctx context.Context, req *engine.Request, revoke [
 	l.accounts.mu.Lock()
 	l.accounts.ended[string(revoke)]++
 	l.accounts.mu.Unlock()
+
 	req.Storage.Put("dropped-if-it-fails", nil)
 	return l.accounts.simulateCall(ctx, func() { delete(l.accounts.users, string(revoke)) })
 }

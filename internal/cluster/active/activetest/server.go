@@ -63,6 +63,7 @@ func StartOn(t testing.TB, store storage.Store) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := &Server{T: t, Store: b, Root: string(root)}
 	s.Reopen()
 	return s
@@ -80,11 +81,23 @@ func StartWith(t testing.TB, types map[string]mount.Type) *Server {
 
 // Config returns the configuration that Reopen uses.
 func (s *Server) Config() active.Config {
-	types := map[string]mount.Type{"kv": {Factory: kv.Factory}, "login": {Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return login{}, nil }}}
+	types := map[string]mount.Type{
+		"kv":    {Factory: kv.Factory},
+		"login": {Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return login{}, nil }},
+	}
 	maps.Copy(types, s.Types)
-	return active.Config{Store: s.Store, Node: &node{}, Logger: hclog.NewNullLogger(), Limits: mount.Limits{Default: 768 * time.Hour, Max: 768 * time.Hour},
-		Types: types, Lockout: s.Lockout, Audit: s.Audit, APIAddr: "https://vault.example.com:8200",
-		Scratch: func() (active.StagingStore, error) { return stagingStore{NewLazy()}, nil }}
+
+	return active.Config{
+		Store:   s.Store,
+		Node:    &node{},
+		Logger:  hclog.NewNullLogger(),
+		Limits:  mount.Limits{Default: 768 * time.Hour, Max: 768 * time.Hour},
+		Types:   types,
+		Lockout: s.Lockout,
+		Audit:   s.Audit,
+		APIAddr: "https://vault.example.com:8200",
+		Scratch: func() (active.StagingStore, error) { return stagingStore{NewLazy()}, nil },
+	}
 }
 
 // stagingStore stages an import in memory, without goroutines, so that it works on a fake clock.
@@ -117,6 +130,7 @@ func (s *Server) Serve(ctx context.Context, req *gateway.Request) (*gateway.Resp
 	if err != nil || resp.Route == nil || resp.WrapInfo != nil {
 		return resp, err
 	}
+
 	answer := &resp.Response
 	if resp.Empty {
 		answer = nil
@@ -126,7 +140,14 @@ func (s *Server) Serve(ctx context.Context, req *gateway.Request) (*gateway.Resp
 }
 
 func request(token string, op engine.Operation, path, body string) *gateway.Request {
-	return &gateway.Request{ID: "id", Operation: op, Path: path, Token: token, Body: []byte(body), Remote: netip.MustParseAddrPort("10.0.0.1:1")}
+	return &gateway.Request{
+		ID:        "id",
+		Operation: op,
+		Path:      path,
+		Token:     token,
+		Body:      []byte(body),
+		Remote:    netip.MustParseAddrPort("10.0.0.1:1"),
+	}
 }
 
 // Do sends a request. body is JSON, or empty.
@@ -238,6 +259,7 @@ func Data(t testing.TB, resp *gateway.Response) map[string]any {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var out map[string]any
 	if err := json.Unmarshal(b, &out); err != nil {
 		t.Fatalf("%s: %v", b, err)
