@@ -58,8 +58,17 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 	var rehearsals sync.WaitGroup
 	for i, r := range reports {
 		d := &all[i]
-		*d = doctor.Schedule{Name: r.Name, Problem: r.Problem(), Failing: r.ConsecutiveErrors > 0, Stale: r.LastStart.IsZero() || r.Late(),
-			Rival: r.Bucket.Paused || r.Bucket.Rival != "" && r.ConsecutiveErrors == 0, Taken: r.LastStart, Behind: r.Behind, Delay: r.Delay}
+		succeedsBesideRival := r.Bucket.Rival != "" && r.ConsecutiveErrors == 0
+		*d = doctor.Schedule{
+			Name:    r.Name,
+			Problem: r.Problem(),
+			Failing: r.ConsecutiveErrors > 0,
+			Stale:   r.LastStart.IsZero() || r.Late(),
+			Rival:   r.Bucket.Paused || succeedsBesideRival,
+			Taken:   r.LastStart,
+			Behind:  r.Behind,
+			Delay:   r.Delay,
+		}
 		if !r.Bucket.Paused {
 			d.RivalURL, d.RivalAhead = r.Bucket.Rival, r.Bucket.LacksRivalData()
 		}
@@ -76,7 +85,10 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		if !d.Stale {
 			rehearsals.Go(func() {
 				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
-				d.Rehearsed, d.Rehearsal, d.Unrestorable, d.RestoreBlock = result.At, result.Err, result.Unrestorable(), result.RestoreBlock
+				d.Rehearsed = result.At
+				d.Rehearsal = result.Err
+				d.Unrestorable = result.Unrestorable()
+				d.RestoreBlock = result.RestoreBlock
 				d.Listed = result.Listed
 				d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
 				d.Copies = errors.Is(result.Err, offsite.ErrCopies)

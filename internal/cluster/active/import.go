@@ -58,7 +58,7 @@ func (s *Session) ImportRecords(ctx context.Context, records migrate.Records, o 
 
 // runImport calls run with a new temporary store (a [StagingStore]). It fails if another import is in progress.
 func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
-	if !s.importer.busy.CompareAndSwap(false, true) {
+	if acquired := s.importer.busy.CompareAndSwap(false, true); !acquired {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
 	defer s.importer.busy.Store(false)

@@ -82,11 +82,14 @@ func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]l
 		"delete the data of disabled mounts": func(ctx context.Context) (int, error) {
 			return mount.Sweep(ctx, c.Store, leases.Settle)
 		},
-		"requeue leases that an earlier release postponed": func(ctx context.Context) (n int, err error) {
-			if !s.requeued.Swap(true) {
-				if n, err = lease.RequeuePostponed(ctx, c.Store); err != nil {
-					s.requeued.Store(false)
-				}
+		"requeue leases that an earlier release postponed": func(ctx context.Context) (int, error) {
+			if alreadyDone := s.requeued.Swap(true); alreadyDone {
+				return 0, nil
+			}
+
+			n, err := lease.RequeuePostponed(ctx, c.Store)
+			if err != nil {
+				s.requeued.Store(false)
 			}
 			return n, err
 		},

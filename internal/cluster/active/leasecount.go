@@ -69,7 +69,9 @@ func (c *leaseCounter) count(version uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.last, c.version, c.notBefore = nil, version, start.Add(countPause*time.Since(start))
+	c.version = version
+	c.notBefore = start.Add(countPause * time.Since(start))
+	c.last = nil
 	if err == nil {
 		c.last = &history.Leases{Total: total, Tokens: tokens}
 	} else if c.ctx.Err() == nil {

@@ -29,7 +29,7 @@ func (c *Collector) checkAccess() *doctor.NodeAccess {
 	return &access
 }
 
-// RecordEmergencyFile has reports name a token file for as long as it exists.
+// RecordEmergencyFile records a token file, so that reports name it for as long as it exists.
 func (c *Collector) RecordEmergencyFile(path string) error {
 	if c.Files.Dir == "" {
 		return nil
@@ -55,7 +55,8 @@ func (c *Collector) RecordEmergencyFile(path string) error {
 	})
 }
 
-// remainingEmergencyFiles omits files that have changed, because the advice deletes them.
+// remainingEmergencyFiles returns the recorded files that still exist.
+// It omits those that have changed, because the doctor advises deleting the files that it names.
 func (c *Collector) remainingEmergencyFiles() (map[string]int64, error) {
 	if c.Files.Dir == "" {
 		return nil, nil

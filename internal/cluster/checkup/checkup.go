@@ -102,6 +102,14 @@ type result struct {
 	session *active.Session
 }
 
+// satisfies reports whether r, which may be nil, is from session and recent enough for req.
+func (r *result) satisfies(req request, session *active.Session) bool {
+	if r == nil || r.session != session {
+		return false
+	}
+	return r.began.After(req.since) && r.maxAge <= req.maxAge
+}
+
 func New(config Config) *Collector {
 	c := &Collector{Config: config, requests: make(chan request)}
 	c.verifier = newVerifier(c.verifyFiles)
@@ -115,8 +123,9 @@ func (c *Collector) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case req := <-c.requests:
-			r, session := c.last.Load(), c.Node.Session()
-			if session != nil && (r == nil || r.session != session || !r.began.After(req.since) || r.maxAge > req.maxAge) {
+			r := c.last.Load()
+			session := c.Node.Session()
+			if session != nil && !r.satisfies(req, session) {
 				r = &result{began: time.Now(), maxAge: req.maxAge, session: session}
 				r.Report = doctor.Evaluate(c.collectFacts(ctx, session, req.maxAge))
 			}
@@ -173,14 +182,17 @@ func (c *Collector) EmitGauges(ctx context.Context, emit metrics.Emit) {
 	ctx, cancel := context.WithTimeout(ctx, scrapeWait)
 	defer cancel()
 	report, err := c.get(ctx, time.Now().Add(-scrapeReuse), scrapeMaxAge)
-	switch last := c.last.Load(); {
-	case err == nil:
-	case errors.Is(err, storage.ErrNotLeader):
+	if errors.Is(err, storage.ErrNotLeader) {
 		return
-	case last != nil && last.session == session && time.Since(last.began) < scrapeFallback:
-		report = last.Report
-	default:
-		report = doctor.Outage{Err: err}.Report(time.Now())
+	}
+	if err != nil {
+		last := c.last.Load()
+		hasRecentReport := last != nil && last.session == session && time.Since(last.began) < scrapeFallback
+		if hasRecentReport {
+			report = last.Report
+		} else {
+			report = doctor.Outage{Err: err}.Report(time.Now())
+		}
 	}
 
 	for _, check := range report.Checks {

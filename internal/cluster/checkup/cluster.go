@@ -37,7 +37,9 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
-	f.FailingLeases, f.OverdueLeases, f.FailingRotations = max(failing, stuck.IrrevocableLeases), stuck.OverdueLeases, stuck.FailingRotations
+	f.FailingLeases = max(failing, stuck.IrrevocableLeases)
+	f.OverdueLeases = stuck.OverdueLeases
+	f.FailingRotations = stuck.FailingRotations
 	checks.Wait()
 
 	f.Errors = map[string]error{
@@ -60,7 +62,13 @@ func describeKeys(ctx context.Context, m *member.Member) (k doctor.Keys, err err
 		return k, err
 	}
 	k = doctor.Keys{Shares: c.Shares, Threshold: c.Threshold, Auto: c.Auto(), SharesUnseal: c.SharesUnseal()}
-	if k.Discarded, err = ceremony.LacksHolders(ctx, m); err == nil && !k.SharesUnseal && k.Shares == 1 {
+
+	k.Discarded, err = ceremony.LacksHolders(ctx, m)
+	if err != nil {
+		return k, err
+	}
+
+	if !k.SharesUnseal && k.Shares == 1 {
 		k.MaybeDiscarded, err = declare.Applied(ctx, m.Barrier)
 	}
 	return k, err
@@ -83,7 +91,11 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		}
 
 		if s.ID == c.Files.NodeID {
-			d.Active, d.Responds, d.Autopilot, d.APIAddr, d.Version = true, true, doctor.OK, c.APIAddr, c.Version
+			d.Active = true
+			d.Responds = true
+			d.Autopilot = doctor.OK
+			d.APIAddr = c.APIAddr
+			d.Version = c.Version
 			d.Data.Unreadable = isUnreadable(m.DataState())
 			asked.Go(func() { d.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
 			continue
@@ -113,7 +125,11 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	if err != nil || st.NodeID != d.ID {
 		return
 	}
-	d.Responds, d.Sealed, d.APIAddr, d.Version = true, st.Sealed, st.APIAddr, st.Version
+
+	d.Responds = true
+	d.Sealed = st.Sealed
+	d.APIAddr = st.APIAddr
+	d.Version = st.Version
 
 	own, _ := m.Store.Digests()
 	d.Data.Compares = st.Data != nil
@@ -124,8 +140,11 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	sent := time.Now()
 	resp, err := checkupRoute.WithQuery("max_age="+maxAge.String()).Call(ctx, m, d.Address, rpc.None{})
 	d.Outdated = rpc.IsUnsupported(err)
-	if err == nil {
-		// With equal clocks, neither message can arrive before it was sent.
-		d.Local, d.Skew = &resp.Local, max(0, sent.Sub(resp.Received), time.Until(resp.Sent))
+	if err != nil {
+		return
 	}
+
+	d.Local = &resp.Local
+	// With equal clocks, neither message can arrive before it was sent.
+	d.Skew = max(0, sent.Sub(resp.Received), time.Until(resp.Sent))
 }

@@ -43,7 +43,8 @@ func newVerifier(verify func(context.Context) error) *verifier {
 }
 
 func (v *verifier) run(ctx context.Context) {
-	for pause := firstVerification; ; {
+	pause := firstVerification
+	for {
 		done := make(chan struct{})
 		select {
 		case <-ctx.Done():

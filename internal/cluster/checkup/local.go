@@ -39,7 +39,8 @@ type response struct {
 func (c *Collector) Serve(mux *http.ServeMux) { checkupRoute.Handle(mux, c.serveCheckup) }
 
 func (c *Collector) serveCheckup(ctx context.Context, req rpc.Request[rpc.None]) (response, error) {
-	received, m := time.Now(), c.Node.Member()
+	received := time.Now()
+	m := c.Node.Member()
 	maxAge, err := time.ParseDuration(req.Query.Get("max_age"))
 	if m == nil || err != nil || maxAge < 0 {
 		return response{}, errors.New("this node is starting, or max_age is invalid")
@@ -57,11 +58,15 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	since := time.Now().Add(-maxAge)
 	var checks sync.WaitGroup
 	checks.Go(func() { c.checkSeals(ctx, m, since, &l) })
-	checks.Go(func() { c.checkDisks(ctx, c.checkAudit(ctx, m, since, &l), &l) })
+	checks.Go(func() {
+		auditDirs := c.checkAudit(ctx, m, since, &l)
+		c.checkDisks(ctx, auditDirs, &l)
+	})
 	checks.Go(func() { l.Files = c.checkFiles(ctx, m, maxAge == 0) })
 	checks.Go(func() { l.Pod = c.Pod.check(ctx) })
 
-	l.Unreachable, l.AddressWarning = unreachableMembers(ctx, m), c.Membership.Addresses.Warning()
+	l.Unreachable = unreachableMembers(ctx, m)
+	l.AddressWarning = c.Membership.Addresses.Warning()
 	l.HostIP = c.HostIP
 	l.Addresses = localAddresses()
 	l.SavedData = c.savedData(m)
@@ -75,11 +80,13 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	}
 	if c.ConfigChanges != nil {
 		changes, err := c.ConfigChanges()
-		l.ConfigChanges, l.ConfigInvalid = changes, err != nil // the error may quote a secret
+		l.ConfigChanges = changes
+		l.ConfigInvalid = err != nil // the error may quote a secret
 	}
 	if c.Certificates != nil {
 		var err error
-		if l.Certificates, err = c.Certificates(); err != nil {
+		l.Certificates, err = c.Certificates()
+		if err != nil {
 			l.TLSError = err.Error()
 		}
 	}
@@ -130,12 +137,16 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 		m.CaughtUp() // the change may have been committed a moment ago; if this fails, it is reported as pending
 	}
 	c.Unsealer.Recheck(ctx, since)
-	report, seals := c.Unsealer.Report(), c.Unsealer.Seals()
+
+	report := c.Unsealer.Report()
+	seals := c.Unsealer.Seals()
 	stored, known, _ := m.Seal() // a failed storage stops the node
-	l.SealChange, l.SealMigration = report.Pending > 0, known && seals.Migrating(stored)
+	l.SealChange = report.Pending > 0
+	l.SealMigration = known && seals.Migrating(stored)
 
 	for _, s := range report.Seals {
-		if s.Type == seal.Shamir || !s.Needed && !s.Healthy {
+		isRelevant := s.Needed || s.Healthy
+		if s.Type == seal.Shamir || !isRelevant {
 			continue
 		}
 
@@ -163,7 +174,10 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 // checkAudit returns the directories of the audit files that work, or only lack space. Asking about another's disk could hang.
 func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time.Time, l *doctor.Local) (dirs []string) {
 	s := cmp.Or(c.Node.Session(), c.Node.Reader())
-	if s == nil || c.Node.Session() == nil && !m.CaughtUp() {
+	if s == nil {
+		return nil
+	}
+	if isStandby := c.Node.Session() == nil; isStandby && !m.CaughtUp() {
 		return nil
 	}
 
@@ -199,8 +213,12 @@ func isRegularFile(path string) bool {
 
 // logDirectory returns the directory that log_file fills, or "". It follows no links, because /dev/stdout is one.
 func logDirectory(logFile string) string {
-	switch info, err := os.Lstat(logFile); {
-	case err != nil:
+	info, err := os.Lstat(logFile)
+	if err != nil {
+		return ""
+	}
+
+	switch {
 	case info.IsDir():
 		return filepath.Clean(logFile)
 	case info.Mode().IsRegular():
@@ -214,7 +232,8 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 		dirs = append(dirs, dir)
 	}
 
-	if l.Volatile = c.Files.Dir == ""; !l.Volatile {
+	l.Volatile = c.Files.Dir == ""
+	if !l.Volatile {
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.IdentityPath())
 		isAbsent := err != nil || !raftstore.Present(c.Files.RaftDir())

@@ -81,7 +81,8 @@ func (p *Pod) checkStatefulSet(ctx context.Context, pod *kube.Inspected) []docto
 	return objects
 }
 
-// checkExists ignores empty names. If it cannot read one object, it returns only the missing ones, so that the kind does not pass.
+// checkExists ignores empty names. If it cannot read one object, it returns only the missing ones,
+// so that the doctor does not report this kind as healthy.
 func (p *Pod) checkExists(ctx context.Context, kind string, names ...string) (objects []doctor.PodObject) {
 	isComplete := true
 	for _, name := range names {

@@ -26,8 +26,10 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	var lines []string
 	s := bufio.NewScanner(r.Body)
-	for s.Buffer(nil, 64<<20); s.Scan(); {
-		if lines = append(lines, s.Text()); c.refuses != nil && c.refuses(s.Text()) {
+	s.Buffer(nil, 64<<20)
+	for s.Scan() {
+		lines = append(lines, s.Text())
+		if c.refuses != nil && c.refuses(s.Text()) {
 			w.WriteHeader(http.StatusInsufficientStorage)
 			return
 		}
@@ -55,7 +57,9 @@ func (c *Collector) DrainRecords() []string {
 // StartAudited is Start and SetUpFixtures, with a Collector as the only audit device.
 func StartAudited(t testing.TB) (*Server, *Collector) {
 	t.Helper()
-	s, c := Start(t), &Collector{}
+	s := Start(t)
+
+	c := &Collector{}
 	device := httptest.NewServer(c)
 	t.Cleanup(device.Close)
 	c.URL = device.URL

@@ -74,7 +74,8 @@ func (a *Accounts) ClosedEngines() int {
 
 func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
 	a.mu.Lock()
-	refuses, stalls, delay := a.refuses, a.stalls, a.delay
+	refuses, stalls := a.refuses, a.stalls
+	delay := a.delay
 	a.mu.Unlock()
 
 	if delay > 0 {

@@ -27,13 +27,29 @@ type login struct{}
 
 // Routes implements engine.Engine.
 func (login) Routes() []engine.Route {
-	return []engine.Route{{Path: "login", Public: true, Fields: []engine.Field{
-		{Name: "policies", Type: engine.StringList}, {Name: "ttl", Type: engine.Duration}, {Name: "max_ttl", Type: engine.Duration},
-		{Name: "period", Type: engine.Duration}, {Name: "num_uses", Type: engine.Int}, {Name: "cidrs", Type: engine.StringList},
+	fields := []engine.Field{
+		{Name: "policies", Type: engine.StringList},
+		{Name: "ttl", Type: engine.Duration},
+		{Name: "max_ttl", Type: engine.Duration},
+		{Name: "period", Type: engine.Duration},
+		{Name: "num_uses", Type: engine.Int},
+		{Name: "cidrs", Type: engine.StringList},
 		{Name: "type"},
-	}, Write: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
+	}
+
+	grant := func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 		d := req.Data
-		return &engine.Response{Grant: &engine.Grant{Policies: d.Strings("policies"), TTL: d.Duration("ttl"), MaxTTL: d.Duration("max_ttl"),
-			Period: d.Duration("period"), NumUses: int(d.Int("num_uses")), BoundCIDRs: d.Strings("cidrs"), DisplayName: "me", Type: d.String("type")}}, nil
-	}}}
+		return &engine.Response{Grant: &engine.Grant{
+			Policies:    d.Strings("policies"),
+			TTL:         d.Duration("ttl"),
+			MaxTTL:      d.Duration("max_ttl"),
+			Period:      d.Duration("period"),
+			NumUses:     int(d.Int("num_uses")),
+			BoundCIDRs:  d.Strings("cidrs"),
+			DisplayName: "me",
+			Type:        d.String("type"),
+		}}, nil
+	}
+
+	return []engine.Route{{Path: "login", Public: true, Fields: fields, Write: grant}}
 }

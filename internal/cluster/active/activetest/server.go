@@ -127,8 +127,11 @@ func (s *Server) Reopen() {
 func (s *Server) Serve(ctx context.Context, req *gateway.Request) (*gateway.Response, error) {
 	s.T.Helper()
 	resp, err := s.Session.Serve(ctx, req)
-	if err != nil || resp.Route == nil || resp.WrapInfo != nil {
+	if err != nil {
 		return resp, err
+	}
+	if resp.Route == nil || resp.WrapInfo != nil {
+		return resp, nil
 	}
 
 	answer := &resp.Response
