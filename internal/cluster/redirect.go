@@ -10,6 +10,7 @@ func (l *Listener) Redirect(ctx context.Context, id, addr string) error {
 		return err
 	}
 	_ = p.Close() // only the handshake matters
+
 	l.moved.Store(id, addr)
 	return nil
 }

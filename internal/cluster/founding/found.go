@@ -102,6 +102,7 @@ func (f *Founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 	if !r.alone && f.SelfInitializes() { // otherwise anyone faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
+
 	release, err := f.lock.Acquire(ctx)
 	if err != nil {
 		return nil, err
@@ -121,12 +122,14 @@ func (f *Founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	if err != nil {
 		return nil, err
 	}
+
 	if f.node.Member() != nil {
 		return nil, engine.Invalidf("Vault is already initialized")
 	}
 	if err := f.checkPeers(ctx, r); err != nil {
 		return nil, err
 	}
+
 	if err := f.volume.Prepare(f.files.NodeID); err != nil {
 		return nil, err
 	}
@@ -134,11 +137,13 @@ func (f *Founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	if err != nil {
 		return nil, err
 	}
+
 	res, err := f.writeInitialData(ctx, made, seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}, to)
 	if err != nil {
 		f.rollBackInit(made)
 		return nil, fmt.Errorf("node: initialization failed and was undone: %w", err)
 	}
+
 	f.logger.Info("initialized", "seal", c.Type, "shares", c.Shares, "threshold", c.Threshold)
 	return res, nil
 }
@@ -157,6 +162,7 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.RaftDir())
 		}
 	}
+
 	ca, err := cluster.NewCA()
 	if err != nil {
 		return nil, err
@@ -165,6 +171,7 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := f.node.OpenMember(identity)
 	if err != nil {
 		return nil, err
@@ -174,6 +181,7 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 		f.rollBackInit(made)
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	for {
@@ -196,10 +204,13 @@ func (f *Founder) rollBackInit(made *pendingCluster) {
 	if f.files.Dir == "" {
 		return
 	}
+
 	if err := os.Remove(f.files.IdentityPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
-		f.logger.Error("cannot undo a failed initialization: move the directory elsewhere and try again", "folder", f.files.Path(), "error", err)
+		f.logger.Error("cannot undo a failed initialization: move the directory elsewhere and try again",
+			"folder", f.files.Path(), "error", err)
 		return
 	}
+
 	os.RemoveAll(f.files.RaftDir())
 	os.Remove(f.files.Path(unseal.NodeKeysFile))
 }
@@ -212,10 +223,12 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 	}
 	defer secret.Bytes(dealt).Zero()
 	keys.Held = dealt
+
 	res := &InitResult{Shares: shares, Recovery: to.recovery}
 	for _, n := range seal.Enabled(keys.Seals) {
 		res.Auto, res.SharesUnseal = res.Auto || n.Auto != nil, res.SharesUnseal || n.Auto == nil
 	}
+
 	err = f.writeCluster(ctx, made, keys, f.name(), func(inside *storage.Tx) (err error) {
 		if to.none {
 			inside.Put(member.NoRecoveryKeyPath, dealt.Verifier())
@@ -228,9 +241,11 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 	if err != nil {
 		return nil, err
 	}
+
 	if err := to.encrypt(res); err != nil {
 		return nil, err
 	}
+
 	if err := f.files.SaveIdentity(made.identity); err != nil {
 		return nil, err
 	}
@@ -240,16 +255,20 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
 // unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
-func (f *Founder) writeCluster(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
+func (f *Founder) writeCluster(
+	ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error,
+) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
 	keys.RootKey = rootKey
+
 	sealing, err := f.enrollSeals(ctx, keys)
 	defer sealing.Zero()
 	if err != nil {
 		return err
 	}
 	c := sealing.Config
+
 	keyring, err := made.Barrier.Initialize(rootKey)
 	if err != nil {
 		return err
@@ -257,10 +276,12 @@ func (f *Founder) writeCluster(ctx context.Context, made *pendingCluster, keys s
 	if err := active.WriteInitialState(ctx, made.Barrier); err != nil {
 		return err
 	}
+
 	inside := storage.Begin(made.Barrier)
 	if err := contents(inside); err != nil {
 		return err
 	}
+
 	caKey, err := made.ca.Marshal()
 	if err != nil {
 		return err
@@ -268,6 +289,7 @@ func (f *Founder) writeCluster(ctx context.Context, made *pendingCluster, keys s
 	defer caKey.Zero()
 	joinKey := sealing.UnsealKey.JoinKey()
 	defer joinKey.Zero()
+
 	inside.Put(member.CAPath, caKey)
 	inside.Put(barrier.RootKeyPath, rootKey)
 	inside.Put(member.JoinKeyPath, joinKey)
@@ -282,6 +304,7 @@ func (f *Founder) writeCluster(ctx context.Context, made *pendingCluster, keys s
 	if err := inside.Commit(ctx); err != nil {
 		return err
 	}
+
 	outside := storage.Begin(made.Store)
 	outside.Put(barrier.KeyringPath, keyring)
 	if err := errors.Join(storage.PutJSON(outside, member.SealPath, c), storage.PutJSON(outside, member.NamePath, name), member.RecordFounder(outside, made.ca, made.identity)); err != nil {
@@ -299,6 +322,7 @@ func (f *Founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (sea
 	if err == nil || ctx.Err() != nil {
 		return sealing, err
 	}
+
 	// A seal's own error can name its server and its key, so only the log gets it.
 	text := "a seal does not work"
 	if failed, ok := errors.AsType[*seal.Error](err); ok {
@@ -306,7 +330,11 @@ func (f *Founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (sea
 	} else if errors.Is(err, seal.ErrOnlyPerNode) {
 		return sealing, engine.Invalidf("%v", err)
 	}
-	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log explains how to fix the seal", Err: err}
+	return sealing, &engine.Error{
+		Kind: engine.Unavailable,
+		Text: text + ", so nothing was created. The server's log explains how to fix the seal",
+		Err:  err,
+	}
 }
 
 // name returns the new cluster's name and a new ID.

@@ -49,9 +49,11 @@ func (r InitRequest) parse(seals *unseal.Seals) (c seal.Config, to recipients, e
 			return c, to, err
 		}
 	}
+
 	if c, err = r.seal(seals.Type()); err != nil {
 		return c, to, err
 	}
+
 	to, err = r.recipients(c)
 	to.recovery = recovery
 	return c, to, err
@@ -71,6 +73,7 @@ func (r InitRequest) mergeShareParameters() (merged InitRequest, recovery bool, 
 		return r, false, engine.Invalidf("when seal \"shamir\" is combined with other seals, the unseal keys are also the recovery keys: " +
 			"use only one group of parameters, either (secret_shares, secret_threshold, pgp_keys) or recovery_*")
 	}
+
 	counts := asRecovery
 	if asUnseal.isSet() || asRecovery == (shareCounts{}) {
 		counts = asUnseal
@@ -89,10 +92,12 @@ func (r InitRequest) recipients(c seal.Config) (to recipients, err error) {
 	if len(other) > 0 {
 		return to, engine.Invalidf("parameters %s not applicable to seal type %s", name, c.Type)
 	}
+
 	to.none = r.alone
 	if to.shares, err = seal.ParsePGPKeys(keys, c.Shares); err != nil {
 		return to, engine.Invalidf("%v", err)
 	}
+
 	if r.RootTokenPGPKey != "" {
 		key, err := seal.ParsePGPKey(r.RootTokenPGPKey)
 		if err != nil {
@@ -110,6 +115,7 @@ func (to recipients) encrypt(res *InitResult) (err error) {
 			return err
 		}
 	}
+
 	if to.root == nil {
 		return nil
 	}
@@ -127,6 +133,7 @@ func (r InitRequest) seal(kind string) (seal.Config, error) {
 	if other != 0 {
 		return c, engine.Invalidf("parameters %s not applicable to seal type %s", names, kind)
 	}
+
 	if err := c.Validate(); err != nil {
 		return c, engine.Invalidf("%v", err)
 	}

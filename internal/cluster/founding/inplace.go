@@ -68,6 +68,7 @@ func (p *InPlace) Start() (waiting bool, err error) {
 	if notice == nil {
 		return false, nil
 	}
+
 	if err := p.volume.ReadError(); err != nil {
 		p.logger.Error("cannot read Vault's data", "error", err)
 	}
@@ -118,6 +119,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 	case err != nil:
 		return nil, transfer.AsRequestError(err)
 	}
+
 	if source.Warning != "" {
 		add := report.Note
 		if source.MayLoseWrites {
@@ -126,6 +128,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 		add("sys/storage/raft/configuration", source.Warning)
 		p.logger.Warn(source.Warning, "dry_run", r.DryRun)
 	}
+
 	if report.DryRun = r.DryRun; !r.DryRun {
 		p.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
 		ctx = context.WithoutCancel(ctx) // both steps have their own timeouts
@@ -148,6 +151,7 @@ func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
 	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vaultSeal.Type }); i >= 0 {
 		return enabled[i]
 	}
+
 	if seals.Multi && !vaultSeal.Auto() {
 		return seal.Enabled(nil)[0]
 	}
@@ -160,23 +164,27 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	f := p.founder
 	initial := p.initialSeal(vaultSeal)
 	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
+
 	release, err := f.lock.Acquire(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer release()
+
 	if f.node.Member() != nil {
 		return nil, nil, errInitialized
 	}
 	if _, invited := f.joiner.Invitation(); invited {
 		return nil, nil, errInvited
 	}
+
 	if err := p.volume.Authorize(ctx, keys); err != nil {
 		return nil, nil, err
 	}
 	if f.joiner.PollTargets(ctx) {
 		return nil, nil, errInvited
 	}
+
 	source, err := p.volume.FindNewest(ctx, p.self(), r.LostNodes)
 	if err != nil {
 		return nil, nil, err
@@ -185,6 +193,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if source.MayLoseWrites && r.FailOnLoss && !r.DryRun {
 		return nil, nil, engine.Invalidf("nothing was imported: fail_on_loss is set. %s", source.Warning)
 	}
+
 	if err := p.volume.BeginImport(f.files.NodeID); err != nil {
 		return nil, nil, err
 	}
@@ -192,6 +201,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if err := source.Load(ctx, keys); err != nil {
 		return nil, nil, err
 	}
+
 	p.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
 	report, err := p.foundCluster(ctx, source, initial, r)
 	return source, report, err
@@ -203,6 +213,7 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 	if err := source.Unseal(ctx, inplace.Keys{Shares: shares, Auto: initial.Auto}); err != nil {
 		return nil, err
 	}
+
 	report, err := p.foundCluster(ctx, source, initial, InPlaceRequest{DryRun: true})
 	if err != nil {
 		return nil, err
@@ -213,16 +224,20 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 
 // foundCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
 // then, the node is not a member.
-func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
+func (p *InPlace) foundCluster(
+	ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest,
+) (report *takeover.Report, err error) {
 	f := p.founder
 	created, err := f.bootstrap(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	name := source.Name
 	if name.ID == "" || name.Name == "" {
 		name = f.name()
 	}
+
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
 	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
 		config := f.node.SessionConfig(created.Barrier, true)
@@ -239,6 +254,7 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 		f.rollBackInit(created)
 		return report, err
 	}
+
 	f.unsealer.DiscardShares()
 	f.node.AdoptMember(created.Member)
 	return report, nil

@@ -22,12 +22,14 @@ func (f *Founder) CreateFromSnapshot(ctx context.Context, open func() (io.Reader
 			f.rollBackInit(made)
 		}
 	}()
+
 	if err := made.Store.Restore(ctx, open, transfer.IsMembership); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
 	if err := accept(made.Member); err != nil {
 		return err
 	}
+
 	tx := storage.Begin(made.Store)
 	if err := member.RecordFounder(tx, made.ca, made.identity); err != nil {
 		return err
@@ -35,6 +37,7 @@ func (f *Founder) CreateFromSnapshot(ctx context.Context, open func() (io.Reader
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
+
 	if err := f.files.SaveIdentity(made.identity); err != nil {
 		return err
 	}

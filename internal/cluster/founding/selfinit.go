@@ -25,11 +25,13 @@ func (f *Founder) SelfInitialize(ctx context.Context) {
 		return
 	}
 	defer f.warnOfUnlistedMembers(ctx)
+
 	var logged string
 	for start := time.Now(); ; {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
 			return
 		}
+
 		if !f.Restorer.MayRestore() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
 			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
 			if err == nil {
@@ -41,6 +43,7 @@ func (f *Founder) SelfInitialize(ctx context.Context) {
 				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
 			}
 		}
+
 		if !timing.Sleep(ctx, time.Second) {
 			return
 		}
@@ -82,11 +85,13 @@ func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
 	if address := f.joiner.VaultDataAt(); address != "" {
 		return engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
 	}
+
 	s := f.joiner.Survey(ctx)
 	evidence := "the node at " + strings.Join(s.WithData, " and ") + " has data"
 	if len(s.WithData) == 0 {
 		evidence = "a node in retry_join had data, and does not respond now"
 	}
+
 	switch nodes := f.countNodes(s); {
 	case s.DataSeen && r.alone:
 		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)

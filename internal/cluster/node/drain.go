@@ -15,11 +15,13 @@ var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and
 func (n *Node) HandOver() (transferred bool) {
 	n.stopping.Store(true)
 	n.kvReads.Flush() // while the cluster still has a leader
+
 	m, s := n.member.Load(), n.session.Load()
 	if m == nil || s == nil {
 		return false
 	}
 	s.Plugins().Gate.Drain(context.Background())
+
 	if m.Port != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		defer cancel()
@@ -29,6 +31,7 @@ func (n *Node) HandOver() (transferred bool) {
 		}
 		n.logger.Info("stopping without transferring leadership", "reason", err)
 	}
+
 	s.Plugins().Close(errStopping)
 	return false
 }
@@ -55,5 +58,6 @@ func (n *Node) drainAndSeal(ctx context.Context) error {
 				"'vault operator raft snapshot backup' succeeds", "schedules", names)
 		}
 	}
+
 	return n.Unsealer.Seal(ctx)
 }

@@ -27,6 +27,7 @@ func scheduleHost(current func() *member.Member, files member.Files, block *rest
 			return verify.CheckRestorable(ctx, current(), file)
 		},
 	}
+
 	if block != nil {
 		host.SelectRestore = block.Select
 		host.RestoreBlock = &schedule.RestoreBlock{

@@ -15,9 +15,21 @@ func (n *Node) ConfiguredSeals() []seal.Named { return n.Unsealer.Configured() }
 func (n *Node) SealReport() sys.NodeSeals {
 	st, configured := n.State(), n.ConfiguredSeals()
 	report := sys.NodeSeals{NodeID: n.config.NodeID, Version: st.Version, Active: st.Active, Sealed: st.Sealed}
+
 	for _, h := range n.Unsealer.Health() {
-		s := sys.NodeSeal{Name: h.Name, Type: h.Type, Priority: h.Priority, Configured: h.Configured, Enrolled: h.Enrolled, Disabled: h.Disabled,
-			KeyChanged: h.KeyChanged, Healthy: h.Healthy, Problem: h.Problem, LastCheck: formatTime(h.LastCheck), UnhealthySince: formatTime(h.UnhealthySince)}
+		s := sys.NodeSeal{
+			Name:           h.Name,
+			Type:           h.Type,
+			Priority:       h.Priority,
+			Configured:     h.Configured,
+			Enrolled:       h.Enrolled,
+			Disabled:       h.Disabled,
+			KeyChanged:     h.KeyChanged,
+			Healthy:        h.Healthy,
+			Problem:        h.Problem,
+			LastCheck:      formatTime(h.LastCheck),
+			UnhealthySince: formatTime(h.UnhealthySince),
+		}
 		if i := slices.IndexFunc(configured, func(c seal.Named) bool { return c.Name == h.Name && c.Disabled == h.Disabled }); i >= 0 && h.Configured {
 			s.Key = configured[i].Key
 		}

@@ -27,12 +27,14 @@ func (n *Node) run(ctx context.Context) {
 		m := n.member.Load()
 		if m != nil {
 			leadership, failed = m.Store.Leadership(), m.Store.Failed()
+
 			// An idle node waits for the next write. Under load, polling is cheaper.
 			if next := m.Store.NextApplied(); m.Store.Applied() == applied && (n.session.Load() != nil || n.reader.Load() != nil) {
 				every, written = time.Second, next
 			}
 			applied = m.Store.Applied()
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -48,6 +50,7 @@ func (n *Node) run(ctx context.Context) {
 		case <-written:
 		case <-clocktick.Next(every):
 		}
+
 		if m != nil {
 			n.reconcileSessions(ctx, m)
 		}
@@ -124,10 +127,12 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 	if err := n.recordLeadership(ctx, m); err != nil {
 		return err
 	}
+
 	s, err := active.Open(ctx, n.SessionConfig(m.Barrier, false))
 	if err != nil {
 		return err
 	}
+
 	n.session.Store(s)
 	n.declaring.start(n.ctx, n.config.Founding.Declared, m.Barrier, s, n.logger.Named("initialize"))
 	n.logger.Info("this node is active", "node_id", n.config.NodeID, "term", m.Term())
@@ -156,6 +161,7 @@ func (n *Node) endSession() {
 	if s == nil {
 		return
 	}
+
 	n.Membership.Admission.InvalidateChallenges()
 	n.Ceremonies.CancelAll()
 	n.declaring.stopRun()
@@ -171,10 +177,12 @@ func (n *Node) ReplaceState(ctx context.Context, m *member.Member, replace func(
 		n.restoring.Store(false)
 		n.Changed()
 	}()
+
 	n.endSession()
 	if err := replace(); err != nil {
 		return err
 	}
+
 	n.config.Session.Reads.MarkGap() // the snapshot lacks all later reads
 	n.followRestore(ctx, m)
 	return nil
@@ -187,6 +195,7 @@ func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 		n.endSession()
 		n.reader.Store(nil)
 	}
+
 	open := !m.Barrier.Sealed()
 	followKeyring(ctx, m, n.logger)
 	if open && m.Barrier.Sealed() {

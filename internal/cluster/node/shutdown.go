@@ -41,17 +41,20 @@ func (n *Node) Drain(stopServing func()) {
 	n.Membership.Departure.Announce()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
 	defer cancel()
+
 	var err error
 	if m := n.Member(); m != nil && !n.Membership.Departure.Removed() {
 		n.flattenNamespaces(ctx, m) // first, so that earlier releases can restore the backup too
 		err = n.backUpBeforeStopping(ctx, m)
 	}
+
 	s := n.Session()
 	transferred := n.HandOver()
 	if s != nil {
 		defer time.AfterFunc(revocationGrace, s.StopRevoking).Stop()
 	}
 	stopServing()
+
 	if s != nil && !transferred { // no successor backs up the writes that arrived meanwhile
 		err = s.FlushBackups(ctx)
 	}
@@ -66,6 +69,7 @@ func (n *Node) flattenNamespaces(ctx context.Context, m *member.Member) {
 	if !namespace.MayGetLog(ctx, m.Store) {
 		return
 	}
+
 	err := errNoActiveNode
 	if !sealedAndAlone(m) {
 		brief, cancel := context.WithTimeout(ctx, flattenTimeout)
@@ -87,6 +91,7 @@ func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error
 	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
 		return err
 	}
+
 	if !sealedAndAlone(m) {
 		return backupStep(n).run(ctx, m)
 	}
@@ -106,7 +111,9 @@ type shutdownStep struct {
 }
 
 func backupStep(n *Node) shutdownStep {
-	return shutdownStep{n, "/cluster/v1/final-backup", func(ctx context.Context, s Session) error { return s.FlushBackups(ctx) }}
+	return shutdownStep{n, "/cluster/v1/final-backup", func(ctx context.Context, s Session) error {
+		return s.FlushBackups(ctx)
+	}}
 }
 
 func flattenStep(n *Node) shutdownStep {
@@ -133,6 +140,7 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 	if s := step.node.Session(); s != nil {
 		return step.perform(ctx, s)
 	}
+
 	leader, ok := m.Leader()
 	if !ok || leader.Self {
 		return errNoActiveNode

@@ -61,8 +61,10 @@ func (a AuditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest
 	if !ok {
 		return audit.Scan{Failure: audit.Unreachable}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, auditScanTimeout)
 	defer cancel()
+
 	scan, err := auditScanRoute.Call(ctx, m, peer.Address, r)
 	switch {
 	case err == nil:

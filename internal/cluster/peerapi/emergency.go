@@ -53,17 +53,21 @@ type EmergencyToken struct {
 
 // Run writes the token once, as soon as the node is unsealed and the cluster has an active node.
 func (e EmergencyToken) Run(ctx context.Context) {
-	e.Logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting", "file", e.File)
+	e.Logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting",
+		"file", e.File)
+
 	var logged string
 	for timing.Sleep(ctx, time.Second) {
 		m := e.Node.Member()
 		if m == nil || m.Barrier.Sealed() {
 			continue
 		}
+
 		err := e.write(ctx, m)
 		switch {
 		case err == nil:
-			e.Logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file", "file", e.File, "ttl", emergencyTTL)
+			e.Logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file",
+				"file", e.File, "ttl", emergencyTTL)
 			if err := e.RecordFile(e.File); err != nil {
 				e.Logger.Warn("the doctor cannot remind you to delete the emergency token's file", "error", err)
 			}
@@ -82,6 +86,7 @@ func (e EmergencyToken) write(ctx context.Context, m *member.Member) error {
 	if err := refuseWithKeyHolders(ctx, m); err != nil {
 		return err
 	}
+
 	// Being unsealed is not enough: a peer may have unsealed this node.
 	c, _, err := m.Seal()
 	if err != nil {
@@ -92,6 +97,7 @@ func (e EmergencyToken) write(ctx context.Context, m *member.Member) error {
 	if err != nil {
 		return fmt.Errorf("this node's own seal must be able to unseal the cluster: %w", err)
 	}
+
 	// The token is created last, so that a directory that is not writable leaves none behind.
 	return atomicfile.WriteFunc(e.File, 0o600, func(f *os.File) error {
 		token, err := e.fetch(ctx, m)
@@ -122,6 +128,7 @@ func (e EmergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Byt
 	if leader.Self {
 		return e.issue(ctx, id)
 	}
+
 	box, err := m.Barrier.Encrypt(emergencyRoute.Path+"/request/"+id, nil)
 	if err != nil {
 		return nil, err
@@ -165,6 +172,7 @@ func (e EmergencyToken) issue(ctx context.Context, nodeID string) (token secret.
 	if session == nil {
 		return nil, storage.ErrNotLeader
 	}
+
 	req := &gateway.Request{ID: uuid.NewString(), Operation: engine.Update, Path: "sys/emergency-token/" + nodeID}
 	err = session.Record(ctx, req, func() (json.RawMessage, error) {
 		if err := refuseWithKeyHolders(ctx, m); err != nil { // the standby's copy may be behind
@@ -177,6 +185,7 @@ func (e EmergencyToken) issue(ctx context.Context, nodeID string) (token secret.
 		token.Zero()
 		return nil, err
 	}
+
 	e.Logger.Warn("created an emergency root token", "for_node_id", nodeID, "ttl", emergencyTTL)
 	return token, nil
 }

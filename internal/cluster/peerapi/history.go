@@ -78,6 +78,7 @@ func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Ser
 	lag := map[string]uint64{}
 	var mu sync.Mutex
 	var done sync.WaitGroup
+
 	for _, peer := range peers {
 		done.Go(func() {
 			index := known.Series(peer.ID).LastIndex
@@ -87,11 +88,13 @@ func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Ser
 			} else if index == 0 {
 				return
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			lag[peer.ID] = committed - min(committed, index)
 		})
 	}
+
 	done.Wait()
 	return lag
 }
@@ -131,14 +134,17 @@ func (h History) Report(ctx context.Context) history.Report {
 func (h History) syncPeerHistories(ctx context.Context) (ids, states []string) {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
+
 	m := h.Node.Member()
 	peers := m.OtherMembers()
 	ids, states = make([]string, len(peers)), make([]string, len(peers))
+
 	var done sync.WaitGroup
 	for i, peer := range peers {
 		done.Go(func() { ids[i], states[i] = peer.ID, h.fetchSamples(ctx, m, peer) })
 	}
 	done.Wait()
+
 	h.Recorder.Peers.Retain(ids)
 	return ids, states
 }
@@ -157,11 +163,13 @@ func (h History) fetchSamples(ctx context.Context, m *member.Member, peer raftst
 	if err != nil || resp.NodeID != peer.ID { // another node may have taken over the address
 		return history.Unreachable
 	}
+
 	if resp.LastIndex == 0 { // an earlier release
 		if st, err := m.FetchPeerState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
 			resp.LastIndex = st.LastIndex
 		}
 	}
+
 	copies.Add(peer.ID, resp.Series)
 	copies.RestoreOnce(peer.ID, func() bool { return h.restore(ctx, m, peer) })
 	return resp.State
@@ -174,10 +182,12 @@ func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.S
 		if s.ID == peer.ID {
 			continue
 		}
+
 		series, err := historyCopyRoute.WithQuery("node="+url.QueryEscape(s.ID)).Call(ctx, m, peer.Address, rpc.None{})
 		if err != nil {
 			return rpc.IsUnsupported(err)
 		}
+
 		if s.ID == h.NodeID {
 			h.Recorder.Restore(series)
 		} else {

@@ -44,6 +44,7 @@ func (k *KVReads) store(ctx context.Context, report stale.Report) error {
 	if s := k.node.Session(); s != nil {
 		return s.Stale.StoreReport(ctx, report)
 	}
+
 	m := k.node.Member()
 	leader, ok := m.Leader()
 	if !ok || leader.Self {
@@ -83,13 +84,15 @@ func (k *KVReads) Flush() {
 func (k *KVReads) FlushBeforeExit() {
 	ctx, cancel := context.WithTimeout(context.Background(), finalFlushTimeout)
 	defer cancel()
+
 	for {
 		err := k.Recorder.Flush(ctx)
 		if err == nil {
 			return
 		}
 		if ctx.Err() != nil || len(k.node.Member().OtherMembers()) == 0 {
-			k.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date", "error", err)
+			k.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date",
+				"error", err)
 			return
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -28,6 +28,7 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	if err != nil {
 		return err
 	}
+
 	state, err := m.Store.Backup(ctx)
 	if err != nil {
 		return err
@@ -35,6 +36,7 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	stream := &closableStream{from: state}
 	defer stream.Close()
 	defer context.AfterFunc(s.ctx, func() { stream.Close() })() // see Snapshot
+
 	mounts, err := loadMountLabels(ctx, m.Barrier)
 	if err != nil {
 		return err
@@ -58,26 +60,31 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	if err != nil {
 		return err
 	}
+
 	var namespaces namespace.Flattener // so that every release can import the file
 	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
 		if !exportfile.IncludesKey(key) {
 			return nil
 		}
+
 		value, err := m.Barrier.Decrypt(key, ciphertext)
 		if err != nil {
 			return err
 		}
 		defer clear(value)
+
 		value, keep, err := namespaces.Filter(key, value)
 		if !keep {
 			return err
 		}
+
 		owner := mounts[mountUUIDOf(key)]
 		return out.Put(key, value, owner.path, owner.engineType, s.readableValue(owner.engineType, key, value))
 	})
 	if err != nil {
 		return fmt.Errorf("node: export: %w", err)
 	}
+
 	return errors.Join(out.Close(), encrypted.Close())
 }
 
@@ -112,6 +119,7 @@ func loadMountLabels(ctx context.Context, store storage.Store) (map[string]mount
 	if err != nil {
 		return nil, err
 	}
+
 	labels := map[string]mountLabel{}
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, tx, n.ID)

@@ -97,9 +97,11 @@ func reportOmitted(ctx context.Context, m *member.Member, omitted []exportfile.S
 			report.AddLoss(setting.Path, "not imported: an export omits schedules with a bucket, on_change or retain_*. "+
 				"To continue these backups, create a schedule of that name on this cluster, with a new path_prefix")
 		case strings.HasPrefix(setting.Path, auditAPIPath):
-			report.Note(setting.Path, "not imported: an export omits audit devices. Enable the device on this cluster with: vault audit enable")
+			report.Note(setting.Path,
+				"not imported: an export omits audit devices. Enable the device on this cluster with: vault audit enable")
 		case setting.Path == autopilotAPIPath:
-			report.Note(setting.Path, "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config")
+			report.Note(setting.Path,
+				"the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config")
 		default:
 			report.AddLoss(setting.Path, "not imported: an export omits this setting. Write it again on this cluster")
 		}

@@ -16,14 +16,18 @@ import (
 
 // Import imports r, which is a Vault or OpenBao snapshot, or an export file. keys decrypt a snapshot, and token is
 // the caller's. The whole input is received and checked before any data is changed.
-func (s *Snapshots) Import(ctx context.Context, session *active.Session, r io.Reader, token string, keys vaultstorage.Credentials, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) Import(
+	ctx context.Context, session *active.Session, r io.Reader, token string, keys vaultstorage.Credentials, o migrate.Options,
+) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
 	}
+
 	file := bufio.NewReader(r)
 	if head, _ := file.Peek(1); string(head) == "{" {
 		return s.importExport(ctx, session, file, token, o)
 	}
+
 	snapshot, err := vaultstorage.Open(whileAlive{ctx, file}, s.files.Path())
 	if err != nil {
 		return nil, AsRequestError(err)
@@ -32,6 +36,7 @@ func (s *Snapshots) Import(ctx context.Context, session *active.Session, r io.Re
 	if err := snapshot.UnsealWith(ctx, keys); err != nil {
 		return nil, AsRequestError(err)
 	}
+
 	s.logger.Info("importing a snapshot from Vault or OpenBao", "records", snapshot.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)

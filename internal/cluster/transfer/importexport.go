@@ -25,7 +25,9 @@ import (
 )
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
-func (s *Snapshots) importExport(ctx context.Context, session *active.Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
+func (s *Snapshots) importExport(
+	ctx context.Context, session *active.Session, r io.Reader, callerToken string, o migrate.Options,
+) (*takeover.Report, error) {
 	m, err := s.activeMember(ctx)
 	if err != nil {
 		return nil, err
@@ -35,11 +37,13 @@ func (s *Snapshots) importExport(ctx context.Context, session *active.Session, r
 			return nil, err
 		}
 	}
+
 	file, err := s.tempFile()
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
+
 	report := takeover.NewReport(o.DryRun)
 	if err := s.encryptExport(ctx, m, whileAlive{ctx, r}, file, o, report); err != nil {
 		return nil, preventForwarding(AsRequestError(err))
@@ -75,6 +79,7 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return fmt.Errorf("node: import: %w", err)
 		}
+
 		return raftstore.ReadPairs(file, func(key string, ciphertext []byte) error {
 			value, err := m.Barrier.Decrypt(key, ciphertext)
 			if err != nil {
@@ -104,17 +109,20 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		}
 		file = withToken
 	}
+
 	release, err := s.lock.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit) // from here on, the caller cannot cancel; see Restore
 	defer cancel()
 	open := func() (io.Reader, error) {
 		_, err := file.Seek(0, io.SeekStart)
 		return file, err
 	}
+
 	err = s.node.ReplaceState(ctx, m, func() error {
 		s.logger.Warn("importing an export file; this replaces the new cluster's data")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
@@ -123,6 +131,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err := schedule.MarkAllDue(ctx, m.Barrier); err != nil { // unlike a rollback, an import keeps each schedule's status
 			return err
 		}
+
 		schedules, err := schedule.Names(ctx, storage.Begin(m.Barrier))
 		if err != nil {
 			return err
@@ -140,7 +149,9 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore
 // reads. The record counts and losses are added to report.
-func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, o migrate.Options, report *takeover.Report) error {
+func (s *Snapshots) encryptExport(
+	ctx context.Context, m *member.Member, r io.Reader, w io.Writer, o migrate.Options, report *takeover.Report,
+) error {
 	reader, err := exportfile.NewReader(r)
 	if err != nil {
 		return err
@@ -158,12 +169,14 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 		if err != nil {
 			return err
 		}
+
 		value, err := record.Value(s.packRecord)
 		if err != nil {
 			return err
 		}
 		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
-			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit", exportfile.ErrDamaged, record.Key, len(value))
+			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit",
+				exportfile.ErrDamaged, record.Key, len(value))
 		}
 
 		if name, isSchedule := strings.CutPrefix(record.Key, exportfile.SchedulePrefix); isSchedule && o.Namespace == "" {
@@ -186,6 +199,7 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 		}
 		counter.add(record)
 	}
+
 	if err := counter.finish(); err != nil {
 		return err
 	}
@@ -202,7 +216,18 @@ func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byt
 
 // initialKeyPrefixes returns the prefixes of the keys that exist in a new, unused cluster.
 func initialKeyPrefixes() []string {
-	return []string{"ns/root/mounts", "ns/root/audit/", "ns/root/token/key", "ns/root/token/id/", "ns/root/token/accessor/", "ns/root/token/custom/", "ns/root/token/tidy", "ns/root/token/broken/", "ns/root/policy/default", "ns/root/policy/response-wrapping"}
+	return []string{
+		"ns/root/mounts",
+		"ns/root/audit/",
+		"ns/root/token/key",
+		"ns/root/token/id/",
+		"ns/root/token/accessor/",
+		"ns/root/token/custom/",
+		"ns/root/token/tidy",
+		"ns/root/token/broken/",
+		"ns/root/policy/default",
+		"ns/root/policy/response-wrapping",
+	}
 }
 
 // checkEmpty returns an error if the cluster has data that an import would replace.
@@ -238,7 +263,11 @@ type recordCounter struct {
 }
 
 func newRecordCounter(r *takeover.Report) *recordCounter {
-	return &recordCounter{report: r, mounts: map[string]*takeover.Mount{}, missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true}}
+	return &recordCounter{
+		report:  r,
+		mounts:  map[string]*takeover.Mount{},
+		missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true},
+	}
 }
 
 // countedPrefixes maps key prefixes to the labels of the counts in the import report. Each prefix is relative to a namespace.
@@ -246,6 +275,7 @@ var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/
 
 func (t *recordCounter) add(r *exportfile.Record) {
 	delete(t.missing, r.Key)
+
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
 		for _, c := range countedPrefixes {
@@ -255,6 +285,7 @@ func (t *recordCounter) add(r *exportfile.Record) {
 		}
 		return
 	}
+
 	if r.Mount == "" {
 		return
 	}

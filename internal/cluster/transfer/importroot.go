@@ -22,6 +22,7 @@ func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken str
 	if err != nil {
 		return false, err
 	}
+
 	// The token's auth mount was checked when the request was authorized.
 	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, token.AnyMount{})
 	if errors.Is(err, token.ErrInvalid) { // the token had a use limit, and this request used it up
@@ -47,6 +48,7 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 	if _, err := active.IssueRoot(ctx, added, rawToken); err != nil {
 		return err
 	}
+
 	writer, lastKey := raftstore.NewStreamWriter(w), ""
 	put := func(key string, value []byte) error {
 		ciphertext, err := m.Barrier.Encrypt(key, value)
@@ -55,6 +57,7 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return writer.Put(key, ciphertext)
 	}
+
 	// writeAddedUpTo writes the root token's records that are still unwritten, up to and including the given key. If key is "", all
 	// remaining records are written.
 	writeAddedUpTo := func(key string) error {
@@ -69,6 +72,7 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return nil
 	}
+
 	err = export(func(key string, value []byte) error {
 		if err := writeAddedUpTo(key); err != nil || lastKey == key {
 			return err

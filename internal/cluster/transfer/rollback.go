@@ -58,6 +58,7 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warni
 	if err != nil {
 		return "", err
 	}
+
 	file, err := s.spool(func(w io.Writer) error {
 		_, err := io.Copy(w, whileAlive{ctx, r})
 		return err
@@ -66,11 +67,13 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warni
 		return "", err
 	}
 	defer file.Close()
+
 	release, err := s.lock.Acquire(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer release()
+
 	warning, err = s.restoreFile(ctx, m, file, force)
 	return warning, preventForwarding(err)
 }
@@ -78,7 +81,8 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warni
 // preventForwarding replaces an error that would forward the request to another node, because the body is already consumed.
 func preventForwarding(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
-		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the active node: nothing was changed; send the snapshot again")
+		return engine.Errorf(engine.Unavailable,
+			"this node was sealed, or is no longer the active node: nothing was changed; send the snapshot again")
 	}
 	return err
 }
@@ -88,6 +92,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	if err != nil {
 		return "", err
 	}
+
 	reencrypt, err := barrier.Reencrypter(m.Barrier, snap.keyring, snap.rootKey)
 	foreign := errors.Is(err, barrier.ErrCorrupt)
 	switch {
@@ -101,6 +106,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	if err != nil {
 		return "", err
 	}
+
 	open := func() (io.Reader, error) {
 		_, state, err := snapshot.State(fromStart(file))
 		return state, err
@@ -113,6 +119,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		defer converted.Close()
 		open = func() (io.Reader, error) { return fromStart(converted), nil }
 	}
+
 	// From here on the restore finishes, even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit)
 	defer cancel()
@@ -129,6 +136,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	if err != nil {
 		return "", fmt.Errorf("node: restore: %w", err)
 	}
+
 	s.logger.Warn("a snapshot was restored", "id", snap.Meta.ID, "sealed", foreign)
 	if foreign { // released CLIs match the first words
 		warning = "The restore has replaced the cluster's seals and keys, and has sealed every node. From now on, the cluster and its new backups need " + snap.describeKeys() + "."
@@ -144,9 +152,14 @@ func (s *Snapshots) spool(write func(io.Writer) error) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := write(file); err != nil {
 		file.Close()
-		return nil, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for the snapshot, and send it again", Err: err}
+		return nil, &engine.Error{
+			Kind: engine.Unavailable,
+			Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for the snapshot, and send it again",
+			Err:  err,
+		}
 	}
 	return file, nil
 }
@@ -156,6 +169,7 @@ func reencryptState(w io.Writer, open func() (io.Reader, error), reencrypt func(
 	if err != nil {
 		return err
 	}
+
 	out := raftstore.NewStreamWriter(w)
 	if err := raftstore.ScanStream(state, func(key string, value []byte) error { return out.Put(key, reencrypt(key, value)) }); err != nil {
 		return err
@@ -209,6 +223,7 @@ func (s scannedSnapshot) describeKeys() string {
 	default:
 		keys = "the seal " + c.Describe() + ", with the key"
 	}
+
 	keys += fmt.Sprintf(" that cluster %.64q had at %s", s.Meta.ClusterName, s.Meta.Created.UTC().Format(time.RFC3339))
 	if !c.SharesUnseal() {
 		keys += ". Only that cluster's recovery keys are valid, if it had any"

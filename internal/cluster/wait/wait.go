@@ -13,10 +13,12 @@ func Until(ctx context.Context, limit time.Duration, ready func() (bool, error))
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		if ok, err := ready(); ok || err != nil {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return context.DeadlineExceeded
