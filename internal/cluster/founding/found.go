@@ -100,7 +100,8 @@ func (f *Founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 		return nil, err
 	}
 	if !r.alone && f.SelfInitializes() { // otherwise anyone faster than the founder would own the cluster
-		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
+		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: " +
+			"wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
 
 	release, err := f.lock.Acquire(ctx)
@@ -109,10 +110,14 @@ func (f *Founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 	}
 	res, err := f.initialize(ctx, r)
 	release()
-	if m := f.node.Member(); err == nil && m != nil && res.Auto {
+	if err != nil {
+		return res, err
+	}
+
+	if m := f.node.Member(); m != nil && res.Auto {
 		f.unsealer.AwaitActive(ctx, m) // the auto seal is polled several times a second
 	}
-	return res, err
+	return res, nil
 }
 
 // initialize is Init under the lock.
@@ -138,7 +143,8 @@ func (f *Founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 		return nil, err
 	}
 
-	res, err := f.writeInitialData(ctx, made, seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}, to)
+	keys := seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}
+	res, err := f.writeInitialData(ctx, made, keys, to)
 	if err != nil {
 		f.rollBackInit(made)
 		return nil, fmt.Errorf("node: initialization failed and was undone: %w", err)
@@ -159,7 +165,8 @@ type pendingCluster struct {
 func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if f.files.Dir != "" {
 		if _, err := os.Stat(f.files.RaftDir()); err == nil {
-			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.RaftDir())
+			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: "+
+				"move the directory elsewhere and try again", f.files.RaftDir())
 		}
 	}
 
@@ -193,7 +200,8 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 			}
 		case <-ctx.Done():
 			f.rollBackInit(made)
-			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: check its log to see why Raft did not start")
+			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: "+
+				"check its log to see why Raft did not start")
 		}
 	}
 }
@@ -226,7 +234,11 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 
 	res := &InitResult{Shares: shares, Recovery: to.recovery}
 	for _, n := range seal.Enabled(keys.Seals) {
-		res.Auto, res.SharesUnseal = res.Auto || n.Auto != nil, res.SharesUnseal || n.Auto == nil
+		if n.Auto != nil {
+			res.Auto = true
+		} else {
+			res.SharesUnseal = true
+		}
 	}
 
 	err = f.writeCluster(ctx, made, keys, f.name(), func(inside *storage.Tx) (err error) {
@@ -307,7 +319,12 @@ func (f *Founder) writeCluster(
 
 	outside := storage.Begin(made.Store)
 	outside.Put(barrier.KeyringPath, keyring)
-	if err := errors.Join(storage.PutJSON(outside, member.SealPath, c), storage.PutJSON(outside, member.NamePath, name), member.RecordFounder(outside, made.ca, made.identity)); err != nil {
+	err = errors.Join(
+		storage.PutJSON(outside, member.SealPath, c),
+		storage.PutJSON(outside, member.NamePath, name),
+		member.RecordFounder(outside, made.ca, made.identity),
+	)
+	if err != nil {
 		return err
 	}
 	return outside.Commit(ctx)
@@ -316,11 +333,20 @@ func (f *Founder) writeCluster(
 // enrollSeals protects the root key with every enabled seal, and stores this node's keys for the per-node ones.
 func (f *Founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (seal.Sealing, error) {
 	sealing, err := seal.Enroll(ctx, keys)
-	if err == nil {
-		err = f.unsealer.InitNodeKeys(ctx, seal.Enabled(keys.Seals), sealing.Enrollment)
+	if err != nil {
+		return sealing, enrollmentError(ctx, err)
 	}
-	if err == nil || ctx.Err() != nil {
-		return sealing, err
+
+	if err := f.unsealer.InitNodeKeys(ctx, seal.Enabled(keys.Seals), sealing.Enrollment); err != nil {
+		return sealing, enrollmentError(ctx, err)
+	}
+	return sealing, nil
+}
+
+// enrollmentError converts a seal's failure for the client.
+func enrollmentError(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return err
 	}
 
 	// A seal's own error can name its server and its key, so only the log gets it.
@@ -328,9 +354,10 @@ func (f *Founder) enrollSeals(ctx context.Context, keys seal.EnrollRequest) (sea
 	if failed, ok := errors.AsType[*seal.Error](err); ok {
 		text = fmt.Sprintf("seal %q does not work (%s)", failed.Name, seal.Problem(err))
 	} else if errors.Is(err, seal.ErrOnlyPerNode) {
-		return sealing, engine.Invalidf("%v", err)
+		return engine.Invalidf("%v", err)
 	}
-	return sealing, &engine.Error{
+
+	return &engine.Error{
 		Kind: engine.Unavailable,
 		Text: text + ", so nothing was created. The server's log explains how to fix the seal",
 		Err:  err,

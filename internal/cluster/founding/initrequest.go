@@ -44,13 +44,16 @@ type recipients struct {
 // parse returns the seal of the new cluster, without its keys, and who gets the shares.
 func (r InitRequest) parse(seals *unseal.Seals) (c seal.Config, to recipients, err error) {
 	recovery := seals.Type() != seal.Shamir
-	if recovery && slices.ContainsFunc(seal.Enabled(seals.Configured), func(n seal.Named) bool { return n.Type == seal.Shamir }) {
-		if r, recovery, err = r.mergeShareParameters(); err != nil {
+	isShamir := func(n seal.Named) bool { return n.Type == seal.Shamir }
+	if recovery && slices.ContainsFunc(seal.Enabled(seals.Configured), isShamir) {
+		r, recovery, err = r.mergeShareParameters()
+		if err != nil {
 			return c, to, err
 		}
 	}
 
-	if c, err = r.seal(seals.Type()); err != nil {
+	c, err = r.seal(seals.Type())
+	if err != nil {
 		return c, to, err
 	}
 
@@ -68,8 +71,11 @@ func (c shareCounts) isSet() bool { return c != shareCounts{} && c != shareCount
 // mergeShareParameters moves the secret_* parameters to the recovery_* ones, for a cluster whose one set of shares is both kinds of key.
 // recovery reports which kind the client has asked for.
 func (r InitRequest) mergeShareParameters() (merged InitRequest, recovery bool, err error) {
-	asUnseal, asRecovery := shareCounts{r.Shares, r.Threshold}, shareCounts{r.RecoveryShares, r.RecoveryThreshold}
-	if asUnseal.isSet() && asRecovery.isSet() && asUnseal != asRecovery || len(r.PGPKeys) > 0 && len(r.RecoveryPGPKeys) > 0 {
+	asUnseal := shareCounts{r.Shares, r.Threshold}
+	asRecovery := shareCounts{r.RecoveryShares, r.RecoveryThreshold}
+	countsConflict := asUnseal.isSet() && asRecovery.isSet() && asUnseal != asRecovery
+	keysConflict := len(r.PGPKeys) > 0 && len(r.RecoveryPGPKeys) > 0
+	if countsConflict || keysConflict {
 		return r, false, engine.Invalidf("when seal \"shamir\" is combined with other seals, the unseal keys are also the recovery keys: " +
 			"use only one group of parameters, either (secret_shares, secret_threshold, pgp_keys) or recovery_*")
 	}
@@ -78,23 +84,37 @@ func (r InitRequest) mergeShareParameters() (merged InitRequest, recovery bool, 
 	if asUnseal.isSet() || asRecovery == (shareCounts{}) {
 		counts = asUnseal
 	}
-	recovery = len(r.PGPKeys) == 0 && counts == asRecovery || len(r.RecoveryPGPKeys) > 0
-	r.Shares, r.Threshold, r.RecoveryShares, r.RecoveryThreshold = 0, 0, counts.shares, counts.threshold
-	r.PGPKeys, r.RecoveryPGPKeys = nil, slices.Concat(r.PGPKeys, r.RecoveryPGPKeys)
+
+	switch {
+	case len(r.RecoveryPGPKeys) > 0:
+		recovery = true
+	case len(r.PGPKeys) > 0:
+		recovery = false
+	default:
+		recovery = counts == asRecovery
+	}
+
+	r.RecoveryShares, r.RecoveryThreshold = counts.shares, counts.threshold
+	r.RecoveryPGPKeys = slices.Concat(r.PGPKeys, r.RecoveryPGPKeys)
+	r.Shares, r.Threshold = 0, 0
+	r.PGPKeys = nil
 	return r, recovery, nil
 }
 
 func (r InitRequest) recipients(c seal.Config) (to recipients, err error) {
-	keys, other, name := r.PGPKeys, r.RecoveryPGPKeys, "recovery_pgp_keys"
+	keys := r.PGPKeys
+	inapplicable, name := r.RecoveryPGPKeys, "recovery_pgp_keys"
 	if c.Auto() {
-		keys, other, name = r.RecoveryPGPKeys, r.PGPKeys, "pgp_keys"
+		keys = r.RecoveryPGPKeys
+		inapplicable, name = r.PGPKeys, "pgp_keys"
 	}
-	if len(other) > 0 {
+	if len(inapplicable) > 0 {
 		return to, engine.Invalidf("parameters %s not applicable to seal type %s", name, c.Type)
 	}
 
 	to.none = r.alone
-	if to.shares, err = seal.ParsePGPKeys(keys, c.Shares); err != nil {
+	to.shares, err = seal.ParsePGPKeys(keys, c.Shares)
+	if err != nil {
 		return to, engine.Invalidf("%v", err)
 	}
 
@@ -111,7 +131,8 @@ func (r InitRequest) recipients(c seal.Config) (to recipients, err error) {
 // encrypt encrypts the shares and the root token in res for their recipients.
 func (to recipients) encrypt(res *InitResult) (err error) {
 	if len(to.shares) > 0 {
-		if res.Shares, _, err = seal.EncryptShares(res.Shares, to.shares); err != nil {
+		res.Shares, _, err = seal.EncryptShares(res.Shares, to.shares)
+		if err != nil {
 			return err
 		}
 	}
@@ -126,11 +147,13 @@ func (to recipients) encrypt(res *InitResult) (err error) {
 
 // seal returns the seal configuration of type kind, without its keys.
 func (r InitRequest) seal(kind string) (seal.Config, error) {
-	c, other, names := seal.Config{Type: kind, Shares: r.Shares, Threshold: r.Threshold}, r.RecoveryShares+r.RecoveryThreshold, "recovery_shares,recovery_threshold"
+	c := seal.Config{Type: kind, Shares: r.Shares, Threshold: r.Threshold}
+	inapplicable, names := r.RecoveryShares+r.RecoveryThreshold, "recovery_shares,recovery_threshold"
 	if c.Auto() {
-		c.Shares, c.Threshold, other, names = r.RecoveryShares, r.RecoveryThreshold, r.Shares+r.Threshold, "secret_shares,secret_threshold"
+		c.Shares, c.Threshold = r.RecoveryShares, r.RecoveryThreshold
+		inapplicable, names = r.Shares+r.Threshold, "secret_shares,secret_threshold"
 	}
-	if other != 0 {
+	if inapplicable != 0 {
 		return c, engine.Invalidf("parameters %s not applicable to seal type %s", names, kind)
 	}
 

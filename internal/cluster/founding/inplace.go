@@ -101,10 +101,15 @@ func (p *InPlace) ReleasePort() {
 
 // requestInvitation requests an invitation to join from the peer that created the cluster.
 func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
-	if p.founder.joiner.PollTargets(ctx) || apiAddr == "" {
+	if invited := p.founder.joiner.PollTargets(ctx); invited {
 		return
 	}
-	if _, err := p.founder.joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
+	if apiAddr == "" {
+		return
+	}
+
+	order := join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}
+	if _, err := p.founder.joiner.Join(ctx, order); err != nil {
 		p.logger.Debug("the request to join the new cluster failed", "error", err)
 	}
 }
@@ -129,7 +134,8 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 		p.logger.Warn(source.Warning, "dry_run", r.DryRun)
 	}
 
-	if report.DryRun = r.DryRun; !r.DryRun {
+	report.DryRun = r.DryRun
+	if !r.DryRun {
 		p.logger.Info("imported Vault's data in place", "from_node", source.NodeID, "raft_index", source.Origin.Index)
 		ctx = context.WithoutCancel(ctx) // both steps have their own timeouts
 		p.founder.unsealer.AwaitActive(ctx, p.founder.node.Member())
@@ -139,8 +145,10 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 }
 
 var (
-	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
-	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join that cluster")
+	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. " +
+		"If it is sealed, run \"vault operator unseal\"")
+	errInvited = engine.Invalidf("nothing was imported: another node has already created the cluster. " +
+		"Run \"vault operator unseal\" here to join that cluster")
 )
 
 // initialSeal returns the single seal that the imported cluster starts with. With enable_multiseal, this is the first seal of the
@@ -181,7 +189,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if err := p.volume.Authorize(ctx, keys); err != nil {
 		return nil, nil, err
 	}
-	if f.joiner.PollTargets(ctx) {
+	if invited := f.joiner.PollTargets(ctx); invited {
 		return nil, nil, errInvited
 	}
 
@@ -232,6 +240,10 @@ func (p *InPlace) foundCluster(
 	if err != nil {
 		return nil, err
 	}
+	discard := func() {
+		created.Barrier.Seal()
+		f.rollBackInit(created)
+	}
 
 	name := source.Name
 	if name.ID == "" || name.Name == "" {
@@ -241,17 +253,24 @@ func (p *InPlace) foundCluster(
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
 	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
 		config := f.node.SessionConfig(created.Barrier, true)
-		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
+		options := migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}
+		report, err = active.ImportFounding(ctx, config, source.Snapshot, options)
+		if err != nil {
 			return err
 		}
 		return storage.PutJSON(tx, member.OriginPath, source.Origin)
 	})
-	if err == nil && !r.DryRun {
-		err = f.files.SaveIdentity(created.identity)
+	if err != nil {
+		discard()
+		return report, err
 	}
-	if err != nil || r.DryRun {
-		created.Barrier.Seal()
-		f.rollBackInit(created)
+
+	if r.DryRun {
+		discard()
+		return report, nil
+	}
+	if err := f.files.SaveIdentity(created.identity); err != nil {
+		discard()
 		return report, err
 	}
 

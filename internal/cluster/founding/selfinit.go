@@ -20,19 +20,21 @@ const peerGrace = 10 * time.Second
 func (f *Founder) SelfInitialize(ctx context.Context) {
 	if !f.Founder {
 		if f.node.Member() == nil {
-			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; retry_join must start with the same node in every node's configuration")
+			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; " +
+				"retry_join must start with the same node in every node's configuration")
 		}
 		return
 	}
 	defer f.warnOfUnlistedMembers(ctx)
 
 	var logged string
-	for start := time.Now(); ; {
+	start := time.Now()
+	for {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
 			return
 		}
 
-		if !f.Restorer.MayRestore() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
+		if f.isReadyToInitialize(ctx, start) {
 			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
 			if err == nil {
 				secret.Bytes(res.Shares[0]).Zero()
@@ -50,12 +52,25 @@ func (f *Founder) SelfInitialize(ctx context.Context) {
 	}
 }
 
+// isReadyToInitialize reports whether a node that began to wait at start has waited enough for a restore and for its peers.
+func (f *Founder) isReadyToInitialize(ctx context.Context, start time.Time) bool {
+	if f.Restorer.MayRestore() {
+		return false
+	}
+	return time.Since(start) > peerGrace || f.allPeersEmpty(ctx)
+}
+
 // warnOfUnlistedMembers logs once if the cluster outgrows this node's retry_join. It returns then, or when ctx is done.
 func (f *Founder) warnOfUnlistedMembers(ctx context.Context) {
 	listed, known := f.joiner.AddressCount()
-	for known && timing.Sleep(ctx, peerGrace) {
+	if !known {
+		return
+	}
+
+	for timing.Sleep(ctx, peerGrace) {
 		if m := f.node.Member(); m != nil && len(m.OtherMembers()) >= max(listed, 1) {
-			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: add a retry_join block for each member, with this node first")
+			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: " +
+				"add a retry_join block for each member, with this node first")
 			return
 		}
 	}
@@ -79,11 +94,17 @@ func (f *Founder) countNodes(s join.Survey) int {
 
 // checkPeers refuses to create a second cluster beside one that exists, or may exist.
 func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
-	if _, invited := f.joiner.Invitation(); invited || f.joiner.PollTargets(ctx) {
-		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster. To create a separate cluster, remove retry_join and restart this node")
+	_, invited := f.joiner.Invitation()
+	if !invited {
+		invited = f.joiner.PollTargets(ctx)
+	}
+	if invited {
+		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; " +
+			"unseal this node to join that cluster. To create a separate cluster, remove retry_join and restart this node")
 	}
 	if address := f.joiner.VaultDataAt(); address != "" {
-		return engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
+		return engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. "+
+			"Run \"vault operator import -in-place\" there, then unseal this node", address)
 	}
 
 	s := f.joiner.Survey(ctx)
@@ -94,12 +115,15 @@ func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
 
 	switch nodes := f.countNodes(s); {
 	case s.DataSeen && r.alone:
-		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)
+		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. "+
+			"If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)
 	case s.DataSeen && !r.Force:
-		return engine.Invalidf("Vault is already initialized: %s. Start and unseal that cluster's nodes, then unseal this node to join them. To create a separate cluster instead, add -force", evidence)
+		return engine.Invalidf("Vault is already initialized: %s. Start and unseal that cluster's nodes, "+
+			"then unseal this node to join them. To create a separate cluster instead, add -force", evidence)
 	case r.alone && s.Empty <= nodes/2:
 		// A person may initialize the first node before the others exist, as with Vault.
-		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))
+		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. "+
+			"Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))
 	}
 	return ctx.Err()
 }

@@ -48,7 +48,9 @@ func (n *Node) drain(ctx context.Context) (resume func()) {
 // emergencies, and the data stays on disk.
 func (n *Node) drainAndSeal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
-	defer n.drain(ctx)()
+	resume := n.drain(ctx)
+	defer resume()
+
 	n.kvReads.Flush()
 	if s := n.Session(); s != nil {
 		names, err := s.PendingBackups(ctx)

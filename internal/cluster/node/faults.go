@@ -46,8 +46,11 @@ func (n *Node) StorageFault() error {
 
 // FaultWarning describes this node's fault in a sentence, or returns "". Anyone may read it, so it has no paths.
 func (n *Node) FaultWarning() string {
+	storageErr := n.StorageFault()
+	auditErr := n.faults.auditFault()
+
 	var problem string
-	switch storageErr, auditErr := n.StorageFault(), n.faults.auditFault(); {
+	switch {
 	case errors.Is(storageErr, syscall.ENOSPC):
 		problem = "the data disk is full"
 	case errors.Is(storageErr, raftfix.ErrMinority):
@@ -281,5 +284,8 @@ func canGrow(path string) bool {
 	}
 
 	usage, err := disk.Usage(path)
-	return err != nil || usage.Total == 0 || usage.Free >= 1<<20
+	if err != nil {
+		return true
+	}
+	return usage.Total == 0 || usage.Free >= 1<<20
 }

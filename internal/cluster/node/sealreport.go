@@ -13,7 +13,8 @@ func (n *Node) ConfiguredSeals() []seal.Named { return n.Unsealer.Configured() }
 
 // SealReport implements ceremony.Node.
 func (n *Node) SealReport() sys.NodeSeals {
-	st, configured := n.State(), n.ConfiguredSeals()
+	st := n.State()
+	configured := n.ConfiguredSeals()
 	report := sys.NodeSeals{NodeID: n.config.NodeID, Version: st.Version, Active: st.Active, Sealed: st.Sealed}
 
 	for _, h := range n.Unsealer.Health() {
@@ -30,7 +31,9 @@ func (n *Node) SealReport() sys.NodeSeals {
 			LastCheck:      formatTime(h.LastCheck),
 			UnhealthySince: formatTime(h.UnhealthySince),
 		}
-		if i := slices.IndexFunc(configured, func(c seal.Named) bool { return c.Name == h.Name && c.Disabled == h.Disabled }); i >= 0 && h.Configured {
+
+		i := slices.IndexFunc(configured, func(c seal.Named) bool { return c.Name == h.Name && c.Disabled == h.Disabled })
+		if i >= 0 && h.Configured {
 			s.Key = configured[i].Key
 		}
 		if h.Err != nil {

@@ -29,8 +29,12 @@ func (n *Node) run(ctx context.Context) {
 			leadership, failed = m.Store.Leadership(), m.Store.Failed()
 
 			// An idle node waits for the next write. Under load, polling is cheaper.
-			if next := m.Store.NextApplied(); m.Store.Applied() == applied && (n.session.Load() != nil || n.reader.Load() != nil) {
-				every, written = time.Second, next
+			next := m.Store.NextApplied()
+			isIdle := m.Store.Applied() == applied
+			isServing := n.session.Load() != nil || n.reader.Load() != nil
+			if isIdle && isServing {
+				every = time.Second
+				written = next
 			}
 			applied = m.Store.Applied()
 		}
@@ -39,7 +43,7 @@ func (n *Node) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case term := <-leadership:
-			if m.SetTerm(term) {
+			if changed := m.SetTerm(term); changed {
 				n.endSession() // immediately, because it belongs to the previous term
 			}
 		case <-failed:
@@ -66,30 +70,48 @@ func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	canServe := !m.Barrier.Sealed() && !m.Diverged()
 
 	n.settleReader(ctx, m, state, !leads && canServe)
-	switch has := n.session.Load() != nil; {
-	case has && (!leads || !canServe):
-		n.endSession()
-	case !has && n.restoring.Load():
-	case has && n.unrecorded && time.Now().After(n.retryAt):
-		if err := n.recordLeadership(ctx, m); err != nil {
-			n.logger.Debug("cannot publish this node's address yet", "error", err)
+
+	if isActive := n.session.Load() != nil; isActive {
+		if leads && canServe {
+			n.retryRecordLeadership(ctx, m)
+		} else {
+			n.endSession()
 		}
-		n.retryAt = time.Now().Add(time.Second)
-	case !has && leads && canServe:
-		if n.faults.seeksSuccessor(m.Term()) {
-			n.faults.checkSoon()
-			return
-		}
-		if time.Now().Before(n.retryAt) {
-			return
-		}
-		if err := n.beginSession(ctx, m); err != nil && ctx.Err() == nil {
-			n.logger.Error("cannot become active; trying again", "error", err)
-			n.retryAt = time.Now().Add(time.Second)
-		}
-	case leads && !canServe:
-		m.HandOverUnfit(ctx)
+		return
 	}
+
+	if n.restoring.Load() || !leads {
+		return
+	}
+	if !canServe {
+		m.HandOverUnfit(ctx)
+		return
+	}
+	if n.faults.seeksSuccessor(m.Term()) {
+		n.faults.checkSoon()
+		return
+	}
+	if time.Now().Before(n.retryAt) {
+		return
+	}
+
+	if err := n.beginSession(ctx, m); err != nil && ctx.Err() == nil {
+		n.logger.Error("cannot become active; trying again", "error", err)
+		n.retryAt = time.Now().Add(time.Second)
+	}
+}
+
+// retryRecordLeadership repeats a recordLeadership that failed, at most once a second.
+func (n *Node) retryRecordLeadership(ctx context.Context, m *member.Member) {
+	isDue := n.unrecorded && time.Now().After(n.retryAt)
+	if !isDue {
+		return
+	}
+
+	if err := n.recordLeadership(ctx, m); err != nil {
+		n.logger.Debug("cannot publish this node's address yet", "error", err)
+	}
+	n.retryAt = time.Now().Add(time.Second)
 }
 
 // settleReader opens or closes the standby's Session. state is Store.Replaced from before the keyring was loaded.
@@ -196,11 +218,12 @@ func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 		n.reader.Store(nil)
 	}
 
-	open := !m.Barrier.Sealed()
+	wasUnsealed := !m.Barrier.Sealed()
 	followKeyring(ctx, m, n.logger)
-	if open && m.Barrier.Sealed() {
+	if wasUnsealed && m.Barrier.Sealed() {
 		n.Unsealer.DiscardShares()
-		n.logger.Warn("this node is sealed, because the restored data uses different keys; unseal it with the keys of the cluster that took the snapshot", "node_id", n.config.NodeID)
+		n.logger.Warn("this node is sealed, because the restored data uses different keys; "+
+			"unseal it with the keys of the cluster that took the snapshot", "node_id", n.config.NodeID)
 	}
 }
 
@@ -223,8 +246,12 @@ func (n *Node) SessionConfig(store storage.Store, standby bool) active.Config {
 
 // restartTrackingAfterDowngrade must run before this node replaces the previous leader's record.
 func restartTrackingAfterDowngrade(ctx context.Context, m *member.Member) error {
-	if tracked, err := member.LeaderTrackedReads(ctx, m); err != nil || tracked {
+	tracked, err := member.LeaderTrackedReads(ctx, m)
+	if err != nil {
 		return err
+	}
+	if tracked {
+		return nil
 	}
 	return stale.RestartTracking(ctx, m.Barrier)
 }

@@ -51,7 +51,8 @@ func (n *Node) Drain(stopServing func()) {
 	s := n.Session()
 	transferred := n.HandOver()
 	if s != nil {
-		defer time.AfterFunc(revocationGrace, s.StopRevoking).Stop()
+		grace := time.AfterFunc(revocationGrace, s.StopRevoking)
+		defer grace.Stop()
 	}
 	stopServing()
 
@@ -76,7 +77,10 @@ func (n *Node) flattenNamespaces(ctx context.Context, m *member.Member) {
 		defer cancel()
 		err = flattenStep(n).run(brief, m)
 	}
-	if found, readErr := namespace.HasLog(ctx, m.Store); err != nil && (found || readErr != nil) {
+
+	found, readErr := namespace.HasLog(ctx, m.Store)
+	mayHaveLog := found || readErr != nil
+	if err != nil && mayHaveLog {
 		n.logger.Warn("earlier releases may be unable to read this node's namespaces; before a downgrade, start and unseal this release, "+
 			"and stop it while the cluster has an active node", "error", err)
 	}
@@ -88,8 +92,12 @@ func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error
 	}
 
 	// Storage keys are not encrypted, so this works on a sealed node too.
-	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
+	names, err := schedule.Names(ctx, storage.Begin(m.Store))
+	if err != nil {
 		return err
+	}
+	if len(names) == 0 {
+		return nil
 	}
 
 	if !sealedAndAlone(m) {
@@ -128,9 +136,14 @@ func (step shutdownStep) route() rpc.Route[rpc.None, rpc.None] {
 }
 
 func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
-	for deadline := time.Now().Add(activeNodeTimeout); ; {
+	deadline := time.Now().Add(activeNodeTimeout)
+	for {
 		err := step.attempt(ctx, m)
-		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) || !timing.Sleep(ctx, 50*time.Millisecond) {
+		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) {
+			return err
+		}
+
+		if !timing.Sleep(ctx, 50*time.Millisecond) {
 			return err
 		}
 	}

@@ -34,16 +34,19 @@ func (a AuditScan) handle(ctx context.Context, req rpc.Request[audit.ScanRequest
 		return audit.Scan{}, rpc.Error(http.StatusBadRequest, "the query is malformed")
 	}
 
-	result := audit.Scan{Failure: audit.NotReady}
 	if m := a.Node.Member(); m == nil || m.Barrier.Sealed() {
-		result.Failure = audit.Sealed
-	} else if s := cmp.Or(a.Node.Session(), a.Node.Reader()); s != nil {
-		if scan, err := s.ScanAudit(ctx, query); err == nil {
-			result = scan
-		}
+		return audit.Scan{Failure: audit.Sealed}, nil
+	}
+	s := cmp.Or(a.Node.Session(), a.Node.Reader())
+	if s == nil {
+		return audit.Scan{Failure: audit.NotReady}, nil
 	}
 
-	return result, nil
+	scan, err := s.ScanAudit(ctx, query)
+	if err != nil {
+		return audit.Scan{Failure: audit.NotReady}, nil
+	}
+	return scan, nil
 }
 
 // PeerIDs implements audit.Peers.

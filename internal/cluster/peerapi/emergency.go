@@ -37,7 +37,8 @@ var emergencyRoute = rpc.Route[rpc.Raw, []byte]{
 	MaxRequest: 1 << 10,
 }
 
-var errHasKeyHolders = errors.New("this cluster may have key holders: remove the setting, and use their keys with \"vault operator generate-root\". " +
+var errHasKeyHolders = errors.New("this cluster may have key holders: " +
+	"remove the setting, and use their keys with \"vault operator generate-root\". " +
 	"A cluster that initialized itself under an earlier release has no record that it lacks key holders, so the setting cannot help it")
 
 // EmergencyToken lets the owner of a cluster without key holders back in. A node that starts with emergency_token_file,
@@ -102,19 +103,24 @@ func (e EmergencyToken) write(ctx context.Context, m *member.Member) error {
 	return atomicfile.WriteFunc(e.File, 0o600, func(f *os.File) error {
 		token, err := e.fetch(ctx, m)
 		defer token.Zero()
-		if err == nil {
-			_, err = f.Write(token)
+		if err != nil {
+			return err
 		}
+
+		_, err = f.Write(token)
 		return err
 	})
 }
 
 func refuseWithKeyHolders(ctx context.Context, m *member.Member) error {
-	none, err := ceremony.LacksHolders(ctx, m)
-	if err == nil && !none {
+	lacksHolders, err := ceremony.LacksHolders(ctx, m)
+	if err != nil {
+		return err
+	}
+	if !lacksHolders {
 		return errHasKeyHolders
 	}
-	return err
+	return nil
 }
 
 // fetch gets the token from the active node. A stolen disk is enough to connect to the cluster port,

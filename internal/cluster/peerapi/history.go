@@ -74,7 +74,10 @@ func (h History) gauges(ctx context.Context) history.Gauges {
 
 // replicationLag returns how many committed entries each standby lacks. For an unreachable one, it uses the last known index.
 // The commit index is read before the standbys are asked, so writes during the round trip do not count as lag.
-func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Server, known *history.Peers, ask func(context.Context, string) (member.PeerState, error)) map[string]uint64 {
+func replicationLag(
+	ctx context.Context, committed uint64, peers []raftstore.Server, known *history.Peers,
+	ask func(context.Context, string) (member.PeerState, error),
+) map[string]uint64 {
 	lag := map[string]uint64{}
 	var mu sync.Mutex
 	var done sync.WaitGroup
@@ -141,7 +144,8 @@ func (h History) syncPeerHistories(ctx context.Context) (ids, states []string) {
 
 	var done sync.WaitGroup
 	for i, peer := range peers {
-		done.Go(func() { ids[i], states[i] = peer.ID, h.fetchSamples(ctx, m, peer) })
+		ids[i] = peer.ID
+		done.Go(func() { states[i] = h.fetchSamples(ctx, m, peer) })
 	}
 	done.Wait()
 
@@ -151,7 +155,8 @@ func (h History) syncPeerHistories(ctx context.Context) (ids, states []string) {
 
 // fetchSamples copies the new samples of peer, and returns its state.
 func (h History) fetchSamples(ctx context.Context, m *member.Member, peer raftstore.Server) string {
-	copies, route := &h.Recorder.Peers, historyRoute
+	copies := &h.Recorder.Peers
+	route := historyRoute
 	if have := copies.Series(peer.ID).Samples; len(have) > 0 {
 		route = route.WithQuery("after=" + strconv.FormatInt(have[len(have)-1].Time, 10))
 	}

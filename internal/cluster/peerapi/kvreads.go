@@ -67,9 +67,13 @@ func (k *KVReads) handle(ctx context.Context, req rpc.Request[stale.Report]) (rp
 
 	// A deposed leader may lack a new secret, and would acknowledge its read without a write.
 	s := k.node.Session()
-	if s == nil || k.node.Member().VerifyLeader(ctx) != nil {
+	if s == nil {
 		return rpc.None{}, storage.ErrNotLeader
 	}
+	if err := k.node.Member().VerifyLeader(ctx); err != nil {
+		return rpc.None{}, storage.ErrNotLeader
+	}
+
 	return rpc.None{}, s.Stale.StoreReport(ctx, report)
 }
 

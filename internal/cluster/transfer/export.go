@@ -35,7 +35,8 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 	}
 	stream := &closableStream{from: state}
 	defer stream.Close()
-	defer context.AfterFunc(s.ctx, func() { stream.Close() })() // see Snapshot
+	stopWatching := context.AfterFunc(s.ctx, func() { stream.Close() }) // see Snapshot
+	defer stopWatching()
 
 	mounts, err := loadMountLabels(ctx, m.Barrier)
 	if err != nil {

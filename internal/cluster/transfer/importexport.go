@@ -92,7 +92,8 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 }
 
 // replaceData atomically replaces this new cluster's data with the records in a file that encryptExport wrote. The cluster
-// keeps its members, seal, keys and snapshot schedules. If callerToken is a permanent root token, that token remains valid after the import.
+// keeps its members, seal, keys and snapshot schedules.
+// If callerToken is a permanent root token, that token remains valid after the import.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
 	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
@@ -136,9 +137,12 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err != nil {
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool {
+		return m.Store.Restore(ctx, open, func(key string) (keep bool) {
+			if !exportfile.IncludesKey(key) {
+				return true
+			}
 			name, isSchedule := strings.CutPrefix(key, exportfile.SchedulePrefix)
-			return !exportfile.IncludesKey(key) || isSchedule && slices.Contains(schedules, name)
+			return isSchedule && slices.Contains(schedules, name)
 		})
 	})
 	if err != nil {
@@ -160,7 +164,8 @@ func (s *Snapshots) encryptExport(
 		return err
 	}
 
-	writer, counter := raftstore.NewStreamWriter(w), newRecordCounter(report)
+	writer := raftstore.NewStreamWriter(w)
+	counter := newRecordCounter(report)
 	for {
 		record, err := reader.Next()
 		if errors.Is(err, io.EOF) {
@@ -230,25 +235,31 @@ func initialKeyPrefixes() []string {
 	}
 }
 
+func isInitialKey(key string) bool {
+	return slices.ContainsFunc(initialKeyPrefixes(), func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
 // checkEmpty returns an error if the cluster has data that an import would replace.
 func checkEmpty(ctx context.Context, store storage.Store) error {
 	for _, prefix := range []string{"core/namespaces", mountDataPrefix, "ns/"} {
-	keys:
 		for key, err := range store.Keys(ctx, prefix, "") {
 			if err != nil {
 				return err
 			}
-			for _, initial := range initialKeyPrefixes() {
-				if strings.HasPrefix(key, initial) {
-					continue keys
-				}
+			if isInitialKey(key) {
+				continue
 			}
-			if mounts, err := loadMountLabels(ctx, store); err != nil {
+
+			mounts, err := loadMountLabels(ctx, store)
+			if err != nil {
 				return err
-			} else if owner, ok := mounts[mountUUIDOf(key)]; ok {
-				return engine.Invalidf("this cluster already has data at %s: importing an export file replaces all data, so import the file into a new cluster", owner.path)
 			}
-			return engine.Invalidf("this cluster already has data (%s): importing an export file replaces all data, so import the file into a new cluster", key)
+			if owner, ok := mounts[mountUUIDOf(key)]; ok {
+				return engine.Invalidf("this cluster already has data at %s: "+
+					"importing an export file replaces all data, so import the file into a new cluster", owner.path)
+			}
+			return engine.Invalidf("this cluster already has data (%s): "+
+				"importing an export file replaces all data, so import the file into a new cluster", key)
 		}
 	}
 	return nil
@@ -271,7 +282,14 @@ func newRecordCounter(r *takeover.Report) *recordCounter {
 }
 
 // countedPrefixes maps key prefixes to the labels of the counts in the import report. Each prefix is relative to a namespace.
-var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
+var countedPrefixes = []struct{ prefix, label string }{
+	{"policy/", "policies"},
+	{"identity/entity/id/", "entities"},
+	{"identity/group/id/", "groups"},
+	{"token/id/", "tokens"},
+	{"token/role/", "token roles"},
+	{"lease/id/", "leases"},
+}
 
 func (t *recordCounter) add(r *exportfile.Record) {
 	delete(t.missing, r.Key)
@@ -279,8 +297,8 @@ func (t *recordCounter) add(r *exportfile.Record) {
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
 		for _, c := range countedPrefixes {
-			if strings.HasPrefix(rest, c[0]) && !r.Empty() { // skip token leases, whose records are empty
-				t.report.Counts[c[1]]++
+			if strings.HasPrefix(rest, c.prefix) && !r.Empty() { // skip token leases, whose records are empty
+				t.report.Counts[c.label]++
 			}
 		}
 		return
@@ -292,7 +310,8 @@ func (t *recordCounter) add(r *exportfile.Record) {
 	m := t.mounts[r.Mount]
 	if m == nil {
 		m = &takeover.Mount{Path: r.Mount, Type: r.Type}
-		t.mounts[r.Mount], t.paths = m, append(t.paths, r.Mount)
+		t.mounts[r.Mount] = m
+		t.paths = append(t.paths, r.Mount)
 	}
 	m.Records++
 }

@@ -28,16 +28,23 @@ func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken str
 	if errors.Is(err, token.ErrInvalid) { // the token had a use limit, and this request used it up
 		return false, nil
 	}
-	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
+	if err != nil {
+		return false, err
+	}
+	return t.Root() && t.Expires == 0 && t.Uses == 0, nil
 }
 
 // addRootToken writes the exported records to w, together with the records of the root token rawToken. The output has the format that
 // Store.Restore reads. A single restore can therefore store the export and the token atomically, so a crash cannot lock out the
 // operator who runs the import.
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
+	// Issue the token in memory, from the few exported records that this needs.
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {
-		if key != mount.Key(namespace.RootID) && key != token.HashKey(namespace.RootID) && !strings.HasPrefix(key, token.CustomPrefix(namespace.RootID)) {
+		isNeeded := key == mount.Key(namespace.RootID) ||
+			key == token.HashKey(namespace.RootID) ||
+			strings.HasPrefix(key, token.CustomPrefix(namespace.RootID))
+		if !isNeeded {
 			return nil
 		}
 		return added.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: key, Value: value}}})
@@ -49,10 +56,12 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		return err
 	}
 
-	writer, lastKey := raftstore.NewStreamWriter(w), ""
+	writer := raftstore.NewStreamWriter(w)
+	var lastKey string
 	put := func(key string, value []byte) error {
+		lastKey = key
 		ciphertext, err := m.Barrier.Encrypt(key, value)
-		if lastKey = key; err != nil {
+		if err != nil {
 			return err
 		}
 		return writer.Put(key, ciphertext)
@@ -62,20 +71,29 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 	// remaining records are written.
 	writeAddedUpTo := func(key string) error {
 		for next, err := range added.Keys(ctx, "", lastKey) {
-			if err != nil || key != "" && next > key {
+			if err != nil {
 				return err
 			}
-			e, err := added.Get(ctx, next)
-			if err = errors.Join(err, put(next, e.Value)); err != nil {
+			if key != "" && next > key {
+				return nil
+			}
+
+			entry, getErr := added.Get(ctx, next)
+			putErr := put(next, entry.Value)
+			if err := errors.Join(getErr, putErr); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 
+	// Merge both sets of records in key order.
 	err = export(func(key string, value []byte) error {
-		if err := writeAddedUpTo(key); err != nil || lastKey == key {
+		if err := writeAddedUpTo(key); err != nil {
 			return err
+		}
+		if lastKey == key { // the added record has replaced the exported one
+			return nil
 		}
 		return put(key, value)
 	})

@@ -95,16 +95,18 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 
 	reencrypt, err := barrier.Reencrypter(m.Barrier, snap.keyring, snap.rootKey)
 	foreign := errors.Is(err, barrier.ErrCorrupt)
-	switch {
-	case foreign && !force:
-		return "", engine.Invalidf("%v, so nothing was changed. To restore it anyway, add -force. The current keys then stop working, and the cluster needs %s", errForeignSnapshot, snap.describeKeys())
-	case foreign:
-		err = nil
-	case err == nil && !force:
-		err = checkSignature(m, snap.Checked)
-	}
-	if err != nil {
+	if err != nil && !foreign {
 		return "", err
+	}
+
+	if !force {
+		if foreign {
+			return "", engine.Invalidf("%v, so nothing was changed. To restore it anyway, add -force. "+
+				"The current keys then stop working, and the cluster needs %s", errForeignSnapshot, snap.describeKeys())
+		}
+		if err := checkSignature(m, snap.Checked); err != nil {
+			return "", err
+		}
 	}
 
 	open := func() (io.Reader, error) {
@@ -139,7 +141,8 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 
 	s.logger.Warn("a snapshot was restored", "id", snap.Meta.ID, "sealed", foreign)
 	if foreign { // released CLIs match the first words
-		warning = "The restore has replaced the cluster's seals and keys, and has sealed every node. From now on, the cluster and its new backups need " + snap.describeKeys() + "."
+		warning = "The restore has replaced the cluster's seals and keys, and has sealed every node. " +
+			"From now on, the cluster and its new backups need " + snap.describeKeys() + "."
 	}
 	return warning, nil
 }
@@ -171,7 +174,8 @@ func reencryptState(w io.Writer, open func() (io.Reader, error), reencrypt func(
 	}
 
 	out := raftstore.NewStreamWriter(w)
-	if err := raftstore.ScanStream(state, func(key string, value []byte) error { return out.Put(key, reencrypt(key, value)) }); err != nil {
+	put := func(key string, value []byte) error { return out.Put(key, reencrypt(key, value)) }
+	if err := raftstore.ScanStream(state, put); err != nil {
 		return err
 	}
 	return out.Close()
@@ -195,17 +199,19 @@ func scanSnapshot(file *os.File) (snap scannedSnapshot, err error) {
 		case schedule.InstallationKey:
 			snap.installation = bytes.Clone(value)
 		case member.SealPath:
-			if json.Unmarshal(value, &snap.seal) != nil {
+			if err := json.Unmarshal(value, &snap.seal); err != nil {
 				return engine.Invalidf("the snapshot has no valid seal configuration; nothing was changed")
 			}
 		}
 		return nil
 	})
-	switch {
-	case !errors.Is(err, snapshot.ErrDamaged):
+	if !errors.Is(err, snapshot.ErrDamaged) {
 		return snap, err
-	case snapshot.CheckOther(fromStart(file)) == nil:
-		return snap, engine.Invalidf("this is a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+	}
+
+	if isVaultSnapshot := snapshot.CheckOther(fromStart(file)) == nil; isVaultSnapshot {
+		return snap, engine.Invalidf("this is a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. " +
+			"Import it into a new cluster with \"vault operator import\"")
 	}
 	return snap, engine.Invalidf("%v; nothing was changed", err)
 }

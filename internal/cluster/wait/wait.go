@@ -15,8 +15,12 @@ func Until(ctx context.Context, limit time.Duration, ready func() (bool, error))
 	defer tick.Stop()
 
 	for {
-		if ok, err := ready(); ok || err != nil {
+		ok, err := ready()
+		if err != nil {
 			return err
+		}
+		if ok {
+			return nil
 		}
 
 		select {
