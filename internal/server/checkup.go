@@ -67,6 +67,7 @@ func (s *running) checkCertificates() (readings []doctor.Reading, err error) {
 	if !s.listening.Load() {
 		return []doctor.Reading{{Name: "tls_cert_file", Status: doctor.Unknown, Text: "the listeners are starting"}}, nil
 	}
+
 	for _, c := range s.certs {
 		for _, der := range c.current.Load().Certificates[0].Certificate {
 			if cert, err := x509.ParseCertificate(der); err != nil {
@@ -75,6 +76,7 @@ func (s *running) checkCertificates() (readings []doctor.Reading, err error) {
 				readings = append(readings, doctor.CheckCertificate(c.files.CertFile, cert, time.Now()))
 			}
 		}
+
 		_, loadErr := ServerTLS(c.files)
 		err = cmp.Or(err, loadErr)
 	}

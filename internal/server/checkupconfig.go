@@ -27,23 +27,27 @@ func (s *running) watchConfig() func() ([]string, error) {
 	}) {
 		return nil
 	}
+
 	atStart := hashSettings(s.opts.ConfigPaths)
 	return func() ([]string, error) {
 		next, _, err := s.opts.Config()
 		if err != nil {
 			return nil, err
 		}
+
 		now, changed := hashSettings(s.opts.ConfigPaths), map[string]bool{}
 		for _, hashes := range []map[string]string{atStart, now} {
 			for name := range hashes {
 				changed[name] = atStart[name] != now[name]
 			}
 		}
+
 		applied := s.applied.Load() // SIGHUP can apply the following settings
 		changed["heartbeat"] = applied.Heartbeat != next.Heartbeat
 		changed["log_level"], changed["enable_multiseal"] = false, applied.Seals.Multi() != next.Seals.Multi()
 		changed["audit"], changed["seal"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices), !sealconfig.Equal(applied.Seals, next.Seals)
 		changed["accepted_warnings"] = !slices.Equal(applied.AcceptedWarnings, next.AcceptedWarnings)
+
 		maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
 		return slices.Sorted(maps.Keys(changed)), checkStartFiles(next)
 	}
@@ -70,6 +74,7 @@ func writeField(w io.Writer, f settings.Field) {
 		fmt.Fprintf(w, "%q=%q", f.Name, f.Value)
 		return
 	}
+
 	fmt.Fprintf(w, "%q%d", f.Name, len(block.Fields))
 	for _, inner := range block.Fields {
 		writeField(w, inner)
@@ -83,6 +88,7 @@ func checkStartFiles(c *Config) (err error) {
 		_, tlsErr := JoinTLS(r)
 		err = errors.Join(err, tlsErr)
 	}
+
 	for _, file := range []string{c.Log.File, c.PIDFile} {
 		if dir, name := filepath.Split(file); dir != "" && name != "" {
 			_, statErr := os.Stat(dir)

@@ -20,11 +20,13 @@ func (s *running) registerDevPlugins(ctx context.Context, directory, rootToken s
 	if err != nil {
 		s.logger.Warn("cannot read -dev-plugin-dir", "error", err)
 	}
+
 	for _, file := range files {
 		path := filepath.Join(directory, file.Name())
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
 			continue
 		}
+
 		if err := s.registerFile(ctx, path, rootToken); err != nil {
 			s.logger.Warn("cannot register a plugin from -dev-plugin-dir", "file", file.Name(), "error", err)
 		}
@@ -37,6 +39,7 @@ func (s *running) registerFile(ctx context.Context, path, rootToken string) erro
 		return err
 	}
 	defer f.Close()
+
 	sum, name := sha256.New(), filepath.Base(path)
 	if _, err := io.Copy(sum, f); err != nil {
 		return err
@@ -45,10 +48,17 @@ func (s *running) registerFile(ctx context.Context, path, rootToken string) erro
 	if err != nil {
 		return err
 	}
+
 	session := s.node.Session()
 	if session == nil {
 		return errors.New("the server is not active")
 	}
-	_, err = session.Serve(ctx, &gateway.Request{ID: "dev", Operation: engine.Update, Path: "sys/plugins/catalog/" + name, Token: rootToken, Body: body})
+	_, err = session.Serve(ctx, &gateway.Request{
+		ID:        "dev",
+		Operation: engine.Update,
+		Path:      "sys/plugins/catalog/" + name,
+		Token:     rootToken,
+		Body:      body,
+	})
 	return err
 }

@@ -30,19 +30,23 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 		return nil, err
 	}
 	defer os.RemoveAll(storage.Path)
+
 	nc, _, err := openDependencies(config, storage, opts, logger)
 	if err != nil {
 		return nil, err
 	}
 	defer nc.Session.Audit.Close()
+
 	nc.ClusterBind, nc.ClusterAddr = "", ""
 	n := node.New(nc)
 	defer n.Close()
+
 	source, err := inplace.OpenSnapshot(snapshot, storage.Path)
 	if err != nil {
 		return nil, err
 	}
 	defer source.Close()
+
 	self := config.Storage.NodeID
 	if _, err := os.Stat(filepath.Join(config.Storage.Path, nodeIDFile)); err == nil { // so ResolveNodeID writes nothing
 		if self, err = ResolveNodeID(config.Storage); err != nil {
@@ -52,12 +56,14 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 	if err := checkMembers(ctx, source.Snapshot.Members, self); err != nil {
 		return nil, err
 	}
+
 	var keys []string
 	if source.Seal.Threshold > 0 { // otherwise the import refuses the seal
 		if keys, err = readKeys(source.Seal.Auto(), source.Seal.Threshold); err != nil {
 			return nil, err
 		}
 	}
+
 	shares := make([][]byte, len(keys))
 	for i, key := range keys {
 		if shares[i], err = httpapi.DecodeShare(key); err != nil {
@@ -65,6 +71,7 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 		}
 		defer clear(shares[i])
 	}
+
 	report, err = n.InPlace.DryRun(ctx, source, shares)
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Err != nil { // its text omits the cause, which a server would log
 		logger.Error("cannot import", "error", e.Err)
@@ -80,11 +87,13 @@ func checkMembers(ctx context.Context, members []vaultstorage.Server, self strin
 	if self != "" && !slices.ContainsFunc(members, func(m vaultstorage.Server) bool { return m.ID == self }) {
 		return fmt.Errorf("the snapshot's cluster has no node %q: save a snapshot of this node's cluster", self)
 	}
+
 	var errs []error
 	for _, m := range members {
 		if m.ID == self {
 			continue
 		}
+
 		conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", m.Address)
 		if err != nil {
 			// Not %w, or the CLI would add its advice about VAULT_ADDR.

@@ -96,11 +96,15 @@ func (p *podSettings) check(ctx context.Context) restore.Change {
 		return restore.Change{Trial: true, Text: "server.trial is now true, so this server will not start as production. " + deletePod}
 	case err != nil:
 		p.logOnce(err)
-		return restore.Change{Text: "This server cannot check its StatefulSet for changed Helm values. Check the Kubernetes API server, or delete this pod."}
+		return restore.Change{
+			Text: "This server cannot check its StatefulSet for changed Helm values. Check the Kubernetes API server, or delete this pod.",
+		}
 	case desired.Pod != p.started.Pod:
 		return restore.Change{Text: "The changed Helm values need a new pod. " + deletePod}
 	case desired != mounted:
-		return restore.Change{Text: "The Helm values have changed, and should reach this pod within two minutes. If they do not, repeat the upgrade."}
+		return restore.Change{
+			Text: "The Helm values have changed, and should reach this pod within two minutes. If they do not, repeat the upgrade.",
+		}
 	}
 
 	variables := p.changedVariables()
@@ -110,7 +114,9 @@ func (p *podSettings) check(ctx context.Context) restore.Change {
 
 	if err := p.validate(variables); err != nil {
 		p.logOnce(err)
-		return restore.Change{Text: "This server could not start with the changed Helm values or Secret. Correct the error that its log shows."}
+		return restore.Change{
+			Text: "This server could not start with the changed Helm values or Secret. Correct the error that its log shows.",
+		}
 	}
 	return restore.Change{Restart: true, Text: "The Helm values or a Secret have changed."}
 }

@@ -12,10 +12,12 @@ func dumpProfiles(dir string) error {
 	if dir == "" {
 		return nil
 	}
+
 	dir = filepath.Join(dir, "vault-pprof")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	for _, name := range []string{"allocs", "goroutine", "heap", "threadcreate"} {
 		var profile bytes.Buffer
 		if err := pprof.Lookup(name).WriteTo(&profile, 0); err != nil {

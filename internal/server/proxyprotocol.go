@@ -45,7 +45,8 @@ func (d *decoder) checkProxyProtocol(p ProxyProtocol, at settings.Position) erro
 	case p.Behavior == useAlways:
 		d.Warnf("anyone who reaches the listener at %s can claim any client address: set proxy_protocol_behavior to %q and list your proxies in proxy_protocol_authorized_addrs", at, allowAuthorized)
 	case p.Behavior != "" && !listed:
-		return fmt.Errorf("%s: listener: proxy_protocol_behavior %q needs proxy_protocol_authorized_addrs, the addresses of your proxies", at, p.Behavior)
+		return fmt.Errorf("%s: listener: proxy_protocol_behavior %q needs proxy_protocol_authorized_addrs, the addresses of your proxies",
+			at, p.Behavior)
 	}
 	return nil
 }

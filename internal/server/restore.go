@@ -21,6 +21,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 	if c.Restore != nil {
 		return fmt.Errorf("%s: duplicate restore block: keep one", body.At)
 	}
+
 	s := new(restore.Source)
 	known := settings.Setters{
 		"url":              settings.Parsed(&s.URL, parseRestoreURL),
@@ -34,16 +35,19 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 	}
 	for _, f := range body.Fields {
 		if _, ok := known[strings.ToLower(f.Name)]; !ok {
-			return f.Errorf("a restore block supports only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
-				"Credentials come from the AWS_* environment variables or the pod's IAM role")
+			return f.Errorf(
+				"a restore block supports only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
+					"Credentials come from the AWS_* environment variables or the pod's IAM role")
 		}
 	}
+
 	if err := d.Decode(body, known); err != nil {
 		return err
 	}
 	if s.URL == "" {
 		return fmt.Errorf("%s: restore: url is missing: use a value such as s3://BUCKET/PREFIX", body.At)
 	}
+
 	c.Restore = s
 	return nil
 }
@@ -63,6 +67,7 @@ func parseRestoreTime(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
+
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || at.IsZero() {
 		return at, errors.New("must be an RFC 3339 time, such as 2026-03-01T12:00:00Z")
@@ -75,6 +80,7 @@ func (d *decoder) warnOfRestore(c *Config) {
 	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
 		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")
 	}
+
 	joins := c.Storage.RetryJoin
 	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
 	switch {

@@ -84,7 +84,8 @@ func leaveTrial(c *Config, logger hclog.Logger) error {
 		return fmt.Errorf("cannot move the trial's data aside: %w", err)
 	}
 
-	logger.Warn("this node has left trial mode, and does not serve the trial's changes; delete their directory unless you need them", "directory", aside)
+	logger.Warn("this node has left trial mode, and does not serve the trial's changes; delete their directory unless you need them",
+		"directory", aside)
 	return nil
 }
 
@@ -120,7 +121,8 @@ func createTrialDirectory(c *Config, dir string, logger hclog.Logger) error {
 	identity, err := cluster.LoadIdentity(original.IdentityPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		if vaultstorage.Detect(c.Storage.Path) != "" {
-			return fmt.Errorf("%s has Vault's data, which a trial cannot take over: use an empty directory, and import a snapshot", c.Storage.Path)
+			return fmt.Errorf("%s has Vault's data, which a trial cannot take over: use an empty directory, and import a snapshot",
+				c.Storage.Path)
 		}
 		return os.MkdirAll(dir, 0o700)
 	}

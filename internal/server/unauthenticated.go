@@ -18,7 +18,8 @@ func (d *decoder) unauthenticatedAccess() settings.Setter {
 		err := settings.Texts(&d.unauthenticated)(f)
 		for _, name := range d.unauthenticated {
 			if name != rekeyAccess && name != generateRootAccess {
-				d.Warnf("%q in %s at %s has no effect: the only supported values are %q and %q", name, f.Name, f.At, rekeyAccess, generateRootAccess)
+				d.Warnf("%q in %s at %s has no effect: the only supported values are %q and %q",
+					name, f.Name, f.At, rekeyAccess, generateRootAccess)
 			}
 		}
 		return err
@@ -35,7 +36,10 @@ func (l *Listener) requireToken(ceremony string, open *bool) settings.Setter {
 
 // allowUnauthenticated applies enable_unauthenticated_access. A listener's own setting takes precedence.
 func (l *Listener) allowUnauthenticated(ceremonies []string) {
-	for name, open := range map[string]*bool{rekeyAccess: &l.UnauthenticatedRekey, generateRootAccess: &l.UnauthenticatedGenerateRoot} {
+	for name, open := range map[string]*bool{
+		rekeyAccess:        &l.UnauthenticatedRekey,
+		generateRootAccess: &l.UnauthenticatedGenerateRoot,
+	} {
 		if slices.Contains(ceremonies, name) && !slices.Contains(l.explicit, name) {
 			*open = true
 		}

@@ -15,11 +15,13 @@ const tlsPrefix = "tls_"
 func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	access := socket.OwnerOnly()
 	l.Socket = &access
+
 	for name := range known {
 		if strings.HasPrefix(name, tlsPrefix) && name != "tls_disable" && name != "tls_require_and_verify_client_cert" {
 			known[name] = d.Ignored("a Unix socket serves plain HTTP")
 		}
 	}
+
 	known["address"] = settings.Text(&l.Address)
 	known["cluster_address"] = d.Ignored("only the first TCP listener has a cluster port")
 	maps.Copy(known, access.Settings(&d.Decoder))

@@ -71,6 +71,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	for _, g := range groups() {
 		names = append(names, g.skipName)
 	}
+
 	flags := flag.NewFlagSet("diagnose", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", func(s string) error {
@@ -92,6 +93,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 		return nil
 	})
 	flags.BoolVar(&o.debug, "debug", false, "also print the effective configuration, without secrets, to standard error")
+
 	switch err := spelling.ParseFlags(flags, args); {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(help, usage)
@@ -116,16 +118,19 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "Error:", err)
 		return exitUsage
 	}
+
 	config, warnings, err := server.LoadConfig(o.paths...)
 	sections := []result{section("Configuration", checkConfig(o.paths, warnings, err)...)}
 	if err != nil {
 		section("Diagnose", sections...).print(stdout, o.format)
 		return exitNoConfig
 	}
+
 	if o.debug {
 		text, _ := json.MarshalIndent(config.Sanitized(), "", "  ") // only strings, numbers and booleans
 		fmt.Fprintf(stderr, "%s\n", text)
 	}
+
 	for _, g := range groups() {
 		if slices.Contains(o.skip, g.skipName) {
 			sections = append(sections, skipped(g.title, "skipped by -skip=%s", g.skipName))
@@ -133,6 +138,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			sections = append(sections, section(g.title, g.check(ctx, config)...))
 		}
 	}
+
 	report := section("Diagnose", sections...)
 	report.print(stdout, o.format)
 	return map[status]int{statusFail: exitFailure, statusWarn: exitWarning}[report.Status]
@@ -147,9 +153,11 @@ func checkConfig(paths, warnings []string, loadErr error) (out []result) {
 	} else {
 		out = append(out, success("Settings", "loaded from %s", strings.Join(paths, ", ")))
 	}
+
 	for _, w := range warnings {
 		out = append(out, warning("Settings", "%s", w))
 	}
+
 	files, _ := settings.AllFiles(paths) // loadErr already covers this error
 	for _, file := range files {
 		out = append(out, checkMode(file, 0o002, "change", "o-w")...)

@@ -72,14 +72,17 @@ func checkLogs(_ context.Context, c *server.Config) (out []result) {
 	if c.PIDFile != "" {
 		out = append(out, checkWritable("pid_file", c.PIDFile))
 	}
+
 	for _, d := range c.Audit.Devices {
 		path := cmp.Or(d.Options["file_path"], d.Options["path"])
 		if err := audit.CheckOptions(d); err != nil {
-			out = append(out, failure("Audit device "+d.Path, "%v", err).advise("Correct the audit block: the server cannot start until you do."))
+			out = append(out, failure("Audit device "+d.Path, "%v", err).
+				advise("Correct the audit block: the server cannot start until you do."))
 		} else if d.Type == "file" && !slices.Contains([]string{"", "stdout", "/dev/stdout", "/dev/stderr", "discard"}, path) {
 			out = append(out, checkWritable("Audit device "+d.Path, path))
 		}
 	}
+
 	if out == nil {
 		return []result{skipped("Files", "no log file is configured")}
 	}

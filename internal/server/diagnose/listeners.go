@@ -20,12 +20,14 @@ func checkListeners(ctx context.Context, c *server.Config) (out []result) {
 		var checks []result
 		switch {
 		case seen[l.Address]:
-			checks = []result{failure("Address", "two listeners have this address").advise("Remove one of the listeners. The server uses the listeners from all configuration files.")}
+			checks = []result{failure("Address", "two listeners have this address").
+				advise("Remove one of the listeners. The server uses the listeners from all configuration files.")}
 		case l.Socket != nil:
 			checks = []result{checkSocket(l.Address)}
 		default:
 			checks = append([]result{checkPort(ctx, l)}, checkTLS(l, api)...)
 		}
+
 		seen[l.Address] = true
 		out = append(out, section(l.Network()+" "+l.Address, checks...))
 	}
@@ -64,20 +66,25 @@ func checkLocal(ctx context.Context, address string) error {
 func checkPort(ctx context.Context, l server.Listener) result {
 	const name = "Address"
 	if err := checkLocal(ctx, l.Address); err != nil {
-		return failure(name, "cannot listen there: %v", err).advise("Set the listener's address to an address of this machine, or to 0.0.0.0.")
+		return failure(name, "cannot listen there: %v", err).
+			advise("Set the listener's address to an address of this machine, or to 0.0.0.0.")
 	}
+
 	address := localAddress(l.Address)
 	if dial(ctx, address) != nil {
 		return success(name, "the port is free")
 	}
+
 	scheme := "https://"
 	if l.TLS.Disable {
 		scheme = "http://"
 	}
+
 	// This only identifies the process on the port. It sends no secret, and checkTLS verifies the certificate.
 	state, err := readState(ctx, scheme+address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
-		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).advise("If that process is not this server, stop the process or choose another address.")
+		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).
+			advise("If that process is not this server, stop the process or choose another address.")
 	}
 	return success(name, "a server is running on the port, and is %s", state)
 }

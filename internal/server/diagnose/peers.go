@@ -21,6 +21,7 @@ func checkPeers(ctx context.Context, c *server.Config) []result {
 	if c.Storage.Type != "raft" {
 		return []result{skipped("Cluster", "storage %q supports only a single node", c.Storage.Type)}
 	}
+
 	joins := c.Storage.RetryJoin
 	peers, clusters := make([]result, len(joins)), make([]string, len(joins))
 	var probes sync.WaitGroup
@@ -28,6 +29,7 @@ func checkPeers(ctx context.Context, c *server.Config) []result {
 		probes.Go(func() { peers[i], clusters[i] = checkPeer(ctx, c, j) })
 	}
 	probes.Wait()
+
 	out := append(checkClusterAddress(ctx, c), peers...)
 	if len(joins) == 0 {
 		out = append(out, skipped("retry_join", "the configuration lists no other nodes"))
@@ -43,30 +45,39 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	const name = "cluster_addr"
 	l, _ := c.FirstTCP()
 	if err := checkLocal(ctx, l.ClusterAddress); err != nil {
-		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).advise("Set cluster_address to an address of this machine, or to 0.0.0.0.")}
+		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).
+			advise("Set cluster_address to an address of this machine, or to 0.0.0.0.")}
 	}
+
 	local := localAddress(l.ClusterAddress)
 	if slices.ContainsFunc(c.Listeners, func(o server.Listener) bool { return o.Socket == nil && localAddress(o.Address) == local }) {
-		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Use a separate port as the cluster port.")}
+		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).
+			advise("Use a separate port as the cluster port.")}
 	}
 	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would listen on both ports
-		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop that process, or change the port in both the listener's cluster_address and the top-level cluster_addr.")}
+		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).
+			advise("Stop that process, or change the port in both the listener's cluster_address and the top-level cluster_addr.")}
 	}
+
 	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked this URL and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
 	remote := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {
 		peer, _ := url.Parse(j.LeaderAPIAddr)
 		return !isLoopback(peer.Hostname())
 	})
+
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	switch ips, err := net.DefaultResolver.LookupIP(ctx, "ip", u.Hostname()); {
 	case err != nil:
 		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
 	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
-		return []result{failure(name, "other machines cannot reach this node at %s; its cluster port is bound to %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
+		return []result{failure(name, "other machines cannot reach this node at %s; its cluster port is bound to %s",
+			u.Host, l.ClusterAddress).
+			advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
 	case u.Port() != boundPort:
-		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in cluster_addr and cluster_address, unless the port is forwarded.")}
+		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).
+			advise("Use the same port in cluster_addr and cluster_address, unless the port is forwarded.")}
 	}
 	return []result{success(name, "other nodes connect to %s", u.Host)}
 }
@@ -81,6 +92,7 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 	case name == "":
 		return skipped("auto_join", "not checked, because diagnose does not discover pods"), ""
 	}
+
 	state, err := readState(ctx, name, config)
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
 		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA that issued that node's certificate. Set leader_tls_servername to a name in the node's certificate."), ""
@@ -88,12 +100,15 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 	if err != nil { // it may not be started yet
 		return warning(name, "%v", err).advise("Start that node, or check the address, its scheme and the firewall."), ""
 	}
+
 	checks := []result{success("State", "%s", state)}
 	if skew := state.skew.Abs(); skew >= doctor.MaxSkew {
-		checks = append(checks, warning("Clock", "that node's clock differs from this node's by %s", skew.Round(time.Second)).advise(clockAdvice))
+		checks = append(checks, warning("Clock", "that node's clock differs from this node's by %s", skew.Round(time.Second)).
+			advise(clockAdvice))
 	}
 	if own := sealType(c); state.Initialized && !state.Migration && state.SealType != own {
-		checks = append(checks, warning("Seal", "that node's seal is %q, but this node's is %q", state.SealType, own).advise("Give all nodes the same seal blocks, unless you are changing the seals."))
+		checks = append(checks, warning("Seal", "that node's seal is %q, but this node's is %q", state.SealType, own).
+			advise("Give all nodes the same seal blocks, unless you are changing the seals."))
 	}
 	return section(name, append(checks, checkLeader(ctx, state)...)...), state.ClusterID
 }
@@ -107,8 +122,10 @@ func checkLeader(ctx context.Context, peer nodeState) []result {
 	case err != nil || u.Host == "":
 		return []result{warning("Leader", "that node does not know of a leader").advise("Start and unseal a majority of the nodes.")}
 	}
+
 	if err := dial(ctx, u.Host); err != nil {
-		return []result{failure("Leader", "its cluster port is unreachable: %v", err).advise("Open the cluster port between all nodes, and check the leader's cluster_addr.")}
+		return []result{failure("Leader", "its cluster port is unreachable: %v", err).
+			advise("Open the cluster port between all nodes, and check the leader's cluster_addr.")}
 	}
 	return []result{success("Leader", "its cluster port %s is reachable", u.Host)}
 }

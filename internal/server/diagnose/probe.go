@@ -56,9 +56,11 @@ func readState(ctx context.Context, base string, config *tls.Config) (nodeState,
 	if s.SealType == "" {
 		return s, errors.New("the response is not a seal status")
 	}
+
 	if date, err := http.ParseTime(header.Get("Date")); err == nil { // taken during the request, and truncated to seconds
 		s.skew = max(time.Until(date), 0) + min(date.Add(time.Second).Sub(sent), 0)
 	}
+
 	if s.Initialized && !s.Sealed {
 		_, err = getJSON(ctx, transport, base+"/v1/sys/leader", &s)
 	}
@@ -68,16 +70,19 @@ func readState(ctx context.Context, base string, config *tls.Config) (nodeState,
 func getJSON(ctx context.Context, transport http.RoundTripper, url string, out any) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set("X-Vault-Request", "true")
+
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s returned status %d", url, resp.StatusCode)
 	}

@@ -62,6 +62,7 @@ func (r result) print(w io.Writer, format string) {
 		r.printTree(w, "")
 		return
 	}
+
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	e.Encode(r)
@@ -73,6 +74,7 @@ func (r result) printTree(w io.Writer, indent string) {
 	if r.Advice != "" {
 		fmt.Fprintf(w, "%s            %s\n", indent, printable(r.Advice))
 	}
+
 	for _, c := range r.Children {
 		c.printTree(w, indent+"  ")
 	}

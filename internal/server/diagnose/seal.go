@@ -29,6 +29,7 @@ func checkSeals(ctx context.Context, c *server.Config) (out []result) {
 			}
 		}
 	}
+
 	if out == nil {
 		return []result{success("Key shares", "there is no auto seal, so key holders unseal this server after each start")}
 	}
@@ -41,23 +42,28 @@ func checkSeal(ctx context.Context, s sealconfig.Stanza) result {
 	if s.Multi && s.Name != s.Type {
 		name = fmt.Sprintf("%s named %q", s, s.Name)
 	}
+
 	auto, err := openSeal(s)
 	switch {
 	case err != nil:
-		return failure(name, "%v", err).advise("Correct the seal block, and run diagnose with the same environment variables as the server.")
+		return failure(name, "%v", err).
+			advise("Correct the seal block, and run diagnose with the same environment variables as the server.")
 	case s.Type == seal.Shamir && s.Multi && !s.Disabled:
-		return success(name, "key holders can unseal this server, provided that this seal has no pending change (check with \"vault status\")")
+		return success(name,
+			"key holders can unseal this server, provided that this seal has no pending change (check with \"vault status\")")
 	case auto == nil:
 		return success(name, "its settings are valid")
 	}
 	if closer, ok := auto.(io.Closer); ok {
 		defer closer.Close()
 	}
+
 	switch err := roundTrip(ctx, auto); {
 	case err == nil:
 		return success(name, "it encrypts and decrypts")
 	case s.Disabled && s.Multi:
-		return warning(name, "%v", err).advise("This seal is disabled. When \"vault status\" no longer lists the seal, remove the seal's block.")
+		return warning(name, "%v", err).
+			advise("This seal is disabled. When \"vault status\" no longer lists the seal, remove the seal's block.")
 	case errors.Is(err, seal.ErrNoKey) && s.Type == "transit":
 		return failure(name, "%v", err).advise("For a new cluster, create the key on the transit server: vault write -f MOUNT/keys/NAME")
 	case s.Multi:
@@ -73,10 +79,12 @@ func openSeal(s sealconfig.Stanza) (seal.Auto, error) {
 	if err := sealconfig.Open(&opened, sealconfig.Stanzas{s}); err != nil {
 		return nil, err
 	}
+
 	i := slices.IndexFunc(opened.Configured, func(n seal.Named) bool { return n.Auto != nil })
 	if i < 0 {
 		return nil, nil
 	}
+
 	if deferred, ok := opened.Configured[i].Auto.(*seal.Deferred); ok {
 		return deferred.Get()
 	}

@@ -23,16 +23,21 @@ import (
 func checkStorage(ctx context.Context, c *server.Config) []result {
 	s := c.Storage
 	if s.Type == "inmem" {
-		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").advise("Use storage \"raft\" for data that must survive a restart.")}
+		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").
+			advise("Use storage \"raft\" for data that must survive a restart.")}
 	}
+
 	existing := nearestExisting(s.Path)
 	if !isDirectory(existing) {
-		return []result{failure("Directory", "%s is not a directory, or the current user cannot access it", existing).advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
+		return []result{failure("Directory", "%s is not a directory, or the current user cannot access it", existing).
+			advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
 	}
+
 	dir := inplace.DataDir(s.Path)
 	out := []result{checkDirectory("Directory", existing)}
 	out = append(out, checkMode(s.Path, 0o002, "change", "o-rwx")...)
 	out = append(out, checkOwners(dir)...)
+
 	if usage, err := disk.UsageWithContext(ctx, existing); err != nil {
 		out = append(out, skipped("Disk", "cannot measure disk usage: %v", err))
 	} else {
@@ -76,22 +81,28 @@ func checkOwners(dir string) (out []result) {
 		if err != nil { // a running server has deleted it
 			return nil
 		}
+
 		uid := int(info.Sys().(*syscall.Stat_t).Uid)
 		if owner < 0 {
 			owner = uid
 		}
+
 		switch err := unix.Access(path, unix.R_OK|unix.W_OK); {
 		case errors.Is(err, fs.ErrPermission):
-			out = append(out, failure("Owner", "the current user lacks read or write access to %s", path).advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
+			out = append(out, failure("Owner", "the current user lacks read or write access to %s", path).
+				advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
 		case os.Geteuid() == 0 && owner != 0 && uid != owner:
-			out = append(out, warning("Owner", "%s has a different owner than its directory", path).advise("Run: chown -R %d %s", owner, dir))
+			out = append(out, warning("Owner", "%s has a different owner than its directory", path).
+				advise("Run: chown -R %d %s", owner, dir))
 		default:
 			return nil
 		}
 		return fs.SkipAll
 	})
+
 	if os.Geteuid() == 0 && owner > 0 {
-		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, so they can miss permission problems", owner).
+		out = append(out, warning("User",
+			"the data belongs to user %d, but these checks ran as root, so they can miss permission problems", owner).
 			advise("Run diagnose as the server's user."))
 	}
 	return out
@@ -101,9 +112,11 @@ func checkDisk(u *disk.UsageStat) []result {
 	space := fromReading("Disk", doctor.CheckDisk(u), "Delete files or enlarge the volume: the server cannot write on a full disk.")
 	switch {
 	case doctor.IsVolatile(u):
-		return []result{space, warning("File system", "%s loses its data on reboot", u.Fstype).advise("Put the storage directory on a disk.")}
+		return []result{space, warning("File system", "%s loses its data on reboot", u.Fstype).
+			advise("Put the storage directory on a disk.")}
 	case u.Fstype == "nfs", u.Fstype == "cifs", u.Fstype == "smb":
-		return []result{space, warning("File system", "%s may lose writes and locks that Raft relies on", u.Fstype).advise("Use a local disk or a block volume.")}
+		return []result{space, warning("File system", "%s may lose writes and locks that Raft relies on", u.Fstype).
+			advise("Use a local disk or a block volume.")}
 	}
 	return []result{space}
 }
@@ -113,19 +126,25 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
 	switch id, err := cluster.LoadIdentity(files.IdentityPath()); {
 	case errors.Is(err, fs.ErrNotExist) && vaultstorage.Detect(s.Path) != "":
-		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/coming-from-vault.md#take-over-in-place, or choose another path."))
+		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).
+			advise("Follow docs/guides/coming-from-vault.md#take-over-in-place, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node has not been initialized and has not joined a cluster"))
 	case err != nil:
-		out = append(out, failure(name, "%v", err).advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.IdentityPath(), member.RejoinSteps))
+		out = append(out, failure(name, "%v", err).
+			advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.IdentityPath(), member.RejoinSteps))
 	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
-		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Change node_id back to its previous value, or use another storage path."))
+		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).
+			advise("Change node_id back to its previous value, or use another storage path."))
 	default:
 		out = append(out, success(name, "it belongs to node %q", id.NodeID))
 	}
+
 	peers := filepath.Join(files.RaftDir(), "peers.json")
 	if _, err := os.Stat(peers); err == nil {
-		out = append(out, warning("Recovery", "at the next start, the server will replace its list of cluster members with the list in %s", peers).advise("Delete that file, unless you are recovering from a lost quorum."))
+		out = append(out, warning("Recovery",
+			"at the next start, the server will replace its list of cluster members with the list in %s", peers).
+			advise("Delete that file, unless you are recovering from a lost quorum."))
 	}
 	return out
 }

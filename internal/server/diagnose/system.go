@@ -15,12 +15,15 @@ const minOpenFiles = 4096
 
 func checkSystem(_ context.Context, c *server.Config) (out []result) {
 	if err := c.Registration.Check(); err != nil {
-		out = append(out, failure("Service registration", "%v", err).advise("Run diagnose in the server's pod, or remove the service_registration block."))
+		out = append(out, failure("Service registration", "%v", err).
+			advise("Run diagnose in the server's pod, or remove the service_registration block."))
 	}
+
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err == nil { // Go has raised the soft limit, as it does for the server
 		out = append(out, checkOpenFiles(limit.Cur))
 	}
+
 	swaps, err := os.ReadFile("/proc/swaps")
 	if err != nil {
 		return append(out, skipped("Swap", "this system does not list its swap devices"))
@@ -30,7 +33,8 @@ func checkSystem(_ context.Context, c *server.Config) (out []result) {
 
 func checkOpenFiles(limit uint64) result {
 	if limit < minOpenFiles {
-		return warning("Open files", "the limit is %d, and each connection uses one file descriptor", limit).advise("Raise the limit, for example with LimitNOFILE=65536 in the systemd unit.")
+		return warning("Open files", "the limit is %d, and each connection uses one file descriptor", limit).
+			advise("Raise the limit, for example with LimitNOFILE=65536 in the systemd unit.")
 	}
 	return success("Open files", "the limit is %d", limit)
 }
@@ -43,8 +47,10 @@ func checkSwap(table string) result {
 			devices = append(devices, device)
 		}
 	}
+
 	if devices != nil {
-		return warning("Swap", "keys in memory can be written to %s", strings.Join(devices, ", ")).advise("Disable swap, unless it is encrypted.")
+		return warning("Swap", "keys in memory can be written to %s", strings.Join(devices, ", ")).
+			advise("Disable swap, unless it is encrypted.")
 	}
 	return success("Swap", "no disk is used for swap")
 }
@@ -55,8 +61,10 @@ const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on 
 func checkClock(context.Context, *server.Config) []result {
 	const name = "Synchronization"
 	if built, err := time.Parse(time.RFC3339, server.BuildDate); err == nil && time.Until(built) > 24*time.Hour {
-		return []result{failure("Date", "the system date is %s, which is earlier than this binary's build date", time.Now().Format(time.DateOnly)).advise(clockAdvice)}
+		return []result{failure("Date", "the system date is %s, which is earlier than this binary's build date",
+			time.Now().Format(time.DateOnly)).advise(clockAdvice)}
 	}
+
 	switch synchronized, err := clockSynchronized(); {
 	case err != nil:
 		return []result{skipped(name, "cannot query the kernel: %v", err)}

@@ -32,6 +32,7 @@ func DryRunTakeover(ctx context.Context, configPaths []string, snapshot io.Reade
 	if err != nil {
 		return nil, err
 	}
+
 	machine := section("This machine",
 		section("Storage", append(checkStorage(ctx, config), checkVaultDirectory(config.Storage.Path)...)...),
 		section("Logs", checkLogs(ctx, config)...),
@@ -41,6 +42,7 @@ func DryRunTakeover(ctx context.Context, configPaths []string, snapshot io.Reade
 		machine.onlyFailures().printTree(&text, "")
 		return nil, errors.New("these checks failed:\n" + strings.TrimSpace(text.String()))
 	}
+
 	logger := hclog.New(&hclog.LoggerOptions{Level: hclog.Error, Output: warnings})
 	return server.DryRunImport(ctx, config, opts, snapshot, logger, readKeys)
 }
@@ -64,19 +66,24 @@ func checkVaultDirectory(dir string) []result {
 	const name = "Vault's data"
 	kind := vaultstorage.Detect(dir)
 	if dir == "" || kind == "" {
-		return []result{failure(name, "the storage directory %q has none", dir).advise("Run the command on a Vault node, with that node's configuration.")}
+		return []result{failure(name, "the storage directory %q has none", dir).
+			advise("Run the command on a Vault node, with that node's configuration.")}
 	}
+
 	ours := member.Files{Dir: inplace.DataDir(dir)}
 	if _, err := os.Stat(ours.IdentityPath()); err == nil {
-		return []result{failure(name, "%s has the data of an earlier takeover", ours.Dir).advise("Follow docs/guides/coming-from-vault.md#try-again.")}
+		return []result{failure(name, "%s has the data of an earlier takeover", ours.Dir).
+			advise("Follow docs/guides/coming-from-vault.md#try-again.")}
 	}
+
 	// Root would pass every permission check, and could create an audit file that Vault cannot open.
 	info, err := os.Stat(filepath.Join(dir, map[vaultstorage.Kind]string{vaultstorage.Raft: "vault.db", vaultstorage.File: "core"}[kind]))
 	if err != nil {
 		return []result{failure(name, "%v", err).advise("Run the command as Vault's user.")}
 	}
 	if owner := info.Sys().(*syscall.Stat_t).Uid; os.Geteuid() == 0 && owner != 0 {
-		return []result{failure(name, "it belongs to user %d, but this command runs as root", owner).advise("Run the command as Vault's user.")}
+		return []result{failure(name, "it belongs to user %d, but this command runs as root", owner).
+			advise("Run the command as Vault's user.")}
 	}
 	return nil
 }
