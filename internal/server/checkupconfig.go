@@ -21,10 +21,7 @@ const chartConfig = "/vault/config/extraconfig-from-values.hcl"
 // watchConfig returns a function that names the settings that differ on disk, because only a start shows whether they work.
 // Its error means that the next start would fail. A pipe cannot be read twice, so watchConfig returns nil for one.
 func (s *running) watchConfig() func() ([]string, error) {
-	if s.opts.Dev || slices.ContainsFunc(s.opts.ConfigPaths, func(path string) bool {
-		info, err := os.Stat(path)
-		return err == nil && !info.IsDir() && !info.Mode().IsRegular()
-	}) {
+	if s.opts.Dev || slices.ContainsFunc(s.opts.ConfigPaths, isSpecialFile) {
 		return nil
 	}
 
@@ -35,7 +32,8 @@ func (s *running) watchConfig() func() ([]string, error) {
 			return nil, err
 		}
 
-		now, changed := hashSettings(s.opts.ConfigPaths), map[string]bool{}
+		now := hashSettings(s.opts.ConfigPaths)
+		changed := map[string]bool{}
 		for _, hashes := range []map[string]string{atStart, now} {
 			for name := range hashes {
 				changed[name] = atStart[name] != now[name]
@@ -44,13 +42,20 @@ func (s *running) watchConfig() func() ([]string, error) {
 
 		applied := s.applied.Load() // SIGHUP can apply the following settings
 		changed["heartbeat"] = applied.Heartbeat != next.Heartbeat
-		changed["log_level"], changed["enable_multiseal"] = false, applied.Seals.Multi() != next.Seals.Multi()
-		changed["audit"], changed["seal"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices), !sealconfig.Equal(applied.Seals, next.Seals)
+		changed["log_level"] = false
+		changed["enable_multiseal"] = applied.Seals.Multi() != next.Seals.Multi()
+		changed["audit"] = fmt.Sprint(applied.Audit.Devices) != fmt.Sprint(next.Audit.Devices)
+		changed["seal"] = !sealconfig.Equal(applied.Seals, next.Seals)
 		changed["accepted_warnings"] = !slices.Equal(applied.AcceptedWarnings, next.AcceptedWarnings)
 
 		maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
 		return slices.Sorted(maps.Keys(changed)), checkStartFiles(next)
 	}
+}
+
+func isSpecialFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir() && !info.Mode().IsRegular()
 }
 
 // hashSettings returns a hash of each top-level setting, without comments and layout.

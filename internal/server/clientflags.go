@@ -10,11 +10,19 @@ func (o *Options) acceptClientFlags(flags *flag.FlagSet) {
 			return nil
 		}
 	}
-	for _, name := range []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key", "header", "mfa", "namespace", "ns",
-		"tls-server-name", "unlock-key", "wrap-ttl"} {
+
+	valueFlags := []string{
+		"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key", "header", "mfa", "namespace", "ns",
+		"tls-server-name", "unlock-key", "wrap-ttl",
+	}
+	for _, name := range valueFlags {
 		flags.Func(name, "", ignore(name))
 	}
-	for _, name := range []string{"disable-redirects", "non-interactive", "output-curl-string", "output-policy", "policy-override", "tls-skip-verify"} {
+
+	boolFlags := []string{
+		"disable-redirects", "non-interactive", "output-curl-string", "output-policy", "policy-override", "tls-skip-verify",
+	}
+	for _, name := range boolFlags {
 		flags.BoolFunc(name, "", ignore(name))
 	}
 }

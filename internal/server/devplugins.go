@@ -23,7 +23,9 @@ func (s *running) registerDevPlugins(ctx context.Context, directory, rootToken s
 
 	for _, file := range files {
 		path := filepath.Join(directory, file.Name())
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
+		info, err := os.Stat(path)
+		isExecutable := err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+		if !isExecutable {
 			continue
 		}
 
@@ -40,10 +42,12 @@ func (s *running) registerFile(ctx context.Context, path, rootToken string) erro
 	}
 	defer f.Close()
 
-	sum, name := sha256.New(), filepath.Base(path)
+	sum := sha256.New()
 	if _, err := io.Copy(sum, f); err != nil {
 		return err
 	}
+
+	name := filepath.Base(path)
 	body, err := json.Marshal(map[string]string{"command": name, "sha256": fmt.Sprintf("%x", sum.Sum(nil))})
 	if err != nil {
 		return err

@@ -26,7 +26,8 @@ import (
 func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io.Reader, logger hclog.Logger,
 	readKeys func(recovery bool, threshold int) ([]string, error)) (report *takeover.Report, err error) {
 	storage := config.Storage
-	if storage.Path, err = os.MkdirTemp("", "strongroom-dry-run-"); err != nil { // not in memory, which Vault's container may lack
+	storage.Path, err = os.MkdirTemp("", "strongroom-dry-run-") // not in memory, which Vault's container may lack
+	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(storage.Path)
@@ -49,7 +50,8 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 
 	self := config.Storage.NodeID
 	if _, err := os.Stat(filepath.Join(config.Storage.Path, nodeIDFile)); err == nil { // so ResolveNodeID writes nothing
-		if self, err = ResolveNodeID(config.Storage); err != nil {
+		self, err = ResolveNodeID(config.Storage)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -59,14 +61,16 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 
 	var keys []string
 	if source.Seal.Threshold > 0 { // otherwise the import refuses the seal
-		if keys, err = readKeys(source.Seal.Auto(), source.Seal.Threshold); err != nil {
+		keys, err = readKeys(source.Seal.Auto(), source.Seal.Threshold)
+		if err != nil {
 			return nil, err
 		}
 	}
 
 	shares := make([][]byte, len(keys))
 	for i, key := range keys {
-		if shares[i], err = httpapi.DecodeShare(key); err != nil {
+		shares[i], err = httpapi.DecodeShare(key)
+		if err != nil {
 			return nil, err
 		}
 		defer clear(shares[i])
@@ -81,7 +85,8 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 
 // checkMembers dials Vault's other Raft members, because the import needs each of them. self is "" if this node's ID is unknown.
 func checkMembers(ctx context.Context, members []vaultstorage.Server, self string) error {
-	if len(members) == 0 || len(members) == 1 && self == "" {
+	isAlone := len(members) == 1 && self == ""
+	if len(members) == 0 || isAlone {
 		return nil
 	}
 	if self != "" && !slices.ContainsFunc(members, func(m vaultstorage.Server) bool { return m.ID == self }) {
@@ -97,7 +102,8 @@ func checkMembers(ctx context.Context, members []vaultstorage.Server, self strin
 		conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", m.Address)
 		if err != nil {
 			// Not %w, or the CLI would add its advice about VAULT_ADDR.
-			errs = append(errs, fmt.Errorf("node %q is unreachable (%v): start it, or run \"vault operator raft remove-peer\" and save a new snapshot", m.ID, err))
+			errs = append(errs, fmt.Errorf("node %q is unreachable (%v): "+
+				"start it, or run \"vault operator raft remove-peer\" and save a new snapshot", m.ID, err))
 			continue
 		}
 		conn.Close()

@@ -89,7 +89,9 @@ func (p *podSettings) check(ctx context.Context) restore.Change {
 	desired, err := p.desiredRevision(ctx, mounted)
 
 	// In another order, a rolling update recreates the pod from the old template.
-	deletePod := fmt.Sprintf(`Delete the pods that wait for the restore, highest number first. For this one, run "kubectl delete pod -n %s %s".`, p.namespace, p.name)
+	deletePod := fmt.Sprintf(`Delete the pods that wait for the restore, highest number first. `+
+		`For this one, run "kubectl delete pod -n %s %s".`, p.namespace, p.name)
+
 	wantsTrial := desired.Trial || mounted.Trial
 	switch {
 	case wantsTrial && !p.started.Trial:

@@ -39,11 +39,14 @@ func (d *decoder) proxyProtocol(known settings.Setters, p *ProxyProtocol) {
 func (d *decoder) checkProxyProtocol(p ProxyProtocol, at settings.Position) error {
 	switch listed := len(p.Authorized) > 0; {
 	case p.Behavior == "" && listed:
-		d.Warnf("the listener at %s does not accept PROXY headers: proxy_protocol_authorized_addrs has no effect unless proxy_protocol_behavior is set", at)
+		d.Warnf("the listener at %s does not accept PROXY headers: "+
+			"proxy_protocol_authorized_addrs has no effect unless proxy_protocol_behavior is set", at)
 	case p.Behavior == useAlways && listed:
-		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: to trust every peer, remove that list; to keep the list, set proxy_protocol_behavior to %q", at, allowAuthorized)
+		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: "+
+			"to trust every peer, remove that list; to keep the list, set proxy_protocol_behavior to %q", at, allowAuthorized)
 	case p.Behavior == useAlways:
-		d.Warnf("anyone who reaches the listener at %s can claim any client address: set proxy_protocol_behavior to %q and list your proxies in proxy_protocol_authorized_addrs", at, allowAuthorized)
+		d.Warnf("anyone who reaches the listener at %s can claim any client address: "+
+			"set proxy_protocol_behavior to %q and list your proxies in proxy_protocol_authorized_addrs", at, allowAuthorized)
 	case p.Behavior != "" && !listed:
 		return fmt.Errorf("%s: listener: proxy_protocol_behavior %q needs proxy_protocol_authorized_addrs, the addresses of your proxies",
 			at, p.Behavior)
@@ -62,8 +65,9 @@ func (p ProxyProtocol) wrap(ln net.Listener, timeout time.Duration) net.Listener
 
 func (p ProxyProtocol) policy(c proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
 	peer, _ := netip.ParseAddrPort(c.Upstream.String()) // no prefix contains the zero address
+	trustsEveryPeer := p.Behavior == useAlways && len(p.Authorized) == 0
 	switch {
-	case p.Behavior == useAlways && len(p.Authorized) == 0, containsAddr(p.Authorized, peer.Addr()):
+	case trustsEveryPeer, containsAddr(p.Authorized, peer.Addr()):
 		return proxyproto.USE, nil
 	case p.Behavior == denyUnauthorized:
 		return proxyproto.REJECT, proxyproto.ErrInvalidUpstream // closes this connection; any other error would stop the listener

@@ -56,10 +56,12 @@ func parseRestoreURL(text string) (string, error) {
 	var err error
 	if strings.HasPrefix(text, "env://") {
 		text, err = sealconfig.ReadSetting("the URL", text)
+		if err != nil {
+			return text, err
+		}
 	}
-	if err == nil {
-		_, err = bucket.ParseURL(text)
-	}
+
+	_, err = bucket.ParseURL(text)
 	return text, err
 }
 
@@ -77,17 +79,24 @@ func parseRestoreTime(text string) (time.Time, error) {
 
 // warnOfRestore warns at every start, before a restore is needed, about settings that would block it or select an old snapshot.
 func (d *decoder) warnOfRestore(c *Config) {
-	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
-		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")
+	if c.Restore == nil {
+		return
+	}
+
+	namesSnapshot := strings.HasSuffix(strings.TrimRight(c.Restore.URL, "/"), ".snap")
+	if !c.Restore.At.IsZero() || namesSnapshot {
+		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. " +
+			"After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")
 	}
 
 	joins := c.Storage.RetryJoin
 	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
 	switch {
-	case c.Restore == nil:
 	case discovers && c.Restore.Nodes == 0:
-		d.Warnf("the restore block cannot restore a snapshot: with auto_join, the number of nodes in the cluster is unknown. Set \"nodes\" in the restore block to that number")
+		d.Warnf("the restore block cannot restore a snapshot: with auto_join, the number of nodes in the cluster is unknown. " +
+			"Set \"nodes\" in the restore block to that number")
 	case !discovers && c.Restore.Nodes > max(len(joins), 1):
-		d.Warnf("the restore block cannot restore a snapshot: %d nodes must first confirm that they are empty, but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
+		d.Warnf("the restore block cannot restore a snapshot: %d nodes must first confirm that they are empty, "+
+			"but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}
 }

@@ -56,7 +56,8 @@ func applyTrialMode(c *Config, logger hclog.Logger) (Storage, error) {
 	}
 
 	egress.Block()
-	logger.Warn("this server is in trial mode: it takes no backups, revokes no leases, rotates no passwords, and contacts no system that its data names")
+	logger.Warn("this server is in trial mode: " +
+		"it takes no backups, revokes no leases, rotates no passwords, and contacts no system that its data names")
 	if c.Storage.Type == "inmem" {
 		return c.Storage, nil
 	}
@@ -76,7 +77,8 @@ func leaveTrial(c *Config, logger hclog.Logger) error {
 	}
 	if c.Trial == nil {
 		return fmt.Errorf("this node last ran in trial mode, with its data in %s. To continue the trial, set trial = true. "+
-			"To run as production, without the trial's changes, set trial = false. Never do that on a copy of a running cluster. The chart's value is server.trial", dir)
+			"To run as production, without the trial's changes, set trial = false. "+
+			"Never do that on a copy of a running cluster. The chart's value is server.trial", dir)
 	}
 
 	aside := dir + "-" + time.Now().UTC().Format("20060102T150405.000Z")
@@ -136,7 +138,8 @@ func createTrialDirectory(c *Config, dir string, logger hclog.Logger) error {
 	}
 	defer lock.Close()
 
-	logger.Warn("copying this node's data for the trial, which runs without the cluster's other members; if this is a production node, set trial = false and restart it", "directory", dir)
+	logger.Warn("copying this node's data for the trial, which runs without the cluster's other members; "+
+		"if this is a production node, set trial = false and restart it", "directory", dir)
 	staged := member.Files{Dir: dir + ".tmp"}
 	defer os.RemoveAll(staged.Dir)
 	if err := copyMember(original, staged); err != nil {

@@ -30,13 +30,17 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 // checkUnix rejects access restrictions that a Unix listener cannot enforce.
 func (l *Listener) checkUnix() error {
 	l.TLS.Disable = true
-	switch err := socket.CheckPath(l.Address); {
-	case err != nil:
+	if err := socket.CheckPath(l.Address); err != nil {
 		return fmt.Errorf("%s: listener: %w", l.at, err)
+	}
+
+	switch {
 	case l.TLS.RequireClientCert:
-		return fmt.Errorf("%s: listener: a Unix socket has no TLS, so it cannot require client certificates: limit access with socket_mode and socket_group", l.at)
+		return fmt.Errorf("%s: listener: a Unix socket has no TLS, so it cannot require client certificates: "+
+			"limit access with socket_mode and socket_group", l.at)
 	case l.Proxy.Behavior != "" || len(l.XForwardedFor.Authorized) > 0:
-		return fmt.Errorf("%s: listener: a Unix socket has no client IP addresses, so it cannot authorize a proxy by address: move proxy_protocol_behavior and x_forwarded_for_authorized_addrs to a TCP listener", l.at)
+		return fmt.Errorf("%s: listener: a Unix socket has no client IP addresses, so it cannot authorize a proxy by address: "+
+			"move proxy_protocol_behavior and x_forwarded_for_authorized_addrs to a TCP listener", l.at)
 	}
 	return nil
 }

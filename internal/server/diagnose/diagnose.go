@@ -74,7 +74,8 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 
 	flags := flag.NewFlagSet("diagnose", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", func(s string) error {
+	const configHelp = "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated"
+	flags.Func("config", configHelp, func(s string) error {
 		o.paths = append(o.paths, s)
 		return nil
 	})
@@ -94,15 +95,18 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	})
 	flags.BoolVar(&o.debug, "debug", false, "also print the effective configuration, without secrets, to standard error")
 
-	switch err := spelling.ParseFlags(flags, args); {
-	case errors.Is(err, flag.ErrHelp):
+	err := spelling.ParseFlags(flags, args)
+	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(help, usage)
 		flags.SetOutput(help)
 		flags.PrintDefaults()
 		return o, err
-	case err != nil:
+	}
+	if err != nil {
 		return o, fmt.Errorf("%w; \"operator diagnose -h\" lists the options", err)
-	case flags.NArg() > 0 || len(o.paths) == 0:
+	}
+
+	if flags.NArg() > 0 || len(o.paths) == 0 {
 		return o, errors.New("specify the server's configuration with -config=PATH; positional arguments are not accepted")
 	}
 	return o, nil
@@ -141,7 +145,14 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 	report := section("Diagnose", sections...)
 	report.print(stdout, o.format)
-	return map[status]int{statusFail: exitFailure, statusWarn: exitWarning}[report.Status]
+
+	switch report.Status {
+	case statusFail:
+		return exitFailure
+	case statusWarn:
+		return exitWarning
+	}
+	return exitOK
 }
 
 // checkConfig reports load errors, warnings and world-writable configuration files.

@@ -28,10 +28,12 @@ func checkMode(path string, forbidden fs.FileMode, verb, fix string) []result {
 func checkPrivate(path string) []result { return checkMode(path, 0o004, "read", "o-rwx") }
 
 func nearestExisting(path string) string {
-	for path = filepath.Clean(path); path != filepath.Dir(path); path = filepath.Dir(path) {
+	path = filepath.Clean(path)
+	for path != filepath.Dir(path) {
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
+		path = filepath.Dir(path)
 	}
 	return path
 }

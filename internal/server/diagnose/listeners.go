@@ -47,7 +47,9 @@ func checkSocket(path string) result {
 // localAddress returns the address at which this machine reaches a listener bound to address.
 func localAddress(address string) string {
 	host, port, _ := net.SplitHostPort(address)
-	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
+	ip, err := netip.ParseAddr(host)
+	isWildcard := err == nil && ip.IsUnspecified()
+	if host == "" || isWildcard {
 		return net.JoinHostPort("127.0.0.1", port)
 	}
 	return address
@@ -71,7 +73,7 @@ func checkPort(ctx context.Context, l server.Listener) result {
 	}
 
 	address := localAddress(l.Address)
-	if dial(ctx, address) != nil {
+	if err := dial(ctx, address); err != nil {
 		return success(name, "the port is free")
 	}
 
@@ -90,6 +92,10 @@ func checkPort(ctx context.Context, l server.Listener) result {
 }
 
 func isLoopback(host string) bool {
+	if host == "localhost" {
+		return true
+	}
+
 	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return err == nil && ip.IsLoopback()
 }

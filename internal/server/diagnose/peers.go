@@ -34,7 +34,9 @@ func checkPeers(ctx context.Context, c *server.Config) []result {
 	if len(joins) == 0 {
 		out = append(out, skipped("retry_join", "the configuration lists no other nodes"))
 	}
-	if ids := slices.Compact(slices.DeleteFunc(clusters, func(id string) bool { return id == "" })); len(ids) > 1 {
+
+	knownIDs := slices.DeleteFunc(clusters, func(id string) bool { return id == "" })
+	if len(slices.Compact(knownIDs)) > 1 {
 		out = append(out, failure("Cluster", "the nodes in retry_join belong to different clusters").
 			advise("Correct the addresses in retry_join. Initialize only one node, and let the other nodes join it."))
 	}
@@ -54,24 +56,29 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).
 			advise("Use a separate port as the cluster port.")}
 	}
-	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would listen on both ports
+	isListening := func(address string) bool { return dial(ctx, address) == nil }
+	if isListening(local) && !isListening(localAddress(l.Address)) { // the server itself would listen on both ports
 		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).
 			advise("Stop that process, or change the port in both the listener's cluster_address and the top-level cluster_addr.")}
 	}
 
 	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked this URL and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
-	remote := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {
+	hasRemotePeer := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {
 		peer, _ := url.Parse(j.LeaderAPIAddr)
 		return !isLoopback(peer.Hostname())
 	})
 
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	switch ips, err := net.DefaultResolver.LookupIP(ctx, "ip", u.Hostname()); {
-	case err != nil:
+	ips, err := net.DefaultResolver.LookupIP(ctx, "ip", u.Hostname())
+	if err != nil {
 		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
-	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
+	}
+
+	isLocalOnly := isLoopback(u.Hostname()) || isLoopback(boundHost)
+	switch {
+	case ips[0].IsUnspecified(), hasRemotePeer && isLocalOnly:
 		return []result{failure(name, "other machines cannot reach this node at %s; its cluster port is bound to %s",
 			u.Host, l.ClusterAddress).
 			advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
@@ -86,16 +93,17 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (result, string) {
 	name := j.LeaderAPIAddr
 	config, err := server.JoinTLS(j)
-	switch {
-	case err != nil:
+	if err != nil {
 		return failure("retry_join "+name, "%v", err).advise("Correct the PEM files of this retry_join block."), ""
-	case name == "":
+	}
+	if name == "" {
 		return skipped("auto_join", "not checked, because diagnose does not discover pods"), ""
 	}
 
 	state, err := readState(ctx, name, config)
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
-		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA that issued that node's certificate. Set leader_tls_servername to a name in the node's certificate."), ""
+		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA that issued that node's certificate. " +
+			"Set leader_tls_servername to a name in the node's certificate."), ""
 	}
 	if err != nil { // it may not be started yet
 		return warning(name, "%v", err).advise("Start that node, or check the address, its scheme and the firewall."), ""
@@ -115,11 +123,12 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 
 // checkLeader connects to the cluster port of the leader that a peer names.
 func checkLeader(ctx context.Context, peer nodeState) []result {
-	u, err := url.Parse(peer.LeaderCluster)
-	switch {
-	case !peer.Initialized || peer.Sealed:
+	if !peer.Initialized || peer.Sealed {
 		return nil
-	case err != nil || u.Host == "":
+	}
+
+	u, err := url.Parse(peer.LeaderCluster)
+	if err != nil || u.Host == "" {
 		return []result{warning("Leader", "that node does not know of a leader").advise("Start and unseal a majority of the nodes.")}
 	}
 

@@ -58,7 +58,9 @@ func readState(ctx context.Context, base string, config *tls.Config) (nodeState,
 	}
 
 	if date, err := http.ParseTime(header.Get("Date")); err == nil { // taken during the request, and truncated to seconds
-		s.skew = max(time.Until(date), 0) + min(date.Add(time.Second).Sub(sent), 0)
+		ahead := max(time.Until(date), 0)
+		behind := min(date.Add(time.Second).Sub(sent), 0)
+		s.skew = ahead + behind
 	}
 
 	if s.Initialized && !s.Sealed {
@@ -86,7 +88,7 @@ func getJSON(ctx context.Context, transport http.RoundTripper, url string, out a
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s returned status %d", url, resp.StatusCode)
 	}
-	if json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(out) != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(out); err != nil {
 		return nil, fmt.Errorf("%s did not return the expected JSON", url)
 	}
 	return resp.Header, nil

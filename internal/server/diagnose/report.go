@@ -50,7 +50,8 @@ func (r result) advise(format string, args ...any) result {
 
 // section has the worst status of its children.
 func section(name string, children ...result) result {
-	order, worst := []status{statusSkipped, statusOK, statusWarn, statusFail}, 0
+	order := []status{statusSkipped, statusOK, statusWarn, statusFail}
+	worst := 0
 	for _, c := range children {
 		worst = max(worst, slices.Index(order, c.Status))
 	}

@@ -22,9 +22,14 @@ func checkSeals(ctx context.Context, c *server.Config) (out []result) {
 	for _, s := range c.Seals {
 		out = append(out, checkSeal(ctx, s))
 		for _, name := range secretParameters {
-			if path, ok := strings.CutPrefix(s.Params[name], "file://"); ok {
+			value := s.Params[name]
+			if path, ok := strings.CutPrefix(value, "file://"); ok {
 				out = append(out, checkPrivate(path)...)
-			} else if value := s.Params[name]; value != "" && !strings.HasPrefix(value, "env://") && fileContains(s.File(), value) {
+				continue
+			}
+
+			isLiteral := value != "" && !strings.HasPrefix(value, "env://")
+			if isLiteral && fileContains(s.File(), value) {
 				out = append(out, checkPrivate(s.File())...)
 			}
 		}
@@ -44,10 +49,12 @@ func checkSeal(ctx context.Context, s sealconfig.Stanza) result {
 	}
 
 	auto, err := openSeal(s)
-	switch {
-	case err != nil:
+	if err != nil {
 		return failure(name, "%v", err).
 			advise("Correct the seal block, and run diagnose with the same environment variables as the server.")
+	}
+
+	switch {
 	case s.Type == seal.Shamir && s.Multi && !s.Disabled:
 		return success(name,
 			"key holders can unseal this server, provided that this seal has no pending change (check with \"vault status\")")
@@ -58,9 +65,12 @@ func checkSeal(ctx context.Context, s sealconfig.Stanza) result {
 		defer closer.Close()
 	}
 
-	switch err := roundTrip(ctx, auto); {
-	case err == nil:
+	err = roundTrip(ctx, auto)
+	if err == nil {
 		return success(name, "it encrypts and decrypts")
+	}
+
+	switch {
 	case s.Disabled && s.Multi:
 		return warning(name, "%v", err).
 			advise("This seal is disabled. When \"vault status\" no longer lists the seal, remove the seal's block.")

@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -72,7 +71,7 @@ func checkData(c *server.Config, dir string) []result {
 
 // checkOwners finds data that the server's user cannot open, typically after one start as root.
 func checkOwners(dir string) (out []result) {
-	owner := -1
+	owner := -1 // of dir, which the walk visits first
 	filepath.WalkDir(dir+"/", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.Name() == "lost+found" {
 			return fs.SkipDir
@@ -133,7 +132,7 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	case err != nil:
 		out = append(out, failure(name, "%v", err).
 			advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.IdentityPath(), member.RejoinSteps))
-	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
+	case s.NodeID != "" && s.NodeID != id.NodeID:
 		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).
 			advise("Change node_id back to its previous value, or use another storage path."))
 	default:

@@ -55,7 +55,8 @@ func checkSwap(table string) result {
 	return success("Swap", "no disk is used for swap")
 }
 
-const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. The expiry of tokens, leases and certificates depends on the clock."
+const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. " +
+	"The expiry of tokens, leases and certificates depends on the clock."
 
 // checkClock needs no time server. checkPeer compares the nodes' clocks.
 func checkClock(context.Context, *server.Config) []result {
@@ -65,10 +66,11 @@ func checkClock(context.Context, *server.Config) []result {
 			time.Now().Format(time.DateOnly)).advise(clockAdvice)}
 	}
 
-	switch synchronized, err := clockSynchronized(); {
-	case err != nil:
+	synchronized, err := clockSynchronized()
+	if err != nil {
 		return []result{skipped(name, "cannot query the kernel: %v", err)}
-	case !synchronized:
+	}
+	if !synchronized {
 		return []result{warning(name, "the kernel reports that the clock is not synchronized").advise(clockAdvice)}
 	}
 	return []result{success(name, "the kernel reports that the clock is synchronized")}

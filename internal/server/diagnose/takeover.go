@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -50,13 +49,15 @@ func DryRunTakeover(ctx context.Context, configPaths []string, snapshot io.Reade
 // warnOfCertificateDates turns the failures of checkChain into warnings, because a server starts with an expired certificate.
 func warnOfCertificateDates(warnings io.Writer, listeners []result) []result {
 	for i, l := range listeners {
-		listeners[i] = section(l.Name, slices.DeleteFunc(l.Children, func(r result) bool {
-			expired := r.Status == statusFail && strings.HasPrefix(r.Name, "Certificate ")
-			if expired {
+		var remaining []result
+		for _, r := range l.Children {
+			if r.Status == statusFail && strings.HasPrefix(r.Name, "Certificate ") {
 				fmt.Fprintln(warnings, "Warning: "+r.Message)
+			} else {
+				remaining = append(remaining, r)
 			}
-			return expired
-		})...)
+		}
+		listeners[i] = section(l.Name, remaining...)
 	}
 	return listeners
 }
@@ -77,7 +78,8 @@ func checkVaultDirectory(dir string) []result {
 	}
 
 	// Root would pass every permission check, and could create an audit file that Vault cannot open.
-	info, err := os.Stat(filepath.Join(dir, map[vaultstorage.Kind]string{vaultstorage.Raft: "vault.db", vaultstorage.File: "core"}[kind]))
+	dataFiles := map[vaultstorage.Kind]string{vaultstorage.Raft: "vault.db", vaultstorage.File: "core"}
+	info, err := os.Stat(filepath.Join(dir, dataFiles[kind]))
 	if err != nil {
 		return []result{failure(name, "%v", err).advise("Run the command as Vault's user.")}
 	}

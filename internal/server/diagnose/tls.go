@@ -14,8 +14,10 @@ import (
 func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	const name = "TLS"
 	host, port, _ := net.SplitHostPort(l.Address)
-	advertised := api.Port() == port && (!isLoopback(host) || isLoopback(api.Hostname()))
-	if advertised && (api.Scheme == "http") != l.TLS.Disable {
+	mayServeAPIHost := !isLoopback(host) || isLoopback(api.Hostname())
+	advertised := api.Port() == port && mayServeAPIHost
+	advertisesHTTP := api.Scheme == "http"
+	if advertised && advertisesHTTP != l.TLS.Disable {
 		out = append(out, warning("api_addr",
 			"%s points to this listener's port, but its scheme does not match the listener's TLS setting", api).
 			advise("In api_addr, use http if tls_disable is true, and https otherwise. Ignore this warning if clients connect through a proxy."))
@@ -31,7 +33,8 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 
 	config, err := server.ServerTLS(l.TLS)
 	if err != nil {
-		return append(out, failure(name, "%v", err).advise("Check that the server's user can read these PEM files. The private key must be unencrypted, and must match the first certificate in tls_cert_file."))
+		return append(out, failure(name, "%v", err).advise("Check that the server's user can read these PEM files. "+
+			"The private key must be unencrypted, and must match the first certificate in tls_cert_file."))
 	}
 
 	var chain []*x509.Certificate
