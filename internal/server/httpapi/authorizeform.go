@@ -16,11 +16,13 @@ func redirectFormPost(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost || !authorizePage.MatchString(r.URL.Path) {
 		return false
 	}
+
 	r.Body = http.MaxBytesReader(w, r.Body, maxAuthorizeForm)
 	if err := r.ParseForm(); err != nil {
 		writeErrors(w, http.StatusBadRequest, "the form data is malformed or larger than 64 KiB")
 		return true
 	}
+
 	w.Header().Set("Location", r.URL.EscapedPath()+"?"+r.Form.Encode())
 	w.WriteHeader(http.StatusSeeOther)
 	return true

@@ -93,11 +93,14 @@ func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release 
 
 // read reads a body of at most limit bytes. It calls identify, which checks the token, only for a large body. timeout limits the
 // read of a large body, starting when its memory is reserved; 0 sets none. Call release after the request is served.
-func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, timeout time.Duration, identify func() sender) (body []byte, release func(), err error) {
+func (b *Bodies) read(
+	ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, timeout time.Duration, identify func() sender,
+) (body []byte, release func(), err error) {
 	release = func() {}
 	if r.Body == http.NoBody {
 		return nil, release, nil
 	}
+
 	if r.ContentLength > 0 && r.ContentLength < min(limit, smallBody) {
 		body = make([]byte, r.ContentLength)
 		_, err = io.ReadFull(r.Body, body)
@@ -110,24 +113,29 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		}
 		return begin.Bytes(), release, bodyReadError(err, tooLarge(limit))
 	}
+
 	from := identify()
 	over := tooLarge(limit)
 	if !from.known && limit > maxAnonymous {
 		limit = maxAnonymous
-		over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
+		over = engine.Errorf(engine.TooLarge,
+			"the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
 	}
 	if r.ContentLength > limit {
 		return nil, release, over
 	}
+
 	size := r.ContentLength
 	if size < 0 { // unknown length
 		size = limit
 	}
 	reserved, err := b.reserve(ctx, from, size)
 	if err != nil {
-		return nil, release, engine.Errorf(engine.Unavailable, "the server does not have enough free memory for a request of this size right now; nothing was done, try again")
+		return nil, release, engine.Errorf(engine.Unavailable,
+			"the server does not have enough free memory for a request of this size right now; nothing was done, try again")
 	}
 	release = reserved
+
 	if timeout > 0 {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(timeout)) // on failure, the server's timeout applies
 	}

@@ -25,6 +25,7 @@ func (d *deadline) start() context.Context {
 	if d.timed.Load() {
 		return d.inner
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.timed.Load() {

@@ -61,8 +61,14 @@ func (x *exchange) isRootPathInNamespace() bool {
 
 // operations maps HTTP methods to operations. getOperation refines GET.
 var operations = map[string]engine.Operation{
-	http.MethodGet: engine.Read, http.MethodHead: engine.Read, "LIST": engine.List, "SCAN": engine.Scan, http.MethodPost: engine.Update,
-	http.MethodPut: engine.Update, http.MethodDelete: engine.Delete, http.MethodPatch: engine.Patch,
+	http.MethodGet:    engine.Read,
+	http.MethodHead:   engine.Read,
+	"LIST":            engine.List,
+	"SCAN":            engine.Scan,
+	http.MethodPost:   engine.Update,
+	http.MethodPut:    engine.Update,
+	http.MethodDelete: engine.Delete,
+	http.MethodPatch:  engine.Patch,
 }
 
 func isWrite(method string) bool { return operations[method] == engine.Update }
@@ -72,6 +78,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	if !ok {
 		return nil, engine.Errorf(engine.Unsupported, "method %s is not supported by this API", x.r.Method)
 	}
+
 	var query url.Values
 	if x.r.URL.RawQuery != "" {
 		query = x.r.URL.Query()
@@ -82,16 +89,33 @@ func (x *exchange) request() (*gateway.Request, error) {
 			return nil, err
 		}
 	}
+
 	if op == engine.Patch && len(x.body) > 0 {
 		if ct := x.r.Header.Get("Content-Type"); !strings.HasPrefix(strings.ToLower(ct), "application/merge-patch+json") {
 			return nil, engine.Errorf(engine.MediaType, "PATCH requires Content-Type application/merge-patch+json")
 		}
 	}
+
 	wrapTTL, err := x.wrapTTL()
 	if err != nil {
 		return nil, err
 	}
-	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.clientAddress(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot, Head: x.r.Method == http.MethodHead}, nil
+
+	return &gateway.Request{
+		ID:        x.id,
+		Operation: op,
+		Namespace: x.namespace,
+		Path:      x.path,
+		Token:     clientToken(x.r),
+		Body:      x.body,
+		Query:     query,
+		Header:    x.r.Header,
+		Remote:    x.clientAddress(),
+		Peer:      x.peer(),
+		WrapTTL:   wrapTTL,
+		Snapshot:  x.snapshot,
+		Head:      x.r.Method == http.MethodHead,
+	}, nil
 }
 
 // getOperation returns the operation of a GET: a read, unless the query has list=true or scan=true.
@@ -101,6 +125,7 @@ func getOperation(query url.Values) (engine.Operation, error) {
 		if text == "" {
 			continue
 		}
+
 		asked, err := strconv.ParseBool(text)
 		if err != nil {
 			return engine.Read, engine.Invalidf("%s=%.20s in the query: the value must be true or false", op, text)
@@ -116,6 +141,7 @@ func clientToken(r *http.Request) string {
 	if t := header(r, "X-Vault-Token"); t != "" {
 		return t
 	}
+
 	scheme, t, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if strings.EqualFold(scheme, "Bearer") {
 		return strings.TrimSpace(t)
@@ -146,6 +172,7 @@ func checkPath(path string) error {
 	if path == "" || len(path) > 4096 || !utf8.ValidString(path) || strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		return engine.Invalidf("the path must be printable UTF-8 and 1 to 4096 bytes long")
 	}
+
 	for seg := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." {
 			return engine.Invalidf("the path contains an empty, \".\" or \"..\" segment")

@@ -21,6 +21,7 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
+
 	body, err := io.ReadAll(io.LimitReader(x.r.Body, maxExportBody+1))
 	if err != nil || len(body) > maxExportBody {
 		return engine.Errorf(engine.TooLarge, "the parameters exceed %d bytes, or were truncated", maxExportBody)
@@ -28,9 +29,11 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 	if x.body, err = x.bodyAsJSON(body); err != nil {
 		return err
 	}
+
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
+
 	params, err := sys.ParseExport(x.body)
 	if err != nil {
 		return err
@@ -44,12 +47,14 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 	case !recipients.IsEmpty() && params.Unencrypted:
 		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
+
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
 	h.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
 	err = h.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err
 	}
+
 	h.logger.Error("an export was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }

@@ -37,6 +37,7 @@ func (h *Handler) respondError(w http.ResponseWriter, id string, err error) {
 	if partial != nil && partial.Progress != "" {
 		text += ". " + partial.Progress
 	}
+
 	if partial != nil && partial.Committed {
 		w.Header().Set(noRetryHeader, "1")
 	} else if errors.Is(err, storage.ErrBusy) {
@@ -52,6 +53,7 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 	if served.noEffect {
 		outcome, retry = "; nothing was written", ": try again"
 	}
+
 	fullDisk, isDiskFull := errors.AsType[raftstore.FullDisk](err)
 	cancelled := errors.Is(err, context.Canceled)
 	switch e, ok := errors.AsType[*engine.Error](err); {
@@ -69,7 +71,8 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 		if isDiskFull {
 			text = fullDisk.Error()
 		}
-		return http.StatusInternalServerError, text + "; the write may or may not have been applied: read the current state before you retry"
+		return http.StatusInternalServerError,
+			text + "; the write may or may not have been applied: read the current state before you retry"
 	case isDiskFull:
 		return http.StatusServiceUnavailable, fullDisk.Error() + outcome
 	case errors.Is(err, barrier.ErrSealed):
@@ -85,9 +88,11 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 	case cancelled:
 		return http.StatusServiceUnavailable, "the client cancelled the request" + outcome
 	}
+
 	h.logger.Error("request failed", "request_id", id, "error", err)
 	if raftstore.IsDamage(err) {
-		return http.StatusInternalServerError, "a file on the server's disk is damaged: run \"vault operator doctor\", and search the log for request " + id
+		return http.StatusInternalServerError,
+			"a file on the server's disk is damaged: run \"vault operator doctor\", and search the log for request " + id
 	}
 	return http.StatusInternalServerError, "internal error: for details, search the server's log for request " + id
 }

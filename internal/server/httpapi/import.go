@@ -52,17 +52,20 @@ func (h *Handler) importSnapshot(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
+
 	form := importForm{fields: map[string]any{}}
 	defer form.zeroKeys()
 	snapshot, formErr := form.readFields(x.r)
 	x.body, _ = json.Marshal(form.fields) // marshaling strings and booleans cannot fail
 	defer clear(x.body)
+
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
 	if formErr != nil {
 		return formErr
 	}
+
 	report, err := h.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
 	if err == nil {
 		writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
@@ -74,8 +77,10 @@ func (h *Handler) importSnapshot(x *exchange, session node.Session) error {
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil, engine.Invalidf("the body must be multipart/form-data, with one \"key\" field for each unseal key, and \"snapshot\" as the last field")
+		return nil, engine.Invalidf(
+			"the body must be multipart/form-data, with one \"key\" field for each unseal key, and \"snapshot\" as the last field")
 	}
+
 	for {
 		part, err := parts.NextPart()
 		if err != nil {
@@ -99,6 +104,7 @@ func (f *importForm) readField(part *multipart.Part) error {
 	if _, repeated := f.fields[part.FormName()]; repeated && part.FormName() != "key" {
 		return engine.Invalidf("the form has the field %q twice", part.FormName())
 	}
+
 	switch part.FormName() {
 	case "key":
 		keys, _ := f.fields["key"].([]string)

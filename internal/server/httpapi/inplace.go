@@ -37,11 +37,13 @@ func (h *Handler) importInPlace(x *exchange) {
 		h.respondError(x.w, x.id, errNoSetup)
 		return
 	}
+
 	var body inPlaceRequest
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, maxInPlaceBody)
 	if !decodeStrictly(x.w, x.r, &body) {
 		return
 	}
+
 	req := founding.InPlaceRequest{LostNodes: body.LostNodes, DryRun: body.DryRun, FailOnLoss: body.FailOnLoss}
 	for _, key := range body.Keys {
 		share, err := DecodeShare(key)
@@ -52,10 +54,12 @@ func (h *Handler) importInPlace(x *exchange) {
 		defer clear(share)
 		req.Shares = append(req.Shares, share)
 	}
+
 	controller := http.NewResponseController(x.w)
 	controller.SetReadDeadline(time.Time{}) // a read timeout would cancel the request
 	x.w = &slowWriter{ResponseWriter: x.w, extend: controller.SetWriteDeadline}
 	controller.SetWriteDeadline(time.Time{})
+
 	report, err := h.node.InPlace.Import(x.ctx, req)
 	if err != nil {
 		h.respondError(x.w, x.id, err)
@@ -69,6 +73,7 @@ func (h *Handler) importInPlace(x *exchange) {
 func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest) bool {
 	body, err := io.ReadAll(r.Body)
 	defer clear(body)
+
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err != nil || decoder.Decode(out) != nil {

@@ -34,6 +34,7 @@ func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
 	default:
 		return plainJSON(body), nil
 	}
+
 	x.r.Header.Set("Content-Type", "application/json") // for the leader, if this node forwards the request
 	return json.Marshal(fields)
 }
@@ -57,8 +58,10 @@ func looksLikeForm(body []byte) bool {
 func parseForm(body string, firstOnly bool) (map[string]string, error) {
 	form, err := url.ParseQuery(body)
 	if err != nil { // err quotes the body, which may be secret
-		return nil, engine.Invalidf(`the body is not a valid form: percent-encode "%%" and ";" (for example, with curl --data-urlencode), or send JSON`)
+		return nil, engine.Invalidf(
+			`the body is not a valid form: percent-encode "%%" and ";" (for example, with curl --data-urlencode), or send JSON`)
 	}
+
 	fields := make(map[string]string, len(form))
 	for name, values := range form {
 		if firstOnly {

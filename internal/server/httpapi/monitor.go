@@ -35,26 +35,31 @@ func (h *Handler) monitor(x *exchange) {
 		writeErrors(x.w, http.StatusServiceUnavailable, "this node cannot validate tokens yet: try again")
 		return
 	}
+
 	if err := authorizeMonitor(h.node, x, s); err != nil {
 		h.respondError(x.w, x.id, err)
 		return
 	}
+
 	q := x.r.URL.Query()
 	// Join repeated parameters, as the policy check did.
 	level, ok := inspect.ParseLevel(cmp.Or(strings.Join(q["log_level"], ","), "info"))
 	format := strings.ToLower(cmp.Or(strings.Join(q["log_format"], ","), "standard"))
 	if !ok || format != "standard" && format != "json" {
-		h.respondError(x.w, x.id, engine.Invalidf("log_level must be trace, debug, info, warn or error, and log_format must be standard or json"))
+		h.respondError(x.w, x.id,
+			engine.Invalidf("log_level must be trace, debug, info, warn or error, and log_format must be standard or json"))
 		return
 	}
 	if h.config.Logs == nil {
 		h.respondError(x.w, x.id, engine.Invalidf("this server's log cannot be streamed"))
 		return
 	}
+
 	control := http.NewResponseController(x.w)
 	x.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	x.w.WriteHeader(http.StatusOK)
 	control.Flush()
+
 	ctx, end := context.WithCancel(x.ctx)
 	defer end()
 	go h.watchReader(ctx, x, end)
@@ -65,12 +70,14 @@ func (h *Handler) monitor(x *exchange) {
 func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 	again := time.NewTicker(monitorRecheck)
 	defer again.Stop()
+
 	for {
 		select {
 		case <-again.C:
 		case <-ctx.Done():
 			return
 		}
+
 		s := cmp.Or(h.node.Session(), h.node.Reader())
 		if s == nil && !h.node.State().Sealed && !h.node.Member().Diverged() {
 			continue // the leader is changing

@@ -26,6 +26,7 @@ func (h *Handler) observe(x *exchange, start time.Time) {
 	if x.streamed {
 		return
 	}
+
 	status := cmp.Or(x.recorder.status, http.StatusInternalServerError) // no response: the handler panicked
 	if status >= http.StatusInternalServerError && x.r.Context().Err() != nil {
 		status = statusClientClosed

@@ -35,6 +35,7 @@ func unescapeUnicode(body []byte) []byte {
 		if utf16.IsSurrogate(r) {
 			r, n = utf16.DecodeRune(r, escapedRune(body[n:])), 12
 		}
+
 		if r < utf8.RuneSelf || r == utf8.RuneError { // another escape, or a lone surrogate
 			n = min(2, len(body))
 			out = append(out, body[:n]...)

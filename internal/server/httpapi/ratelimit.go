@@ -15,6 +15,7 @@ func setRate(w http.ResponseWriter, req *gateway.Request) {
 	if v == nil {
 		return
 	}
+
 	hd := w.Header()
 	if !v.Allowed {
 		hd.Set("Retry-After", strconv.Itoa(int(math.Ceil(v.After(time.Now()).Seconds()))))

@@ -13,10 +13,17 @@ import (
 )
 
 var statusCodes = map[engine.Kind]int{
-	engine.Internal: http.StatusInternalServerError, engine.Invalid: http.StatusBadRequest, engine.Denied: http.StatusForbidden,
-	engine.NotFound: http.StatusNotFound, engine.Unsupported: http.StatusMethodNotAllowed, engine.Unavailable: http.StatusServiceUnavailable,
-	engine.Upstream: http.StatusBadGateway, engine.TooLarge: http.StatusRequestEntityTooLarge, engine.Precondition: http.StatusPreconditionFailed,
-	engine.TooMany: http.StatusTooManyRequests, engine.MediaType: http.StatusUnsupportedMediaType,
+	engine.Internal:     http.StatusInternalServerError,
+	engine.Invalid:      http.StatusBadRequest,
+	engine.Denied:       http.StatusForbidden,
+	engine.NotFound:     http.StatusNotFound,
+	engine.Unsupported:  http.StatusMethodNotAllowed,
+	engine.Unavailable:  http.StatusServiceUnavailable,
+	engine.Upstream:     http.StatusBadGateway,
+	engine.TooLarge:     http.StatusRequestEntityTooLarge,
+	engine.Precondition: http.StatusPreconditionFailed,
+	engine.TooMany:      http.StatusTooManyRequests,
+	engine.MediaType:    http.StatusUnsupportedMediaType,
 }
 
 const (
@@ -48,6 +55,7 @@ func (h *Handler) respond(w http.ResponseWriter, id string, resp *gateway.Respon
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
+
 	buf := h.buffers.get()
 	defer h.buffers.put(buf)
 	var err error
@@ -55,6 +63,7 @@ func (h *Handler) respond(w http.ResponseWriter, id string, resp *gateway.Respon
 		h.respondError(w, id, err)
 		return
 	}
+
 	code := cmp.Or(resp.Status, http.StatusOK)
 	switch {
 	case resp.Missing:
@@ -81,6 +90,7 @@ func (h *Handler) refuse(x *exchange) bool {
 			x.w.Header().Set(repeatedHeader, "1")
 		}
 	}
+
 	switch {
 	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node must not start its own cluster
 		writeErrors(x.w, http.StatusConflict, st.Notice.Text)

@@ -35,6 +35,12 @@ func addRestoreStatus(out *sys.SealStatus, status *restore.Status) {
 	}
 	out.Restore, out.Warnings = &sys.RestoreStatus{State: status.State}, append(out.Warnings, status.Text)
 	if s := status.Snapshot; s != nil {
-		out.Restore.Snapshot = &sys.RestoredSnapshot{ID: s.ID, Created: s.Created, ClusterID: s.ClusterID, ClusterName: s.ClusterName, Source: s.Source}
+		out.Restore.Snapshot = &sys.RestoredSnapshot{
+			ID:          s.ID,
+			Created:     s.Created,
+			ClusterID:   s.ClusterID,
+			ClusterName: s.ClusterName,
+			Source:      s.Source,
+		}
 	}
 }

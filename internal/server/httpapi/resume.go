@@ -32,6 +32,7 @@ func (h *Handler) handOver(x *exchange, err error) bool {
 	case header(x.r, "X-Vault-No-Request-Forwarding") != "", h.node.State().Sealed, h.node.Member().VerifyLeader(x.ctx) == nil:
 		return false
 	}
+
 	_, report := h.describeError(x.id, err)
 	x.recordInterruption(*partial.Failover, report)
 	return true
@@ -40,9 +41,11 @@ func (h *Handler) handOver(x *exchange, err error) bool {
 // readFailover consumes a response that has failoverHeader.
 func readFailover(resp *http.Response) (failover gateway.Failover, report string) {
 	defer resp.Body.Close()
+
 	if json.Unmarshal([]byte(resp.Header.Get(failoverHeader)), &failover) != nil {
 		failover.Forced = true // so that the client is warned
 	}
+
 	var body struct{ Errors []string }
 	if json.NewDecoder(resp.Body).Decode(&body) != nil || len(body.Errors) == 0 {
 		return failover, lostRevocationText
@@ -56,10 +59,12 @@ func (h *Handler) repeatableRevocation(x *exchange) *gateway.Failover {
 	if !ok || !isWrite(x.r.Method) {
 		return nil
 	}
+
 	action, _, _ := strings.Cut(strings.TrimPrefix(rest, "leases/"), "/")
 	if action != "revoke" && action != "revoke-prefix" && action != "revoke-force" {
 		return nil
 	}
+
 	if s := cmp.Or(h.node.Session(), h.node.Reader()); s == nil || s.Spends(x.ctx, clientToken(x.r)) {
 		return nil
 	}
@@ -72,6 +77,7 @@ func (x *exchange) recordInterruption(failover gateway.Failover, report string) 
 		x.resumed = &resumedRevocation{ResponseWriter: x.w, report: report, status: http.StatusOK}
 		x.w = x.resumed
 	}
+
 	x.repeated = true
 	x.resumed.earlier.Forced = x.resumed.earlier.Forced || failover.Forced
 	x.resumed.earlier.Removed += failover.Removed
@@ -101,6 +107,7 @@ func (r *resumedRevocation) respond(id string) {
 		WrapInfo         map[string]any `json:"wrap_info"`
 	}
 	_ = json.Unmarshal(r.body.Bytes(), &last) // most successful responses are empty
+
 	switch {
 	case r.status >= http.StatusBadRequest:
 		w.Header().Set(noRetryHeader, "1")
@@ -123,6 +130,7 @@ func (r *resumedRevocation) warnings() []string {
 	if !r.earlier.Forced {
 		return nil
 	}
+
 	removed := "may have removed leases"
 	if r.earlier.Removed > 0 {
 		removed = fmt.Sprintf("removed at least %d of the leases", r.earlier.Removed)

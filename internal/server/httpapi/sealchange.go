@@ -46,10 +46,12 @@ func (c ceremonies) sealsUpdate(x *exchange) error {
 	if !isWrite(x.r.Method) {
 		return engine.ErrUnsupported
 	}
+
 	share, nonce, err := x.share()
 	if err != nil {
 		return err
 	}
+
 	st, err := c.Seals.Update(x.ctx, nonce, share)
 	return answer(x, st, err)
 }

@@ -20,15 +20,30 @@ func (h *Handler) serveSealBackends(w http.ResponseWriter, r *http.Request) {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
+
 	report := h.node.Unsealer.Report()
-	writeJSON(w, http.StatusOK, sys.SealBackendStatus{Healthy: report.Healthy, UnhealthySince: timestamp(report.UnhealthySince),
-		Backends: sealBackends(report), FullyWrapped: report.Pending == 0 && !h.node.State().Migration})
+	writeJSON(w, http.StatusOK, sys.SealBackendStatus{
+		Healthy:        report.Healthy,
+		UnhealthySince: timestamp(report.UnhealthySince),
+		Backends:       sealBackends(report),
+		FullyWrapped:   report.Pending == 0 && !h.node.State().Migration,
+	})
 }
 
 func sealBackends(report unseal.Report) (out []sys.SealBackend) {
 	for _, s := range report.Seals {
-		out = append(out, sys.SealBackend{Name: s.Name, Type: s.Type, Configured: s.Configured, Disabled: s.Disabled, Enrolled: s.Enrolled, Healthy: s.Healthy,
-			UnhealthySince: timestamp(s.UnhealthySince), LastCheck: timestamp(s.LastCheck), Problem: s.Problem, Pending: s.Pending})
+		out = append(out, sys.SealBackend{
+			Name:           s.Name,
+			Type:           s.Type,
+			Configured:     s.Configured,
+			Disabled:       s.Disabled,
+			Enrolled:       s.Enrolled,
+			Healthy:        s.Healthy,
+			UnhealthySince: timestamp(s.UnhealthySince),
+			LastCheck:      timestamp(s.LastCheck),
+			Problem:        s.Problem,
+			Pending:        s.Pending,
+		})
 	}
 	return out
 }
@@ -46,21 +61,25 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 	if out.VaultData != "" { // the numbers describe Vault's seal, and the notice says what to do
 		return
 	}
+
 	if out.RecoverySeal {
 		out.SharesUnseal = &report.SharesUnseal
 	}
 	if len(report.Seals) == 1 && report.Seals[0].Type == seal.Shamir {
 		return
 	}
+
 	out.Seals = sealBackends(report)
 	for _, s := range report.Seals {
 		if s.Failed() {
-			out.Warnings = append(out.Warnings, fmt.Sprintf("The seal %q is unhealthy on this node (%s). %s", s.Name, s.Problem, sealRemedy(s.Type, s.Problem)))
+			out.Warnings = append(out.Warnings,
+				fmt.Sprintf("The seal %q is unhealthy on this node (%s). %s", s.Name, s.Problem, sealRemedy(s.Type, s.Problem)))
 		}
 	}
 	if report.Pending > 0 {
 		out.Warnings = append(out.Warnings, pendingAdvice(report))
 	}
+
 	if !report.Multi && !slices.ContainsFunc(report.Seals, unseal.SealState.Failed) {
 		return // as in Vault, a single working seal causes no warning
 	}
@@ -74,6 +93,7 @@ func sealRemedy(sealType, problem string) string {
 	if sealType == "tpm" && problem == "wrong key" {
 		return "The node's TPM was cleared or replaced, or the node's data was moved. Unseal the node with key shares or another seal. The node then stores a new key automatically. " + seeLog
 	}
+
 	switch problem {
 	case unseal.ProblemNotConfigured:
 		return "Add the seal's stanza to this node's configuration."
@@ -100,6 +120,7 @@ func pendingAdvice(report unseal.Report) string {
 			changes = append(changes, fmt.Sprintf("%s %q", verb, s.Name))
 		}
 	}
+
 	return fmt.Sprintf("This node's configuration has pending seal changes: %s. They take effect when the key holders run \"vault operator seals apply\".", strings.Join(changes, ", "))
 }
 
@@ -109,6 +130,7 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	mayUnseal := slices.ContainsFunc(report.Seals, func(s unseal.SealState) bool {
 		return s.Enrolled && s.Type != seal.Shamir && (s.Healthy || s.Problem == unseal.ProblemUnchecked)
 	})
+
 	switch {
 	case mayUnseal:
 		return "This node normally unseals automatically. If it was sealed on purpose, restart it, or " + enter + "."

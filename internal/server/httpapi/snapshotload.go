@@ -18,10 +18,12 @@ func (h *Handler) loadSnapshot(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
 	}
+
 	status, err := session.LoadSnapshot(x.r.Body)
 	if err != nil {
 		return err
 	}
+
 	h.respond(x.w, x.id, &gateway.Response{Response: engine.Response{Data: status}, MountType: "system"})
 	return nil
 }
@@ -44,13 +46,15 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	if r.URL.RawQuery != "" {
 		query, err := url.ParseQuery(r.URL.RawQuery)
 		if err != nil && strings.Contains(r.URL.RawQuery, "snapshot") {
-			return ref, engine.Invalidf("the query string is malformed and might name a snapshot, so the live data was not touched: %v", err)
+			return ref, engine.Invalidf(
+				"the query string is malformed and might name a snapshot, so the live data was not touched: %v", err)
 		}
 		reads, recovers = query["read_snapshot_id"], slices.Concat(recovers, query["recover_snapshot_id"])
 	}
 	if len(reads)+len(recovers)+len(sources) == 0 {
 		return ref, nil
 	}
+
 	// Generated clients send an empty recover_snapshot_id with every write. Only a write with no body is a recover that lacks its ID.
 	missing := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
 	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
@@ -62,6 +66,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	case len(recovers) == 0 && (missing || len(sources) > 0):
 		return ref, engine.Invalidf("recover_snapshot_id is missing, so the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
 	}
+
 	ref = gateway.SnapshotRef{ID: strings.Join(append(reads, recovers...), ""), SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/")}
 	if len(ref.ID) > 64 {
 		return ref, engine.Invalidf("the snapshot ID is too long: use the snapshot_id that was returned when the snapshot was loaded")

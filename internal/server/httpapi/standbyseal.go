@@ -33,6 +33,7 @@ func (h *Handler) sealStandby(x *exchange) {
 		h.respondError(x.w, x.id, gateway.ErrForbidden)
 		return
 	}
+
 	seal := func(x *exchange) error { return done(x, h.node.Unsealer.Seal(x.ctx)) }
 	var err error
 	if s := h.node.Reader(); s != nil {
