@@ -106,12 +106,15 @@ func (b *Bodies) read(
 		_, err = io.ReadFull(r.Body, body)
 		return body, release, bodyReadError(err, nil)
 	}
-	begin := bytes.NewBuffer(make([]byte, 0, max(0, min(r.ContentLength, limit, smallBody))+bytes.MinRead))
-	if _, err := io.CopyN(begin, http.MaxBytesReader(w, r.Body, limit), smallBody); err != nil {
+
+	// Read up to smallBody without a reservation. The body may end there.
+	expected := max(0, min(r.ContentLength, limit, smallBody))
+	buf := bytes.NewBuffer(make([]byte, 0, expected+bytes.MinRead))
+	if _, err := io.CopyN(buf, http.MaxBytesReader(w, r.Body, limit), smallBody); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
-		return begin.Bytes(), release, bodyReadError(err, tooLarge(limit))
+		return buf.Bytes(), release, bodyReadError(err, tooLarge(limit))
 	}
 
 	from := identify()
@@ -140,10 +143,10 @@ func (b *Bodies) read(
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(timeout)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
-		begin.Grow(int(min(size, b.known.size)) - begin.Len() + bytes.MinRead)
+		buf.Grow(int(min(size, b.known.size)) - buf.Len() + bytes.MinRead)
 	}
-	_, err = begin.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(begin.Len())))
-	return begin.Bytes(), release, bodyReadError(err, over)
+	_, err = buf.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(buf.Len())))
+	return buf.Bytes(), release, bodyReadError(err, over)
 }
 
 // bodyReadError converts a read error for the client. over is the error for an oversized body.

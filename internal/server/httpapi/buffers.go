@@ -18,7 +18,8 @@ func (b *buffers) get() *[]byte {
 // put wipes buf, which may hold a secret, and returns it to the pool.
 func (b *buffers) put(buf *[]byte) {
 	clear(*buf)
-	if *buf = (*buf)[:0]; cap(*buf) <= largestBuffer {
+	*buf = (*buf)[:0]
+	if cap(*buf) <= largestBuffer {
 		b.pool.Put(buf)
 	}
 }

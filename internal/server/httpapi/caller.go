@@ -16,7 +16,10 @@ func tokenAllows(x *exchange, s node.Session) bool {
 	}
 
 	req, err := x.request()
-	return err == nil && s.Continues(x.ctx, req) == nil
+	if err != nil {
+		return false
+	}
+	return s.Continues(x.ctx, req) == nil
 }
 
 // caller describes the client of a ceremony's request.

@@ -61,7 +61,8 @@ func (d *deadline) Done() <-chan struct{} { return d.start().Done() }
 
 // Err implements context.Context.
 func (d *deadline) Err() error {
-	if !d.timed.Load() && !d.ended.Load() && d.parent.Err() == nil && time.Until(d.at) > 0 {
+	isLazy := !d.timed.Load() && !d.ended.Load()
+	if isLazy && d.parent.Err() == nil && time.Until(d.at) > 0 {
 		return nil
 	}
 	return d.start().Err()

@@ -41,7 +41,8 @@ func requestID() string {
 	var id uuid.UUID
 	binary.BigEndian.PutUint64(id[:], rand.Uint64())
 	binary.BigEndian.PutUint64(id[8:], rand.Uint64())
-	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // version 4 of RFC 9562
+	id[6] = id[6]&0x0f | 0x40 // version 4
+	id[8] = id[8]&0x3f | 0x80 // the variant of RFC 9562
 	return id.String()
 }
 
@@ -85,7 +86,8 @@ func (x *exchange) request() (*gateway.Request, error) {
 	}
 	if op == engine.Read {
 		var err error
-		if op, err = getOperation(query); err != nil {
+		op, err = getOperation(query)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -162,14 +164,16 @@ func (x *exchange) clientAddress() netip.AddrPort {
 // check validates the namespace header and the path, and sets x.namespace.
 func (x *exchange) check() error {
 	var err error
-	if x.namespace, err = namespace.CheckBase(header(x.r, "X-Vault-Namespace")); err != nil {
+	x.namespace, err = namespace.CheckBase(header(x.r, "X-Vault-Namespace"))
+	if err != nil {
 		return err
 	}
 	return checkPath(x.path)
 }
 
 func checkPath(path string) error {
-	if path == "" || len(path) > 4096 || !utf8.ValidString(path) || strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f }) {
+	isControl := func(r rune) bool { return r < ' ' || r == 0x7f }
+	if path == "" || len(path) > 4096 || !utf8.ValidString(path) || strings.ContainsFunc(path, isControl) {
 		return engine.Invalidf("the path must be printable UTF-8 and 1 to 4096 bytes long")
 	}
 

@@ -26,7 +26,8 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 	if err != nil || len(body) > maxExportBody {
 		return engine.Errorf(engine.TooLarge, "the parameters exceed %d bytes, or were truncated", maxExportBody)
 	}
-	if x.body, err = x.bodyAsJSON(body); err != nil {
+	x.body, err = x.bodyAsJSON(body)
+	if err != nil {
 		return err
 	}
 
@@ -39,11 +40,13 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 		return err
 	}
 	recipients, err := exportfile.ParseRecipients(params.AgeRecipients, params.PGPKeys)
-	switch {
-	case err != nil:
+	if err != nil {
 		return engine.Invalidf("%v", err)
+	}
+	switch {
 	case recipients.IsEmpty() && !params.Unencrypted:
-		return engine.Invalidf("an export contains every secret in plaintext: set age_recipients or pgp_keys to encrypt the export, or set unencrypted to true")
+		return engine.Invalidf("an export contains every secret in plaintext: " +
+			"set age_recipients or pgp_keys to encrypt the export, or set unencrypted to true")
 	case !recipients.IsEmpty() && params.Unencrypted:
 		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
@@ -51,7 +54,10 @@ func (h *Handler) export(x *exchange, session node.Session) error {
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
 	h.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
 	err = h.node.Snapshots.Export(x.ctx, w, recipients)
-	if err == nil || !w.begun {
+	if err == nil {
+		return nil
+	}
+	if !w.begun {
 		return err
 	}
 

@@ -27,7 +27,7 @@ func (e servedError) timedOut() bool { return errors.Is(e.error, context.Deadlin
 // wrapServeError wraps an error of gateway.Serve with what is known about the effects of x.
 func (x *exchange) wrapServeError(err error) error {
 	_, partial := errors.AsType[*gateway.PartialError](err)
-	return servedError{err, !partial && !x.repeated}
+	return servedError{error: err, noEffect: !partial && !x.repeated}
 }
 
 // respondError responds as Vault does: {"errors": [text]}. The text says how much of the request was done, if that is known.
@@ -56,8 +56,11 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 
 	fullDisk, isDiskFull := errors.AsType[raftstore.FullDisk](err)
 	cancelled := errors.Is(err, context.Canceled)
-	switch e, ok := errors.AsType[*engine.Error](err); {
-	case ok && (e.Kind != engine.Internal || e.Text != ""):
+	e, isEngineError := errors.AsType[*engine.Error](err)
+	isOpaque := isEngineError && e.Kind == engine.Internal && e.Text == ""
+
+	switch {
+	case isEngineError && !isOpaque:
 		if e.Err != nil {
 			h.logger.Warn("request failed", "request_id", id, "error", e.Err)
 		}

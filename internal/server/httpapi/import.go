@@ -67,10 +67,12 @@ func (h *Handler) importSnapshot(x *exchange, session node.Session) error {
 	}
 
 	report, err := h.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
-	if err == nil {
-		writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
+	if err != nil {
+		return err
 	}
-	return err
+
+	writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
+	return nil
 }
 
 // readFields reads the fields before the snapshot, and returns a reader for the snapshot.
@@ -109,15 +111,19 @@ func (f *importForm) readField(part *multipart.Part) error {
 	case "key":
 		keys, _ := f.fields["key"].([]string)
 		f.fields["key"] = append(keys, string(value))
+
 		share, err := DecodeShare(string(value))
-		if err == nil && len(f.keys.Shares) == maxImportKeys {
-			err = errors.New("too many keys")
+		f.keys.Shares = append(f.keys.Shares, share) // even if it is rejected, so that zeroKeys wipes it
+		if err != nil {
+			return err
 		}
-		f.keys.Shares = append(f.keys.Shares, share)
-		return err
+		if len(f.keys.Shares) > maxImportKeys {
+			return errors.New("too many keys")
+		}
 	case "unwrapped_key":
 		f.fields["unwrapped_key"] = string(value)
-		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(value)); err != nil {
+		f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(value))
+		if err != nil {
 			return engine.Invalidf("unwrapped_key must be base64")
 		}
 	case "namespace":
@@ -130,7 +136,8 @@ func (f *importForm) readField(part *multipart.Part) error {
 		f.options.FailOnLoss, err = strconv.ParseBool(string(value))
 		f.fields["fail_on_loss"] = f.options.FailOnLoss
 	default:
-		return engine.Invalidf("the form has an unsupported field %q: use key, unwrapped_key, namespace, dry_run, fail_on_loss or snapshot", part.FormName())
+		return engine.Invalidf("the form has an unsupported field %q: "+
+			"use key, unwrapped_key, namespace, dry_run, fail_on_loss or snapshot", part.FormName())
 	}
 	if err != nil {
 		return engine.Invalidf("%s must be true or false", part.FormName())

@@ -40,7 +40,7 @@ func (h *Handler) importInPlace(x *exchange) {
 
 	var body inPlaceRequest
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, maxInPlaceBody)
-	if !decodeStrictly(x.w, x.r, &body) {
+	if ok := decodeStrictly(x.w, x.r, &body); !ok {
 		return
 	}
 
@@ -71,13 +71,20 @@ func (h *Handler) importInPlace(x *exchange) {
 // decodeStrictly decodes the body into out and rejects unknown fields, so that a misspelled dry_run cannot start a real import.
 // It reads the whole body, because net/http detects a client disconnect only after that.
 func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest) bool {
+	const invalid = "the body must be a JSON object of at most 64 KiB; " +
+		"the allowed fields are \"keys\", \"lost_nodes\", \"dry_run\" and \"fail_on_loss\""
+
 	body, err := io.ReadAll(r.Body)
 	defer clear(body)
+	if err != nil {
+		writeErrors(w, http.StatusBadRequest, invalid)
+		return false
+	}
 
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
-	if err != nil || decoder.Decode(out) != nil {
-		writeErrors(w, http.StatusBadRequest, "the body must be a JSON object of at most 64 KiB; the allowed fields are \"keys\", \"lost_nodes\", \"dry_run\" and \"fail_on_loss\"")
+	if err := decoder.Decode(out); err != nil {
+		writeErrors(w, http.StatusBadRequest, invalid)
 		return false
 	}
 	return true

@@ -20,15 +20,21 @@ var oidcForms = regexp.MustCompile(`/oidc/callback$|(^|/)identity/oidc/provider/
 
 // bodyAsJSON converts an OCSP request or a form to JSON, so that policies, audit devices and handlers all see the same parameters.
 func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
-	var fields map[string]string
-	switch kind, _, _ := strings.Cut(header(x.r, "Content-Type"), ";"); {
-	case !isWrite(x.r.Method):
+	if !isWrite(x.r.Method) {
 		return plainJSON(body), nil
-	case strings.EqualFold(strings.TrimSpace(kind), "application/ocsp-request") && strings.HasSuffix(x.path, "ocsp"):
+	}
+
+	mediaType, _, _ := strings.Cut(header(x.r, "Content-Type"), ";")
+	mediaType = strings.TrimSpace(mediaType)
+
+	var fields map[string]string
+	switch {
+	case strings.EqualFold(mediaType, "application/ocsp-request") && strings.HasSuffix(x.path, "ocsp"):
 		fields = map[string]string{"request": base64.StdEncoding.EncodeToString(body)}
-	case strings.EqualFold(strings.TrimSpace(kind), "application/x-www-form-urlencoded") && looksLikeForm(body):
+	case strings.EqualFold(mediaType, "application/x-www-form-urlencoded") && looksLikeForm(body):
 		var err error
-		if fields, err = parseForm(strings.TrimPrefix(string(body), byteOrderMark), oidcForms.MatchString(x.path)); err != nil {
+		fields, err = parseForm(strings.TrimPrefix(string(body), byteOrderMark), oidcForms.MatchString(x.path))
+		if err != nil {
 			return nil, err
 		}
 	default:
@@ -78,11 +84,16 @@ func parseForm(body string, firstOnly bool) (map[string]string, error) {
 // reencodeOCSPPath re-encodes the OCSP request in a GET path (RFC 6960, A.1) as base64url. Clients send standard
 // base64, whose slashes could look like empty path segments.
 func reencodeOCSPPath(r *http.Request) {
-	before, question, ok := strings.Cut(r.URL.Path, "ocsp/")
-	if !ok || r.Method != http.MethodGet || !strings.Contains(question, "//") && !strings.HasSuffix(question, "/") {
+	before, encoded, ok := strings.Cut(r.URL.Path, "ocsp/")
+	if !ok || r.Method != http.MethodGet {
 		return
 	}
-	der, err := base64.StdEncoding.DecodeString(question)
+	hasEmptySegment := strings.Contains(encoded, "//") || strings.HasSuffix(encoded, "/")
+	if !hasEmptySegment {
+		return
+	}
+
+	der, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {
 		return
 	}
@@ -90,5 +101,7 @@ func reencodeOCSPPath(r *http.Request) {
 	if rest, err := asn1.Unmarshal(der, &whole); err != nil || len(rest) > 0 || whole.Tag != asn1.TagSequence {
 		return
 	}
-	r.URL.Path, r.URL.RawPath = before+"ocsp/"+base64.URLEncoding.EncodeToString(der), ""
+
+	r.URL.Path = before + "ocsp/" + base64.URLEncoding.EncodeToString(der)
+	r.URL.RawPath = ""
 }

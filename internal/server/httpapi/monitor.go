@@ -25,14 +25,16 @@ func (h *Handler) monitor(x *exchange) {
 	if s == nil {
 		s = h.node.Reader()
 	}
-	switch {
-	case s == nil && h.refuse(x):
-		return
-	case s == nil && h.node.Member().Diverged():
-		writeErrors(x.w, http.StatusServiceUnavailable, divergedMessage)
-		return
-	case s == nil:
-		writeErrors(x.w, http.StatusServiceUnavailable, "this node cannot validate tokens yet: try again")
+	if s == nil {
+		if responded := h.refuse(x); responded {
+			return
+		}
+
+		message := "this node cannot validate tokens yet: try again"
+		if h.node.Member().Diverged() {
+			message = divergedMessage
+		}
+		writeErrors(x.w, http.StatusServiceUnavailable, message)
 		return
 	}
 
@@ -45,7 +47,8 @@ func (h *Handler) monitor(x *exchange) {
 	// Join repeated parameters, as the policy check did.
 	level, ok := inspect.ParseLevel(cmp.Or(strings.Join(q["log_level"], ","), "info"))
 	format := strings.ToLower(cmp.Or(strings.Join(q["log_format"], ","), "standard"))
-	if !ok || format != "standard" && format != "json" {
+	isKnownFormat := format == "standard" || format == "json"
+	if !ok || !isKnownFormat {
 		h.respondError(x.w, x.id,
 			engine.Invalidf("log_level must be trace, debug, info, warn or error, and log_format must be standard or json"))
 		return
@@ -93,9 +96,11 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 // A standby does not catch up first, or the stream would outlive its token while the node lags.
 func (h *Handler) refusesNow(x *exchange, s node.Session) bool {
 	req, err := x.request()
-	if err == nil {
-		err = s.Continues(x.ctx, req)
+	if err != nil {
+		return engine.KindOf(err) == engine.Denied
 	}
+
+	err = s.Continues(x.ctx, req)
 	return engine.KindOf(err) == engine.Denied
 }
 
@@ -128,8 +133,8 @@ type flushWriter struct {
 func (f flushWriter) Write(b []byte) (int, error) {
 	f.control.SetWriteDeadline(time.Now().Add(stall))
 	n, err := f.ResponseWriter.Write(b)
-	if err == nil {
-		err = f.control.Flush()
+	if err != nil {
+		return n, err
 	}
-	return n, err
+	return n, f.control.Flush()
 }

@@ -17,8 +17,14 @@ const statusClientClosed = 499
 // client reached. Probes are excluded, because sys/health reports a healthy standby as 429. So are reads of
 // the history itself, and requests from joining nodes, which get 503 until the cluster is initialized.
 func (h *Handler) belongsInHistory(x *exchange) bool {
-	return h.config.History != nil && !x.forwarded && h.local[x.path] == nil && x.path != "sys/doctor" &&
-		x.path != "sys/"+sys.MetricsHistoryPath && !strings.HasPrefix(x.path, "sys/storage/raft/bootstrap/")
+	if h.config.History == nil || x.forwarded {
+		return false
+	}
+
+	isProbe := h.local[x.path] != nil || x.path == "sys/doctor"
+	isHistoryRead := x.path == "sys/"+sys.MetricsHistoryPath
+	isJoin := strings.HasPrefix(x.path, "sys/storage/raft/bootstrap/")
+	return !isProbe && !isHistoryRead && !isJoin
 }
 
 // observe counts x in the history, unless it turned out to be a stream.

@@ -30,10 +30,14 @@ func unescapeUnicode(body []byte) []byte {
 		if i < 0 {
 			return append(out, body...)
 		}
-		out, body = append(out, body[:i]...), body[i:]
-		r, n := escapedRune(body), 6
+		out = append(out, body[:i]...)
+		body = body[i:]
+
+		r := escapedRune(body)
+		n := len(`\u0000`)
 		if utf16.IsSurrogate(r) {
-			r, n = utf16.DecodeRune(r, escapedRune(body[n:])), 12
+			r = utf16.DecodeRune(r, escapedRune(body[n:]))
+			n *= 2
 		}
 
 		if r < utf8.RuneSelf || r == utf8.RuneError { // another escape, or a lone surrogate

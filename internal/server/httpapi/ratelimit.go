@@ -18,7 +18,8 @@ func setRate(w http.ResponseWriter, req *gateway.Request) {
 
 	hd := w.Header()
 	if !v.Allowed {
-		hd.Set("Retry-After", strconv.Itoa(int(math.Ceil(v.After(time.Now()).Seconds()))))
+		seconds := math.Ceil(v.After(time.Now()).Seconds())
+		hd.Set("Retry-After", strconv.Itoa(int(seconds)))
 	}
 	if req.ShowRate {
 		hd.Set("X-Ratelimit-Limit", strconv.FormatInt(v.Limit, 10))

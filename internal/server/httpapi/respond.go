@@ -59,7 +59,8 @@ func (h *Handler) respond(w http.ResponseWriter, id string, resp *gateway.Respon
 	buf := h.buffers.get()
 	defer h.buffers.put(buf)
 	var err error
-	if *buf, err = appendEnvelope(*buf, id, resp); err != nil {
+	*buf, err = appendEnvelope(*buf, id, resp)
+	if err != nil {
 		h.respondError(w, id, err)
 		return
 	}

@@ -33,7 +33,9 @@ func addRestoreStatus(out *sys.SealStatus, status *restore.Status) {
 	if status == nil {
 		return
 	}
-	out.Restore, out.Warnings = &sys.RestoreStatus{State: status.State}, append(out.Warnings, status.Text)
+
+	out.Warnings = append(out.Warnings, status.Text)
+	out.Restore = &sys.RestoreStatus{State: status.State}
 	if s := status.Snapshot; s != nil {
 		out.Restore.Snapshot = &sys.RestoredSnapshot{
 			ID:          s.ID,

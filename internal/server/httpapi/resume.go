@@ -29,7 +29,11 @@ func (h *Handler) handOver(x *exchange, err error) bool {
 		value, _ := json.Marshal(partial.Failover) // it has only a bool and an int
 		x.w.Header().Set(failoverHeader, string(value))
 		return false
-	case header(x.r, "X-Vault-No-Request-Forwarding") != "", h.node.State().Sealed, h.node.Member().VerifyLeader(x.ctx) == nil:
+	case header(x.r, "X-Vault-No-Request-Forwarding") != "", h.node.State().Sealed:
+		return false
+	}
+
+	if stillLeads := h.node.Member().VerifyLeader(x.ctx) == nil; stillLeads {
 		return false
 	}
 
@@ -42,12 +46,12 @@ func (h *Handler) handOver(x *exchange, err error) bool {
 func readFailover(resp *http.Response) (failover gateway.Failover, report string) {
 	defer resp.Body.Close()
 
-	if json.Unmarshal([]byte(resp.Header.Get(failoverHeader)), &failover) != nil {
+	if err := json.Unmarshal([]byte(resp.Header.Get(failoverHeader)), &failover); err != nil {
 		failover.Forced = true // so that the client is warned
 	}
 
 	var body struct{ Errors []string }
-	if json.NewDecoder(resp.Body).Decode(&body) != nil || len(body.Errors) == 0 {
+	if err := json.NewDecoder(resp.Body).Decode(&body); err != nil || len(body.Errors) == 0 {
 		return failover, lostRevocationText
 	}
 	return failover, body.Errors[0]
@@ -135,5 +139,6 @@ func (r *resumedRevocation) warnings() []string {
 	if r.earlier.Removed > 0 {
 		removed = fmt.Sprintf("removed at least %d of the leases", r.earlier.Removed)
 	}
-	return []string{"Before a failover, this request " + removed + " without revoking them. Their credentials may still work. The log of the node that was active lists them."}
+	return []string{"Before a failover, this request " + removed + " without revoking them. " +
+		"Their credentials may still work. The log of the node that was active lists them."}
 }

@@ -17,11 +17,17 @@ func (h *Handler) closeIfSealed(w http.ResponseWriter, r *http.Request) {
 	if h.node.Session() != nil || h.node.Reader() != nil {
 		return
 	}
-	switch path, api := strings.CutPrefix(r.URL.Path, "/v1/"); {
-	case !api, path == "sys/init", path == "sys/unseal", path == "sys/storage/raft/join":
-	case (path == snapshotPath || path == snapshotForcePath) && isWrite(r.Method):
-	case path == "sys/seal-status" && strings.HasPrefix(r.UserAgent(), "Mozilla/"):
-	case h.node.State().Sealed:
+
+	path, isAPI := strings.CutPrefix(r.URL.Path, "/v1/")
+	isSetup := path == "sys/init" || path == "sys/unseal" || path == "sys/storage/raft/join"
+	isSnapshot := path == snapshotPath || path == snapshotForcePath
+	isUpload := isSnapshot && isWrite(r.Method)
+	isUIPoll := path == "sys/seal-status" && strings.HasPrefix(r.UserAgent(), "Mozilla/")
+	if !isAPI || isSetup || isUpload || isUIPoll {
+		return
+	}
+
+	if h.node.State().Sealed {
 		w.Header().Set("Connection", "close")
 	}
 }

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -83,7 +82,10 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 	if !report.Multi && !slices.ContainsFunc(report.Seals, unseal.SealState.Failed) {
 		return // as in Vault, a single working seal causes no warning
 	}
-	if out.Sealed && out.RecoverySeal && out.T > 0 && out.Progress == 0 && !out.Migration && !out.Removed && out.Restore == nil {
+
+	awaitsAutoUnseal := out.Sealed && out.RecoverySeal && out.T > 0
+	hasOtherNextStep := out.Progress != 0 || out.Migration || out.Removed || out.Restore != nil
+	if awaitsAutoUnseal && !hasOtherNextStep {
 		out.Warnings = append(out.Warnings, sealedAdvice(report, out.T, out.N))
 	}
 }
@@ -91,7 +93,8 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 func sealRemedy(sealType, problem string) string {
 	const seeLog = "See the node's log for the error message."
 	if sealType == "tpm" && problem == "wrong key" {
-		return "The node's TPM was cleared or replaced, or the node's data was moved. Unseal the node with key shares or another seal. The node then stores a new key automatically. " + seeLog
+		return "The node's TPM was cleared or replaced, or the node's data was moved. " +
+			"Unseal the node with key shares or another seal. The node then stores a new key automatically. " + seeLog
 	}
 
 	switch problem {
@@ -100,7 +103,8 @@ func sealRemedy(sealType, problem string) string {
 	case unseal.ProblemNoNodeKey:
 		return "Unseal the node with key shares or another seal. The node then stores a key for this seal automatically."
 	}
-	return strings.TrimSpace(map[string]string{
+
+	remedies := map[string]string{
 		"unreachable":  "Check the seal's address or device, and check that the seal's service is running.",
 		"timeout":      "Check the load on the seal's service, and check the network path to that service.",
 		"refused":      "Check the seal's credentials and permissions, its PKCS#11 PIN, or its TPM PCRs.",
@@ -109,26 +113,32 @@ func sealRemedy(sealType, problem string) string {
 		"bad response": "Check that the seal's address or device is the right one.",
 		"own cluster":  "The seal's address leads to this cluster itself. Run \"vault operator doctor\" before you stop a node.",
 		"bad settings": "Correct the seal's stanza, or the files that the stanza names.",
-	}[problem] + " " + seeLog)
+	}
+	return strings.TrimSpace(remedies[problem] + " " + seeLog)
 }
 
 func pendingAdvice(report unseal.Report) string {
 	var changes []string
 	for _, s := range report.Seals {
 		if s.Pending != "" {
-			verb := cmp.Or(map[string]string{unseal.PendingChangeKey: "change the key of"}[s.Pending], s.Pending)
+			verb := s.Pending
+			if s.Pending == unseal.PendingChangeKey {
+				verb = "change the key of"
+			}
 			changes = append(changes, fmt.Sprintf("%s %q", verb, s.Name))
 		}
 	}
 
-	return fmt.Sprintf("This node's configuration has pending seal changes: %s. They take effect when the key holders run \"vault operator seals apply\".", strings.Join(changes, ", "))
+	return fmt.Sprintf("This node's configuration has pending seal changes: %s. "+
+		"They take effect when the key holders run \"vault operator seals apply\".", strings.Join(changes, ", "))
 }
 
 // sealedAdvice says what a sealed node with an auto seal is waiting for.
 func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	enter := fmt.Sprintf("enter %d of the %d recovery keys with \"vault operator unseal\"", threshold, shares)
 	mayUnseal := slices.ContainsFunc(report.Seals, func(s unseal.SealState) bool {
-		return s.Enrolled && s.Type != seal.Shamir && (s.Healthy || s.Problem == unseal.ProblemUnchecked)
+		mayWork := s.Healthy || s.Problem == unseal.ProblemUnchecked
+		return s.Enrolled && s.Type != seal.Shamir && mayWork
 	})
 
 	switch {

@@ -30,10 +30,16 @@ func (h *Handler) loadSnapshot(x *exchange, session node.Session) error {
 
 // checkSnapshotRef sets x.snapshot, and rejects it on paths that bypass the gateway. The gateway checks its own paths.
 func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
-	if x.snapshot, err = snapshotRef(x.r); err != nil || x.snapshot.ID == "" {
+	x.snapshot, err = snapshotRef(x.r)
+	if err != nil {
 		return err
 	}
-	if h.local[x.path] != nil || h.matchOpenPath(x) != nil || h.streamHandler(x) != nil || x.path == "sys/seal" {
+	if x.snapshot.ID == "" {
+		return nil
+	}
+
+	bypassesGateway := h.local[x.path] != nil || h.matchOpenPath(x) != nil || h.streamHandler(x) != nil || x.path == "sys/seal"
+	if bypassesGateway {
 		return gateway.UnsupportedInSnapshot
 	}
 	return nil
@@ -41,7 +47,8 @@ func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
 
 // snapshotRef returns the loaded snapshot that r names. Any ambiguity is an error, so that r cannot fall through to the live data.
 func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
-	recovers, sources := r.Header["X-Vault-Recover-Snapshot-Id"], r.Header["X-Vault-Recover-Source-Path"]
+	recovers := r.Header["X-Vault-Recover-Snapshot-Id"]
+	sources := r.Header["X-Vault-Recover-Source-Path"]
 	var reads []string
 	if r.URL.RawQuery != "" {
 		query, err := url.ParseQuery(r.URL.RawQuery)
@@ -49,25 +56,37 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 			return ref, engine.Invalidf(
 				"the query string is malformed and might name a snapshot, so the live data was not touched: %v", err)
 		}
-		reads, recovers = query["read_snapshot_id"], slices.Concat(recovers, query["recover_snapshot_id"])
+		reads = query["read_snapshot_id"]
+		recovers = slices.Concat(recovers, query["recover_snapshot_id"])
 	}
 	if len(reads)+len(recovers)+len(sources) == 0 {
 		return ref, nil
 	}
 
 	// Generated clients send an empty recover_snapshot_id with every write. Only a write with no body is a recover that lacks its ID.
-	missing := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
-	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
+	isBareRecover := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
+
+	reads = distinct(reads)
+	recovers = distinct(recovers)
+	sources = distinct(sources)
+	needsRecoverID := isBareRecover || len(sources) > 0
 	switch {
 	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
-		return ref, engine.Invalidf("the request specifies several snapshots or source paths: specify at most one of each; the live data was not touched")
+		return ref, engine.Invalidf("the request specifies several snapshots or source paths: " +
+			"specify at most one of each; the live data was not touched")
 	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
-		return ref, engine.Invalidf("the snapshot parameter does not match the HTTP method, so the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
-	case len(recovers) == 0 && (missing || len(sources) > 0):
-		return ref, engine.Invalidf("recover_snapshot_id is missing, so the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
+		return ref, engine.Invalidf("the snapshot parameter does not match the HTTP method, so the live data was not touched: " +
+			"use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
+	case needsRecoverID && len(recovers) == 0:
+		return ref, engine.Invalidf("recover_snapshot_id is missing, so the live data was not touched: " +
+			"set recover_snapshot_id to the ID of a loaded snapshot")
 	}
 
-	ref = gateway.SnapshotRef{ID: strings.Join(append(reads, recovers...), ""), SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/")}
+	// At most one ID and one source are left.
+	ref = gateway.SnapshotRef{
+		ID:         strings.Join(append(reads, recovers...), ""),
+		SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/"),
+	}
 	if len(ref.ID) > 64 {
 		return ref, engine.Invalidf("the snapshot ID is too long: use the snapshot_id that was returned when the snapshot was loaded")
 	}
@@ -79,5 +98,6 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 
 // distinct returns the unique non-empty values.
 func distinct(values []string) []string {
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(values))), func(s string) bool { return s == "" })
+	unique := slices.Compact(slices.Sorted(slices.Values(values)))
+	return slices.DeleteFunc(unique, func(s string) bool { return s == "" })
 }

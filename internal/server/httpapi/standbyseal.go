@@ -16,20 +16,32 @@ func (h *Handler) sealStandby(x *exchange) {
 	ask.r = x.r.Clone(x.ctx)
 	ask.r.Header.Del(wrapHeader)
 	ask.r.Header.Del("X-Vault-No-Request-Forwarding") // the client would follow the redirect, and mistake its response for a seal
-	ask.r.Method, ask.r.URL.Path, ask.r.URL.RawQuery, ask.r.URL.RawPath = http.MethodPost, "/v1/"+ask.path, "", ""
-	answer := &recorder{header: http.Header{}}
-	ask.w = answer
-	if !h.forward(&ask) {
+	ask.r.Method = http.MethodPost
+	ask.r.URL.Path = "/v1/" + ask.path
+	ask.r.URL.RawPath = ""
+	ask.r.URL.RawQuery = ""
+
+	response := &recorder{header: http.Header{}}
+	ask.w = response
+	if handled := h.forward(&ask); !handled {
 		h.dispatch(&ask)
 	}
+	if response.code != http.StatusOK {
+		response.replay(x.w)
+		return
+	}
+
 	var got struct {
 		Capabilities []string `json:"capabilities"`
 	}
-	if answer.code != http.StatusOK || json.Unmarshal(answer.body.Bytes(), &got) != nil {
-		answer.replay(x.w)
+	if err := json.Unmarshal(response.body.Bytes(), &got); err != nil {
+		response.replay(x.w)
 		return
 	}
-	if !slices.Contains(got.Capabilities, "root") && !(slices.Contains(got.Capabilities, "update") && slices.Contains(got.Capabilities, "sudo")) {
+
+	isRoot := slices.Contains(got.Capabilities, "root")
+	hasSudoUpdate := slices.Contains(got.Capabilities, "update") && slices.Contains(got.Capabilities, "sudo")
+	if !isRoot && !hasSudoUpdate {
 		h.respondError(x.w, x.id, gateway.ErrForbidden)
 		return
 	}
