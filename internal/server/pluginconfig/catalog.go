@@ -18,6 +18,7 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 			continue
 		}
 		b.used = true
+
 		id := catalog.ID{Type: b.kind, Name: b.name}
 		plugin, err := p.declared(d, id, b.body, isBuiltin)
 		if _, twice := (catalog.Entry{Versions: c.Declared[id]}).Find(plugin.Version); twice && err == nil {
@@ -27,6 +28,7 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 			d.Warnf("plugin %q %q at %s is not registered: %v", b.kind, b.name, b.body.At, err)
 			continue
 		}
+
 		if c.Declared == nil {
 			c.Declared = map[catalog.ID][]catalog.Plugin{}
 		}
@@ -35,7 +37,9 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 	return c
 }
 
-func (p *Settings) declared(d *settings.Decoder, id catalog.ID, body *settings.Block, isBuiltin func(catalog.ID) bool) (plugin catalog.Plugin, err error) {
+func (p *Settings) declared(
+	d *settings.Decoder, id catalog.ID, body *settings.Block, isBuiltin func(catalog.ID) bool,
+) (plugin catalog.Plugin, err error) {
 	c, err := p.Command(d, body)
 	switch {
 	case p.noRegister:
@@ -47,6 +51,7 @@ func (p *Settings) declared(d *settings.Decoder, id catalog.ID, body *settings.B
 	case isBuiltin(id):
 		return plugin, errors.New("that name is reserved for a built-in type: choose another name")
 	}
+
 	plugin = catalog.Plugin{SHA256: c.SHA256, Args: c.Args, Env: c.Env}
 	directory, err := filepath.Abs(p.Directory)
 	if err == nil {

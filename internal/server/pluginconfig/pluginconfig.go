@@ -97,12 +97,14 @@ func (p *Settings) Command(d *settings.Decoder, body *settings.Block) (pluginhos
 		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and set command to the binary's name"),
 	}
 	d.Ignore(known, "it applies only to plugin images", "binary_name")
+
 	for _, f := range body.Fields {
 		// Reject unknown settings: a misspelled sha256sum would disable the check.
 		if known[strings.ToLower(f.Name)] == nil {
 			return c, f.Errorf("a plugin block has no such setting: use command, sha256sum, args and env")
 		}
 	}
+
 	if err := d.Decode(body, known); err != nil {
 		return c, err
 	}

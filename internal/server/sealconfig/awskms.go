@@ -43,6 +43,7 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 	if restores {
 		p[awsSharedVariables] = "true"
 	}
+
 	keyID, _ := ReadSetting("kms_key_id", p["kms_key_id"])
 	endpoint, _ := ReadSetting("endpoint", p["endpoint"])
 	regions := []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
@@ -53,6 +54,7 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 	case awskms.KeyRegion(cmp.Or(getenv("AWSKMS_WRAPPER_KEY_ID"), getenv("VAULT_AWSKMS_SEAL_KEY_ID"), keyID)) != "":
 		hidden = regions
 	}
+
 	return func(name string) string {
 		if slices.Contains(hidden, name) {
 			return ""
@@ -66,12 +68,21 @@ func openAWSKMS(p map[string]string) (seal.Auto, error) {
 	if err != nil {
 		return nil, errors.New("disallow_env_vars: must be true or false")
 	}
+
 	auto, err := awskms.New(awskms.Config{
-		KeyID: p["kms_key_id"], Region: p["region"], Endpoint: p["endpoint"],
-		AccessKey: p["access_key"], SecretKey: secret.Bytes(p["secret_key"]), SessionToken: secret.Bytes(p["session_token"]),
-		CredentialsFile: p["shared_creds_filename"], Profile: p["shared_creds_profile"],
-		RoleARN: p["role_arn"], RoleSessionName: p["role_session_name"], WebIdentityTokenFile: p["web_identity_token_file"],
-		IgnoreVariables: ignoreVariables, SharedVariables: p[awsSharedVariables] != "",
+		KeyID:                p["kms_key_id"],
+		Region:               p["region"],
+		Endpoint:             p["endpoint"],
+		AccessKey:            p["access_key"],
+		SecretKey:            secret.Bytes(p["secret_key"]),
+		SessionToken:         secret.Bytes(p["session_token"]),
+		CredentialsFile:      p["shared_creds_filename"],
+		Profile:              p["shared_creds_profile"],
+		RoleARN:              p["role_arn"],
+		RoleSessionName:      p["role_session_name"],
+		WebIdentityTokenFile: p["web_identity_token_file"],
+		IgnoreVariables:      ignoreVariables,
+		SharedVariables:      p[awsSharedVariables] != "",
 	})
 	if err != nil {
 		return nil, err

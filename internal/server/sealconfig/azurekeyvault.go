@@ -38,17 +38,30 @@ func azureKey(p map[string]string) (azurekeyvault.Config, error) {
 	if err != nil {
 		return azurekeyvault.Config{}, err
 	}
-	return azurekeyvault.Config{VaultName: p["vault_name"], Key: p["key_name"], Environment: p["environment"], Resource: p["resource"], Endpoint: p["endpoint"], Signed: signed}, nil
+
+	return azurekeyvault.Config{
+		VaultName:   p["vault_name"],
+		Key:         p["key_name"],
+		Environment: p["environment"],
+		Resource:    p["resource"],
+		Endpoint:    p["endpoint"],
+		Signed:      signed,
+	}, nil
 }
 
 func azureCredentials(p map[string]string) (c azurekeyvault.Credentials, err error) {
 	c = azurekeyvault.Credentials{
-		TenantID: p["tenant_id"], ClientID: p["client_id"], ResourceID: p["resource_id"], Method: p["auth_method"],
+		TenantID:            p["tenant_id"],
+		ClientID:            p["client_id"],
+		ResourceID:          p["resource_id"],
+		Method:              p["auth_method"],
 		CertificatePassword: secret.Bytes(p["cert_password"]),
 	}
+
 	if c.CertificatePath, err = pathReference(p["cert_path"]); err != nil {
 		return c, fmt.Errorf("cert_path: %w", err)
 	}
+
 	if reference := p["client_secret"]; reference != "" {
 		c.ReloadSecret = func() (secret.Bytes, error) { // client secrets expire, and a mounted Secret changes in place
 			value, err := ReadSetting("client_secret", reference)
@@ -65,6 +78,7 @@ func openAzureKeyVault(p map[string]string) (seal.Auto, error) {
 	if _, err := sealFlag(p, "disallow_env_vars"); err != nil {
 		return nil, err
 	}
+
 	c, err := azureKey(p)
 	if err != nil {
 		return nil, err
@@ -72,6 +86,7 @@ func openAzureKeyVault(p map[string]string) (seal.Auto, error) {
 	if c.Credentials, err = azureCredentials(p); err != nil {
 		return nil, err
 	}
+
 	auto, err := azurekeyvault.New(c)
 	if err != nil {
 		return nil, err

@@ -19,10 +19,12 @@ func (seals Stanzas) Check() error {
 		if s.Disabled && s.Type == seal.Shamir && !s.Multi {
 			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: remove the block; a migration from shamir needs only the new seal's block", s.at)
 		}
+
 		slot, problem := s.uniqueKey()
 		if first, ok := taken[slot]; ok {
 			return fmt.Errorf("%s: %s conflicts with the seal at %s: %s", s.at, s, first.at, problem)
 		}
+
 		if taken[slot] = s; len(taken) > maxSeals {
 			return fmt.Errorf("%s: more than %d seals are configured: remove some", s.at, maxSeals)
 		}
@@ -38,14 +40,16 @@ func (s Stanza) uniqueKey() (slot, problem string) {
 	case s.Multi:
 		return strings.ToLower(strings.ReplaceAll(s.Name, "-", "_")), fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
 	}
-	return fmt.Sprint(s.Disabled), "a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
+	return fmt.Sprint(s.Disabled),
+		"a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
 }
 
 // checkSingletons refuses a second Shamir seal: a cluster has one set of key shares.
 func checkSingletons(seals Stanzas) error {
 	isShamir := func(s Stanza) bool { return s.Type == seal.Shamir }
 	if i := slices.IndexFunc(seals, isShamir); i >= 0 && slices.ContainsFunc(seals[i+1:], isShamir) {
-		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: remove one of the two stanzas", seals[i].at)
+		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: remove one of the two stanzas",
+			seals[i].at)
 	}
 	return nil
 }

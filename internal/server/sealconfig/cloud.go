@@ -34,6 +34,7 @@ func pathReference(value string) (string, error) {
 	case ok:
 		return path, nil
 	}
+
 	content, err := readReference(value)
 	return string(content), err
 }

@@ -27,7 +27,13 @@ var gcpKMSSeal = sealKind{
 
 // gcpKey returns the settings that name the key, without credentials.
 func gcpKey(p map[string]string) gcpckms.Config {
-	return gcpckms.Config{Project: p["project"], Region: p["region"], KeyRing: p["key_ring"], CryptoKey: p["crypto_key"], Endpoint: p["endpoint"]}
+	return gcpckms.Config{
+		Project:   p["project"],
+		Region:    p["region"],
+		KeyRing:   p["key_ring"],
+		CryptoKey: p["crypto_key"],
+		Endpoint:  p["endpoint"],
+	}
 }
 
 func openGCPKMS(p map[string]string) (seal.Auto, error) {
@@ -38,6 +44,7 @@ func openGCPKMS(p map[string]string) (seal.Auto, error) {
 	if err != nil {
 		return nil, fmt.Errorf("credentials: %w", err)
 	}
+
 	c := gcpKey(p)
 	c.Credentials = credentials
 	auto, err := gcpckms.New(c.WithEnvironment(os.Getenv))

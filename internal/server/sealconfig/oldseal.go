@@ -25,6 +25,7 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.Wra
 	if _, ok := sealKinds[root.SealType]; !ok && !hasSealPlugin(configPath, root.SealType) {
 		return nil, errors.ErrUnsupported
 	}
+
 	return unwrapWithConfig(configPath, root.SealType, func(auto seal.Auto) ([]byte, error) {
 		key, err := root.DecryptSealed(ctx, auto)
 		if err == nil && !root.Accepts(key) {
@@ -43,6 +44,7 @@ func hasSealPlugin(path, sealType string) bool {
 	if settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }) != nil {
 		return false
 	}
+
 	body, err := plugins.ClaimBlock("kms", sealType)
 	return body != nil || err != nil
 }
@@ -61,6 +63,7 @@ func unwrapWithConfig(configPath, sealType string, unwrap func(seal.Auto) ([]byt
 	if err != nil {
 		return nil, err
 	}
+
 	var errs []error
 	for _, s := range stanzas {
 		key, err := unwrapWithStanza(s, unwrap)
@@ -84,18 +87,22 @@ func readOldSeals(path, sealType string) (Stanzas, error) {
 		return seals.Decode(d, kind, body)
 	})}
 	known["restore"] = func(settings.Field) error { restores = true; return nil } // it changes which variables apply
+
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return nil, err
 	}
+
 	if len(seals) == 0 && os.Getenv("VAULT_SEAL_TYPE") != sealType {
 		return nil, fmt.Errorf("%s has no seal %q stanza", path, sealType)
 	}
 	if len(seals) == 0 {
 		seals = Stanzas{{Type: sealType, Name: sealType, Params: map[string]string{}, at: settings.Position{File: "environment"}}}
 	}
+
 	if err := errors.Join(seals.ApplyMultiseal(d, multiseal), seals.ApplyEnvironment(restores, oldSealVariable)); err != nil {
 		return nil, err
 	}
+
 	if sealType != "transit" {
 		return seals, nil
 	}
@@ -131,6 +138,7 @@ func unwrapWithStanza(s Stanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte,
 			}
 		}
 	}
+
 	auto, err := openSeal(s)
 	if err != nil {
 		return nil, err
@@ -141,5 +149,6 @@ func unwrapWithStanza(s Stanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte,
 	if closer, ok := auto.(io.Closer); ok {
 		defer closer.Close()
 	}
+
 	return unwrap(auto)
 }

@@ -20,6 +20,7 @@ func Open(o *unseal.Options, seals Stanzas) error {
 			return fmt.Errorf("%s: %s: %w", s.at, s, err)
 		}
 	}
+
 	if !slices.ContainsFunc(o.Configured, func(n seal.Named) bool { return !n.Disabled }) {
 		o.Configured = append(o.Configured, seal.Enabled(nil)...)
 	}
@@ -34,14 +35,23 @@ func addSeal(o *unseal.Options, s Stanza) (err error) {
 		}
 		return err
 	}
+
 	kind := sealKinds[s.Type]
-	n := seal.Named{Name: cmp.Or(s.Name, s.Type), Type: s.Type, Priority: s.Priority, Disabled: s.Disabled, PerNode: kind.perNode, Source: s.source()}
+	n := seal.Named{
+		Name:     cmp.Or(s.Name, s.Type),
+		Type:     s.Type,
+		Priority: s.Priority,
+		Disabled: s.Disabled,
+		PerNode:  kind.perNode,
+		Source:   s.source(),
+	}
 	if kind.key != nil {
 		params, _ := kind.resolve(s.Params) // openSeal reports the error
 		n.Key, n.Host = kind.key(params), serviceHost(params)
 	} else if s.plugin != nil {
 		n.Key = pluginKey(s.Params)
 	}
+
 	n.Auto, err = openSeal(s)
 	switch {
 	case err != nil && !o.Multi:
@@ -53,6 +63,7 @@ func addSeal(o *unseal.Options, s Stanza) (err error) {
 	case !o.Multi && n.Auto != nil:
 		o.Seal = n.Auto
 	}
+
 	o.Configured = append(o.Configured, n)
 	return nil
 }
@@ -63,6 +74,7 @@ func serviceHost(params map[string]string) string {
 	if !strings.Contains(address, "://") {
 		address = "//" + address
 	}
+
 	u, err := url.Parse(address)
 	if err != nil {
 		return ""
@@ -75,10 +87,12 @@ func openSeal(s Stanza) (seal.Auto, error) {
 	if s.plugin != nil {
 		return openPlugin(s)
 	}
+
 	kind := sealKinds[s.Type]
 	if kind.open == nil {
 		return nil, nil
 	}
+
 	params, err := kind.resolve(s.Params)
 	if err != nil {
 		return nil, err

@@ -34,7 +34,17 @@ func pkcs11Parameters() []parameter {
 }
 
 func pkcs11PublicParameters() []string {
-	return []string{"lib", "slot", "token_label", "serial", "key_label", "key_id", "mechanism", "rsa_oaep_hash", "disable_software_encryption"}
+	return []string{
+		"lib",
+		"slot",
+		"token_label",
+		"serial",
+		"key_label",
+		"key_id",
+		"mechanism",
+		"rsa_oaep_hash",
+		"disable_software_encryption",
+	}
 }
 
 // pkcs11Key omits the HSM token, because each node may have its own, with a copy of the key.
@@ -49,7 +59,13 @@ func configurePKCS11(c *kmsplugin.Config, s Stanza) {
 	c.Command = func() (command pluginhost.Command, err error) {
 		command = s.plugin.command
 		// These variables tell common libraries where their configuration is.
-		command.Env = slices.Concat([]string{"SOFTHSM2_CONF", "OPENSC_CONF", "P11_KIT_SERVER_ADDRESS", "TPM2_PKCS11_STORE", "YUBIHSM_PKCS11_CONF"}, command.Env)
+		command.Env = slices.Concat([]string{
+			"SOFTHSM2_CONF",
+			"OPENSC_CONF",
+			"P11_KIT_SERVER_ADDRESS",
+			"TPM2_PKCS11_STORE",
+			"YUBIHSM_PKCS11_CONF",
+		}, command.Env)
 		if command.Path == "" {
 			command.Path, err = findPKCS11Binary(s.plugin.directory)
 		}
@@ -69,10 +85,12 @@ func resolvePKCS11(params map[string]string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pin: %w", err)
 	}
+
 	// A newline added by an editor would waste a login attempt. Spaces may be part of the PIN.
 	if out["pin"] = strings.Trim(text, "\r\n"); strings.ContainsAny(out["pin"], "\r\n") {
 		return nil, errors.New("pin has several lines: it must contain the PIN and nothing else")
 	}
+
 	_, err = hsmconfig.Parse(out)
 	return out, err
 }
@@ -86,11 +104,13 @@ func findPKCS11Binary(pluginDirectory string) (string, error) {
 	if server, err := os.Executable(); err == nil {
 		directories = append(directories, filepath.Dir(server))
 	}
+
 	for _, directory := range directories {
 		path := filepath.Join(directory, pkcs11Binary)
 		if _, err := os.Stat(path); err == nil {
 			return filepath.Abs(path)
 		}
 	}
-	return "", fmt.Errorf("%s is not in %s: install it next to the server binary, or in plugin_directory", pkcs11Binary, strings.Join(directories, " or "))
+	return "", fmt.Errorf("%s is not in %s: install it next to the server binary, or in plugin_directory",
+		pkcs11Binary, strings.Join(directories, " or "))
 }

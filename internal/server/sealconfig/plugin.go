@@ -65,6 +65,7 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		if err != nil {
 			return err
 		}
+
 		_, known := sealKinds[s.Type]
 		builtIn := !needsPlugin(s.Type)
 		switch {
@@ -79,6 +80,7 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		case body == nil:
 			body = new(settings.Block)
 		}
+
 		command, err := p.Command(d, body)
 		if err != nil {
 			return err
@@ -86,6 +88,7 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		if command.Path == "" && !known {
 			return fmt.Errorf("%s: command is missing: set it to the name of the plugin's binary in plugin_directory", body.At)
 		}
+
 		s.plugin = &sealPlugin{command, p.Directory, new(kmsplugin.RejectedPINs)}
 	}
 	return nil
@@ -119,6 +122,7 @@ func openPlugin(s Stanza) (seal.Auto, error) {
 	if s.Type == pkcs11Type {
 		configurePKCS11(&c, s)
 	}
+
 	if _, err := c.Params(); err != nil {
 		return nil, err
 	}
@@ -135,6 +139,7 @@ func resolveVariables(params map[string]string) (map[string]string, error) {
 		if !strings.HasPrefix(value, "env://") {
 			continue
 		}
+
 		content, err := readReference(value)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

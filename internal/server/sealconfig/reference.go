@@ -32,6 +32,7 @@ func ReadSetting(name, value string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
+
 	switch text = strings.TrimSpace(text); {
 	case text == "" && value != "":
 		return "", fmt.Errorf("%s: %q is empty", name, value)
@@ -49,6 +50,7 @@ func (k sealKind) resolve(params map[string]string) (resolved map[string]string,
 		if p.raw || params[p.name] == "" {
 			continue
 		}
+
 		if text, err := ReadSetting(p.name, params[p.name]); err == nil {
 			resolved[p.name] = text
 		} else if failure == nil {

@@ -14,9 +14,14 @@ import (
 )
 
 var staticSeal = sealKind{
-	parameters: []parameter{{name: "current_key_id", raw: true}, {name: "current_key", raw: true}, {name: "previous_key_id", raw: true}, {name: "previous_key", raw: true}},
-	open:       openStatic,
-	key:        func(p map[string]string) string { return p["current_key_id"] },
+	parameters: []parameter{
+		{name: "current_key_id", raw: true},
+		{name: "current_key", raw: true},
+		{name: "previous_key_id", raw: true},
+		{name: "previous_key", raw: true},
+	},
+	open: openStatic,
+	key:  func(p map[string]string) string { return p["current_key_id"] },
 }
 
 func openStatic(p map[string]string) (seal.Auto, error) {
@@ -24,6 +29,7 @@ func openStatic(p map[string]string) (seal.Auto, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if !isPipe(p["current_key"]) && !isPipe(p["previous_key"]) {
 		s.SetSource(func() (*seal.Static, error) { return readStatic(p) })
 	}
@@ -36,6 +42,7 @@ func isPipe(source string) bool {
 	if !isFile {
 		return false
 	}
+
 	info, err := os.Stat(path)
 	return err != nil || !info.Mode().IsRegular()
 }
@@ -48,6 +55,7 @@ func readStatic(p map[string]string) (*seal.Static, error) {
 	if p["previous_key"] == "" && p["previous_key_id"] == "" {
 		return seal.NewStatic(*current, nil)
 	}
+
 	previous, err := staticKey(p, "previous")
 	if err != nil {
 		return nil, err
@@ -61,11 +69,13 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	if id == "" || source == "" {
 		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are required: the ID is a name that you choose; give the key as file://PATH, env://NAME or a base64 value", name)
 	}
+
 	text, err := readReference(source)
 	if err != nil {
 		return nil, fmt.Errorf("%s_key: %w", name, err)
 	}
 	defer clear(text)
+
 	key := decodeKey(text)
 	if key == nil {
 		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file: generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
@@ -78,6 +88,7 @@ func decodeKey(text []byte) secret.Bytes {
 	if len(text) == secret.KeySize {
 		return bytes.Clone(text)
 	}
+
 	decoded, err := usertext.Decode(text)
 	if err != nil {
 		return nil

@@ -31,13 +31,21 @@ var transitSeal = sealKind{
 }
 
 func openTransit(p map[string]string) (seal.Auto, error) {
-	c := seal.TransitConfig{Address: p["address"], Token: secret.Bytes(p["token"]), KeyName: p["key_name"], MountPath: p["mount_path"], Namespace: p["namespace"], TLS: &tls.Config{MinVersion: tls.VersionTLS12}}
+	c := seal.TransitConfig{
+		Address:   p["address"],
+		Token:     secret.Bytes(p["token"]),
+		KeyName:   p["key_name"],
+		MountPath: p["mount_path"],
+		Namespace: p["namespace"],
+		TLS:       &tls.Config{MinVersion: tls.VersionTLS12},
+	}
 	for name, to := range map[string]*bool{"disable_renewal": &c.DisableRenewal, "tls_skip_verify": &c.TLS.InsecureSkipVerify} {
 		var err error
 		if *to, err = strconv.ParseBool(cmp.Or(p[name], "false")); err != nil {
 			return nil, fmt.Errorf("%s: must be true or false", name)
 		}
 	}
+
 	if path := p["tls_ca_cert"]; path != "" {
 		pem, err := usertext.ReadPEM(path)
 		if err != nil {
@@ -49,6 +57,7 @@ func openTransit(p map[string]string) (seal.Auto, error) {
 		}
 		c.TLS.RootCAs = pool
 	}
+
 	if p["tls_client_cert"] != "" || p["tls_client_key"] != "" {
 		pair, err := usertext.KeyPair(p["tls_client_cert"], p["tls_client_key"])
 		if err != nil {
@@ -56,6 +65,7 @@ func openTransit(p map[string]string) (seal.Auto, error) {
 		}
 		c.TLS.Certificates = []tls.Certificate{pair}
 	}
+
 	c.TLS.ServerName = p["tls_server_name"]
 	return seal.NewTransit(c)
 }
