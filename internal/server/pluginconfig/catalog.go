@@ -21,7 +21,8 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 
 		id := catalog.ID{Type: b.kind, Name: b.name}
 		plugin, err := p.declared(d, id, b.body, isBuiltin)
-		if _, twice := (catalog.Entry{Versions: c.Declared[id]}).Find(plugin.Version); twice && err == nil {
+		earlier := catalog.Entry{Versions: c.Declared[id]}
+		if _, isDuplicate := earlier.Find(plugin.Version); isDuplicate && err == nil {
 			err = errors.New("an earlier block declares the same version of this plugin")
 		}
 		if err != nil {
@@ -41,11 +42,14 @@ func (p *Settings) declared(
 	d *settings.Decoder, id catalog.ID, body *settings.Block, isBuiltin func(catalog.ID) bool,
 ) (plugin catalog.Plugin, err error) {
 	c, err := p.Command(d, body)
-	switch {
-	case p.noRegister:
+	if p.noRegister {
 		return plugin, errors.New("plugin_auto_register is false")
-	case err != nil:
+	}
+	if err != nil {
 		return plugin, err
+	}
+
+	switch {
 	case c.Path == "" || c.SHA256 == nil:
 		return plugin, errors.New("its block must set command and sha256sum")
 	case isBuiltin(id):
@@ -53,12 +57,17 @@ func (p *Settings) declared(
 	}
 
 	plugin = catalog.Plugin{SHA256: c.SHA256, Args: c.Args, Env: c.Env}
+	nameErr := catalog.CheckName(id.Name) // reported together with any other mistake
+
 	directory, err := filepath.Abs(p.Directory)
-	if err == nil {
-		plugin.Command, err = filepath.Rel(directory, c.Path)
+	if err != nil {
+		return plugin, errors.Join(err, nameErr)
 	}
-	if err == nil {
-		plugin.Version, err = catalog.ParseVersion(c.Version)
+	plugin.Command, err = filepath.Rel(directory, c.Path)
+	if err != nil {
+		return plugin, errors.Join(err, nameErr)
 	}
-	return plugin, errors.Join(err, catalog.CheckName(id.Name))
+
+	plugin.Version, err = catalog.ParseVersion(c.Version)
+	return plugin, errors.Join(err, nameErr)
 }

@@ -67,7 +67,9 @@ func (p *Settings) ClaimBlock(kind, name string) (body *settings.Block, err erro
 		if body != nil {
 			return nil, fmt.Errorf("%s: duplicate block for plugin %q %q (the first is at %s): keep one", b.body.At, kind, name, body.At)
 		}
-		body, b.used = b.body, true
+
+		body = b.body
+		b.used = true
 	}
 	return body, nil
 }
@@ -94,7 +96,8 @@ func (p *Settings) Command(d *settings.Decoder, body *settings.Block) (pluginhos
 		"args":      stringList(&c.Args),
 		"env":       stringList(&c.Env),
 		"version":   settings.Text(&c.Version),
-		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and set command to the binary's name"),
+		"image": settings.Refused("plugins are not downloaded from images: " +
+			"put the binary into plugin_directory, and set command to the binary's name"),
 	}
 	d.Ignore(known, "it applies only to plugin images", "binary_name")
 

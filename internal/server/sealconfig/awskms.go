@@ -46,12 +46,16 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 
 	keyID, _ := ReadSetting("kms_key_id", p["kms_key_id"])
 	endpoint, _ := ReadSetting("endpoint", p["endpoint"])
+
+	kmsEndpoint := cmp.Or(getenv("AWS_KMS_ENDPOINT"), endpoint, getenv("AWS_ENDPOINT_URL_KMS"))
+	kmsKey := cmp.Or(getenv("AWSKMS_WRAPPER_KEY_ID"), getenv("VAULT_AWSKMS_SEAL_KEY_ID"), keyID)
+
 	regions := []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
 	var hidden []string
 	switch {
-	case restores || awskms.BucketOwnsVariables(getenv, cmp.Or(getenv("AWS_KMS_ENDPOINT"), endpoint, getenv("AWS_ENDPOINT_URL_KMS"))):
+	case restores || awskms.BucketOwnsVariables(getenv, kmsEndpoint):
 		hidden = append(regions, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
-	case awskms.KeyRegion(cmp.Or(getenv("AWSKMS_WRAPPER_KEY_ID"), getenv("VAULT_AWSKMS_SEAL_KEY_ID"), keyID)) != "":
+	case awskms.KeyRegion(kmsKey) != "":
 		hidden = regions
 	}
 

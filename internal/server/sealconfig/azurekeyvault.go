@@ -58,7 +58,8 @@ func azureCredentials(p map[string]string) (c azurekeyvault.Credentials, err err
 		CertificatePassword: secret.Bytes(p["cert_password"]),
 	}
 
-	if c.CertificatePath, err = pathReference(p["cert_path"]); err != nil {
+	c.CertificatePath, err = pathReference(p["cert_path"])
+	if err != nil {
 		return c, fmt.Errorf("cert_path: %w", err)
 	}
 
@@ -67,7 +68,8 @@ func azureCredentials(p map[string]string) (c azurekeyvault.Credentials, err err
 			value, err := ReadSetting("client_secret", reference)
 			return secret.Bytes(value), err
 		}
-		if c.ClientSecret, err = c.ReloadSecret(); err != nil {
+		c.ClientSecret, err = c.ReloadSecret()
+		if err != nil {
 			return c, err
 		}
 	}
@@ -83,7 +85,8 @@ func openAzureKeyVault(p map[string]string) (seal.Auto, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Credentials, err = azureCredentials(p); err != nil {
+	c.Credentials, err = azureCredentials(p)
+	if err != nil {
 		return nil, err
 	}
 

@@ -17,7 +17,8 @@ func (seals Stanzas) Check() error {
 	taken := map[string]Stanza{}
 	for _, s := range seals {
 		if s.Disabled && s.Type == seal.Shamir && !s.Multi {
-			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: remove the block; a migration from shamir needs only the new seal's block", s.at)
+			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: "+
+				"remove the block; a migration from shamir needs only the new seal's block", s.at)
 		}
 
 		slot, problem := s.uniqueKey()
@@ -25,7 +26,8 @@ func (seals Stanzas) Check() error {
 			return fmt.Errorf("%s: %s conflicts with the seal at %s: %s", s.at, s, first.at, problem)
 		}
 
-		if taken[slot] = s; len(taken) > maxSeals {
+		taken[slot] = s
+		if len(taken) > maxSeals {
 			return fmt.Errorf("%s: more than %d seals are configured: remove some", s.at, maxSeals)
 		}
 	}
@@ -38,7 +40,8 @@ func (s Stanza) uniqueKey() (slot, problem string) {
 	case s.Type == Peer:
 		return "peer:", "keep one"
 	case s.Multi:
-		return strings.ToLower(strings.ReplaceAll(s.Name, "-", "_")), fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
+		name := strings.ToLower(strings.ReplaceAll(s.Name, "-", "_"))
+		return name, fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
 	}
 	return fmt.Sprint(s.Disabled),
 		"a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
@@ -56,10 +59,18 @@ func checkSingletons(seals Stanzas) error {
 
 // checkPerNode requires, with a per-node seal, another seal that can unseal the data on a different machine.
 func checkPerNode(seals Stanzas) error {
-	i := slices.IndexFunc(seals, func(s Stanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
+	i := slices.IndexFunc(seals, func(s Stanza) bool {
+		isBeingRemoved := s.Disabled && s.Multi
+		return sealKinds[s.Type].perNode && !isBeingRemoved
+	})
+	if i < 0 {
+		return nil
+	}
+
 	portable := slices.ContainsFunc(seals, func(s Stanza) bool { return !s.Disabled && s.Type != Peer && !sealKinds[s.Type].perNode })
-	if i >= 0 && (!seals[i].Multi || !portable) {
-		return fmt.Errorf("%s: %s needs a second seal, in case the data volume moves to another machine or the hardware fails: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
+	if !seals[i].Multi || !portable {
+		return fmt.Errorf("%s: %s needs a second seal, in case the data volume moves to another machine or the hardware fails: "+
+			"set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
 	}
 	return nil
 }
@@ -71,5 +82,7 @@ func (seals Stanzas) CheckSelfInitialization() error {
 	if i < 0 || len(enabled) < 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas. A cluster that initializes itself returns no key shares. Replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
+	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas. "+
+		"A cluster that initializes itself returns no key shares. "+
+		"Replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
 }

@@ -28,11 +28,15 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root vaultstorage.Wra
 
 	return unwrapWithConfig(configPath, root.SealType, func(auto seal.Auto) ([]byte, error) {
 		key, err := root.DecryptSealed(ctx, auto)
-		if err == nil && !root.Accepts(key) {
-			key.Zero()
-			return nil, errors.New("the key that the seal returned does not decrypt this data: check that the seal stanza names the old cluster's key")
+		if err != nil {
+			return key, err
 		}
-		return key, err
+		if !root.Accepts(key) {
+			key.Zero()
+			return nil, errors.New("the key that the seal returned does not decrypt this data: " +
+				"check that the seal stanza names the old cluster's key")
+		}
+		return key, nil
 	})
 }
 
@@ -41,12 +45,12 @@ func hasSealPlugin(path, sealType string) bool {
 	d := new(settings.Decoder)
 	plugins := new(pluginconfig.Settings)
 	known := plugins.Setters(d)
-	if settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }) != nil {
+	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return false
 	}
 
 	body, err := plugins.ClaimBlock("kms", sealType)
-	return body != nil || err != nil
+	return body != nil || err != nil // an error means that there are several blocks
 }
 
 // UnwrapUnsealKey decrypts the unseal key of a snapshot with the seal in a server's configuration, for 'snapshot verify -config'.
@@ -57,11 +61,13 @@ func UnwrapUnsealKey(ctx context.Context, configPath, sealType string, sealed []
 // unwrapWithConfig calls unwrap with each configured seal of the given type, until one succeeds.
 func unwrapWithConfig(configPath, sealType string, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
 	stanzas, err := readOldSeals(configPath, sealType)
-	if err == nil && needsPlugin(sealType) {
-		err = bindPluginsOfFile(configPath, stanzas)
-	}
 	if err != nil {
 		return nil, err
+	}
+	if needsPlugin(sealType) {
+		if err := bindPluginsOfFile(configPath, stanzas); err != nil {
+			return nil, err
+		}
 	}
 
 	var errs []error
@@ -80,13 +86,19 @@ func readOldSeals(path, sealType string) (Stanzas, error) {
 	var seals Stanzas
 	var multiseal, restores bool
 	d := new(settings.Decoder)
-	known := settings.Setters{"enable_multiseal": settings.Boolean(&multiseal), "seal": settings.Labelled(sealType, func(kind string, body *settings.Block) error {
-		if kind != sealType {
+	known := settings.Setters{
+		"enable_multiseal": settings.Boolean(&multiseal),
+		"seal": settings.Labelled(sealType, func(kind string, body *settings.Block) error {
+			if kind != sealType {
+				return nil
+			}
+			return seals.Decode(d, kind, body)
+		}),
+		"restore": func(settings.Field) error {
+			restores = true // it changes which variables apply
 			return nil
-		}
-		return seals.Decode(d, kind, body)
-	})}
-	known["restore"] = func(settings.Field) error { restores = true; return nil } // it changes which variables apply
+		},
+	}
 
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return nil, err
@@ -99,29 +111,38 @@ func readOldSeals(path, sealType string) (Stanzas, error) {
 		seals = Stanzas{{Type: sealType, Name: sealType, Params: map[string]string{}, at: settings.Position{File: "environment"}}}
 	}
 
-	if err := errors.Join(seals.ApplyMultiseal(d, multiseal), seals.ApplyEnvironment(restores, oldSealVariable)); err != nil {
+	multisealErr := seals.ApplyMultiseal(d, multiseal)
+	environmentErr := seals.ApplyEnvironment(restores, oldSealVariable)
+	if err := errors.Join(multisealErr, environmentErr); err != nil {
 		return nil, err
 	}
 
-	if sealType != "transit" {
-		return seals, nil
+	if sealType == "transit" {
+		applyOldTransitVariables(seals)
 	}
+	return seals, nil
+}
+
+// applyOldTransitVariables drops references to the new cluster's variables, and applies oldSealToken instead.
+func applyOldTransitVariables(seals Stanzas) {
 	for _, s := range seals {
 		for _, p := range transitSeal.parameters {
 			if p.shared && s.Params[p.name] == "env://"+p.env {
 				s.Params[p.name] = ""
 			}
 		}
-		if s.Params["token"] == "" || !s.Disabled && !s.hasTwin(seals) {
+
+		variableOverrides := !s.Disabled && !s.hasTwin(seals)
+		if s.Params["token"] == "" || variableOverrides {
 			s.Params["token"] = cmp.Or(os.Getenv(oldSealToken), s.Params["token"])
 		}
 	}
-	return seals, nil
 }
 
 // oldSealVariable hides VAULT_ADDR, VAULT_TOKEN and similar. They are for the new cluster, whose token must not reach the transit server.
 func oldSealVariable(name string) string {
-	if name == "VAULT_SEAL_TYPE" || slices.ContainsFunc(transitSeal.parameters, func(p parameter) bool { return p.shared && p.env == name }) {
+	isShared := slices.ContainsFunc(transitSeal.parameters, func(p parameter) bool { return p.shared && p.env == name })
+	if name == "VAULT_SEAL_TYPE" || isShared {
 		return ""
 	}
 	return os.Getenv(name)
@@ -134,7 +155,8 @@ func unwrapWithStanza(s Stanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte,
 		}
 		for _, name := range []string{"address", "mount_path", "key_name"} {
 			if s.Params[name] == "" {
-				return nil, fmt.Errorf("the seal stanza has no %s: add that setting, and copy its value from the old server's environment variables", name)
+				return nil, fmt.Errorf("the seal stanza has no %s: "+
+					"add that setting, and copy its value from the old server's environment variables", name)
 			}
 		}
 	}

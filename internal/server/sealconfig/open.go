@@ -14,7 +14,8 @@ import (
 // Open adds the configured seals to o, without calling them. With enable_multiseal, a seal that fails to
 // open does not stop the server: it stays unhealthy until it opens.
 func Open(o *unseal.Options, seals Stanzas) error {
-	o.Multi, o.Configured = seals.Multi(), nil
+	o.Multi = seals.Multi()
+	o.Configured = nil
 	for _, s := range seals {
 		if err := addSeal(o, s); err != nil {
 			return fmt.Errorf("%s: %s: %w", s.at, s, err)
@@ -47,21 +48,26 @@ func addSeal(o *unseal.Options, s Stanza) (err error) {
 	}
 	if kind.key != nil {
 		params, _ := kind.resolve(s.Params) // openSeal reports the error
-		n.Key, n.Host = kind.key(params), serviceHost(params)
+		n.Key = kind.key(params)
+		n.Host = serviceHost(params)
 	} else if s.plugin != nil {
 		n.Key = pluginKey(s.Params)
 	}
 
 	n.Auto, err = openSeal(s)
-	switch {
-	case err != nil && !o.Multi:
-		return err
-	case err != nil:
+	if err != nil {
+		if !o.Multi {
+			return err
+		}
 		n.Auto = seal.NewDeferred(s.Type, n.Source.Open)
-	case !o.Multi && s.Disabled:
-		o.OldSeal = n.Auto
-	case !o.Multi && n.Auto != nil:
-		o.Seal = n.Auto
+	}
+
+	if !o.Multi {
+		if s.Disabled {
+			o.OldSeal = n.Auto
+		} else if n.Auto != nil {
+			o.Seal = n.Auto
+		}
 	}
 
 	o.Configured = append(o.Configured, n)
@@ -102,12 +108,12 @@ func openSeal(s Stanza) (seal.Auto, error) {
 
 // Reopen opens old's stanza again.
 func Reopen(stanzas Stanzas, old seal.Named) (seal.Named, error) {
-	stanza := stanzas[slices.IndexFunc(stanzas, func(s Stanza) bool {
+	i := slices.IndexFunc(stanzas, func(s Stanza) bool {
 		return cmp.Or(s.Name, s.Type) == old.Name && s.Type == old.Type && s.Disabled == old.Disabled
-	})]
+	})
 
 	var o unseal.Options
-	if err := addSeal(&o, stanza); err != nil {
+	if err := addSeal(&o, stanzas[i]); err != nil {
 		return seal.Named{}, err
 	}
 	return o.Configured[0], nil

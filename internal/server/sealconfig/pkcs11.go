@@ -87,7 +87,8 @@ func resolvePKCS11(params map[string]string) (map[string]string, error) {
 	}
 
 	// A newline added by an editor would waste a login attempt. Spaces may be part of the PIN.
-	if out["pin"] = strings.Trim(text, "\r\n"); strings.ContainsAny(out["pin"], "\r\n") {
+	out["pin"] = strings.Trim(text, "\r\n")
+	if strings.ContainsAny(out["pin"], "\r\n") {
 		return nil, errors.New("pin has several lines: it must contain the PIN and nothing else")
 	}
 

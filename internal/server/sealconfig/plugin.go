@@ -42,8 +42,12 @@ func pluginParameters(body *settings.Block, known settings.Setters) (parameters 
 
 // needsPlugin reports whether a seal of this type runs in another process.
 func needsPlugin(sealType string) bool {
+	if sealType == pkcs11Type {
+		return true
+	}
+
 	_, known := sealKinds[sealType]
-	return sealType == pkcs11Type || !known && sealType != Peer
+	return !known && sealType != Peer
 }
 
 // bindPluginsOfFile is BindPlugins for commands that ignore the rest of a server's configuration.
@@ -72,9 +76,11 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		case builtIn && body == nil:
 			continue
 		case builtIn:
-			return fmt.Errorf("%s: seal %q is built in, so a plugin cannot provide it: remove this block, or give the plugin and its seal another name", body.At, s.Type)
+			return fmt.Errorf("%s: seal %q is built in, so a plugin cannot provide it: "+
+				"remove this block, or give the plugin and its seal another name", body.At, s.Type)
 		case body == nil && !known:
-			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer seals. Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
+			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer seals. "+
+				"Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
 		case s.Type == seal.Multi || !sealName.MatchString(s.Type):
 			return fmt.Errorf("%s: %s: give the plugin and its seal a name that contains only letters, digits, - and _", s.at, *s)
 		case body == nil:

@@ -15,7 +15,8 @@ func readReference(value string) ([]byte, error) {
 		return os.ReadFile(path)
 	}
 	if name, ok := strings.CutPrefix(value, "env://"); ok {
-		if value = os.Getenv(name); value == "" {
+		value = os.Getenv(name)
+		if value == "" {
 			return nil, fmt.Errorf("the environment variable %s is not set", name)
 		}
 	}

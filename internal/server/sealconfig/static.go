@@ -67,7 +67,8 @@ func readStatic(p map[string]string) (*seal.Static, error) {
 func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	id, source := p[name+"_key_id"], p[name+"_key"]
 	if id == "" || source == "" {
-		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are required: the ID is a name that you choose; give the key as file://PATH, env://NAME or a base64 value", name)
+		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are required: "+
+			"the ID is a name that you choose; give the key as file://PATH, env://NAME or a base64 value", name)
 	}
 
 	text, err := readReference(source)
@@ -78,7 +79,8 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 
 	key := decodeKey(text)
 	if key == nil {
-		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file: generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
+		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file: "+
+			"generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
 	}
 	return &seal.StaticKey{ID: id, Key: key}, nil
 }
@@ -94,7 +96,9 @@ func decodeKey(text []byte) secret.Bytes {
 		return nil
 	}
 	trimmed := strings.TrimSpace(decoded)
-	for _, decode := range []func(string) ([]byte, error){hex.DecodeString, base64.StdEncoding.DecodeString, base64.RawStdEncoding.DecodeString} {
+
+	decoders := []func(string) ([]byte, error){hex.DecodeString, base64.StdEncoding.DecodeString, base64.RawStdEncoding.DecodeString}
+	for _, decode := range decoders {
 		if key, err := decode(trimmed); err == nil && len(key) == secret.KeySize {
 			return key
 		}

@@ -39,9 +39,12 @@ func openTransit(p map[string]string) (seal.Auto, error) {
 		Namespace: p["namespace"],
 		TLS:       &tls.Config{MinVersion: tls.VersionTLS12},
 	}
-	for name, to := range map[string]*bool{"disable_renewal": &c.DisableRenewal, "tls_skip_verify": &c.TLS.InsecureSkipVerify} {
+
+	flags := map[string]*bool{"disable_renewal": &c.DisableRenewal, "tls_skip_verify": &c.TLS.InsecureSkipVerify}
+	for name, to := range flags {
 		var err error
-		if *to, err = strconv.ParseBool(cmp.Or(p[name], "false")); err != nil {
+		*to, err = strconv.ParseBool(cmp.Or(p[name], "false"))
+		if err != nil {
 			return nil, fmt.Errorf("%s: must be true or false", name)
 		}
 	}
