@@ -160,8 +160,9 @@ func (s *Snapshots) spool(write func(io.Writer) error) (*os.File, error) {
 		file.Close()
 		return nil, &engine.Error{
 			Kind: engine.Unavailable,
-			Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for the snapshot, and send it again",
-			Err:  err,
+			Text: "the snapshot was not received completely; nothing was changed. " +
+				"Check that the server's data directory has room for the snapshot, and send it again",
+			Err: err,
 		}
 	}
 	return file, nil

@@ -20,7 +20,8 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	if advertised && advertisesHTTP != l.TLS.Disable {
 		out = append(out, warning("api_addr",
 			"%s points to this listener's port, but its scheme does not match the listener's TLS setting", api).
-			advise("In api_addr, use http if tls_disable is true, and https otherwise. Ignore this warning if clients connect through a proxy."))
+			advise("In api_addr, use http if tls_disable is true, and https otherwise. "+
+				"Ignore this warning if clients connect through a proxy."))
 	}
 
 	switch {

@@ -34,7 +34,8 @@ func ReadSetting(name, value string) (string, error) {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
 
-	switch text = strings.TrimSpace(text); {
+	text = strings.TrimSpace(text)
+	switch {
 	case text == "" && value != "":
 		return "", fmt.Errorf("%s: %q is empty", name, value)
 	case strings.ContainsAny(text, "\r\n"):
