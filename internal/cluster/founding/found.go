@@ -138,15 +138,15 @@ func (f *Founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	if err := f.volume.Prepare(f.files.NodeID); err != nil {
 		return nil, err
 	}
-	made, err := f.bootstrap(ctx)
+	pending, err := f.bootstrap(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	keys := seal.EnrollRequest{Seals: seals.Configured, Shares: c.Shares, Threshold: c.Threshold}
-	res, err := f.writeInitialData(ctx, made, keys, to)
+	res, err := f.writeInitialData(ctx, pending, keys, to)
 	if err != nil {
-		f.rollBackInit(made)
+		f.rollBackInit(pending)
 		return nil, fmt.Errorf("node: initialization failed and was undone: %w", err)
 	}
 
@@ -183,9 +183,9 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &pendingCluster{Member: m, ca: ca, identity: identity}
+	pending := &pendingCluster{Member: m, ca: ca, identity: identity}
 	if err := m.Bootstrap(); err != nil {
-		f.rollBackInit(made)
+		f.rollBackInit(pending)
 		return nil, err
 	}
 
@@ -196,10 +196,10 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 		case term := <-m.Store.Leadership():
 			if term != 0 {
 				m.SetTerm(term)
-				return made, nil
+				return pending, nil
 			}
 		case <-ctx.Done():
-			f.rollBackInit(made)
+			f.rollBackInit(pending)
 			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: "+
 				"check its log to see why Raft did not start")
 		}
@@ -207,8 +207,8 @@ func (f *Founder) bootstrap(ctx context.Context) (*pendingCluster, error) {
 }
 
 // rollBackInit undoes a failed initialization. It deletes the identity first: a node with an identity but no data would act as a member.
-func (f *Founder) rollBackInit(made *pendingCluster) {
-	made.Close()
+func (f *Founder) rollBackInit(pending *pendingCluster) {
+	pending.Close()
 	if f.files.Dir == "" {
 		return
 	}
@@ -224,7 +224,7 @@ func (f *Founder) rollBackInit(made *pendingCluster) {
 }
 
 // writeInitialData writes the initial data. It saves the identity last, because that commits the node as a member.
-func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
+func (f *Founder) writeInitialData(ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
 		return nil, err
@@ -241,15 +241,15 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 		}
 	}
 
-	err = f.writeCluster(ctx, made, keys, f.name(), func(inside *storage.Tx) (err error) {
+	err = f.writeCluster(ctx, pending, keys, f.name(), func(inside *storage.Tx) (err error) {
 		if to.none {
 			inside.Put(member.NoRecoveryKeyPath, dealt.Verifier())
 		} else {
-			res.RootToken, err = active.IssueFirstRoot(ctx, made.Barrier, f.RootToken)
+			res.RootToken, err = active.IssueFirstRoot(ctx, pending.Barrier, f.RootToken)
 		}
 		return errors.Join(err, declare.Await(inside))
 	})
-	made.Barrier.Seal()
+	pending.Barrier.Seal()
 	if err != nil {
 		return nil, err
 	}
@@ -258,17 +258,17 @@ func (f *Founder) writeInitialData(ctx context.Context, made *pendingCluster, ke
 		return nil, err
 	}
 
-	if err := f.files.SaveIdentity(made.identity); err != nil {
+	if err := f.files.SaveIdentity(pending.identity); err != nil {
 		return nil, err
 	}
-	f.node.AdoptMember(made.Member)
+	f.node.AdoptMember(pending.Member)
 	return res, nil
 }
 
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
 // unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
 func (f *Founder) writeCluster(
-	ctx context.Context, made *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error,
+	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error,
 ) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
@@ -281,20 +281,20 @@ func (f *Founder) writeCluster(
 	}
 	c := sealing.Config
 
-	keyring, err := made.Barrier.Initialize(rootKey)
+	keyring, err := pending.Barrier.Initialize(rootKey)
 	if err != nil {
 		return err
 	}
-	if err := active.WriteInitialState(ctx, made.Barrier); err != nil {
+	if err := active.WriteInitialState(ctx, pending.Barrier); err != nil {
 		return err
 	}
 
-	inside := storage.Begin(made.Barrier)
+	inside := storage.Begin(pending.Barrier)
 	if err := contents(inside); err != nil {
 		return err
 	}
 
-	caKey, err := made.ca.Marshal()
+	caKey, err := pending.ca.Marshal()
 	if err != nil {
 		return err
 	}
@@ -317,12 +317,12 @@ func (f *Founder) writeCluster(
 		return err
 	}
 
-	outside := storage.Begin(made.Store)
+	outside := storage.Begin(pending.Store)
 	outside.Put(barrier.KeyringPath, keyring)
 	err = errors.Join(
 		storage.PutJSON(outside, member.SealPath, c),
 		storage.PutJSON(outside, member.NamePath, name),
-		member.RecordFounder(outside, made.ca, made.identity),
+		member.RecordFounder(outside, pending.ca, pending.identity),
 	)
 	if err != nil {
 		return err

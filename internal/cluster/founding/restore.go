@@ -13,35 +13,35 @@ import (
 // CreateFromSnapshot creates a cluster with a new membership. The active node replaces the snapshot's CA after
 // the first unseal. Saving the identity commits the restore.
 func (f *Founder) CreateFromSnapshot(ctx context.Context, open func() (io.Reader, error), accept func(*member.Member) error) (err error) {
-	made, err := f.bootstrap(ctx)
+	pending, err := f.bootstrap(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			f.rollBackInit(made)
+			f.rollBackInit(pending)
 		}
 	}()
 
-	if err := made.Store.Restore(ctx, open, transfer.IsMembership); err != nil {
+	if err := pending.Store.Restore(ctx, open, transfer.IsMembership); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
-	if err := accept(made.Member); err != nil {
+	if err := accept(pending.Member); err != nil {
 		return err
 	}
 
-	tx := storage.Begin(made.Store)
-	if err := member.RecordFounder(tx, made.ca, made.identity); err != nil {
+	tx := storage.Begin(pending.Store)
+	if err := member.RecordFounder(tx, pending.ca, pending.identity); err != nil {
 		return err
 	}
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
 
-	if err := f.files.SaveIdentity(made.identity); err != nil {
+	if err := f.files.SaveIdentity(pending.identity); err != nil {
 		return err
 	}
 	f.unsealer.DiscardShares()
-	f.node.AdoptMember(made.Member)
+	f.node.AdoptMember(pending.Member)
 	return nil
 }

@@ -28,8 +28,8 @@ const (
 // Bodies bounds the total memory of request bodies: a large body must reserve its size before it is read. Requests
 // without a valid token have a separate budget, so they cannot block the others. It is safe for concurrent use.
 type Bodies struct {
-	known, anonymous places
-	tenants          sync.Map // top-level namespace to places: its share of known
+	known, anonymous budget
+	tenants          sync.Map // top-level namespace to budget: its share of known
 }
 
 // sender is who sent a large body.
@@ -38,20 +38,20 @@ type sender struct {
 	tenant string // the token's top-level namespace; "" is the root
 }
 
-type places struct {
+type budget struct {
 	*semaphore.Weighted
 	size int64
 }
 
-func newPlaces(size int64) places { return places{semaphore.NewWeighted(size), size} }
+func newBudget(size int64) budget { return budget{semaphore.NewWeighted(size), size} }
 
 // reserve waits for size bytes, or for the whole budget if that is smaller.
-func (p places) reserve(ctx context.Context, size int64) (release func(), err error) {
-	size = min(size, p.size)
-	if err := p.Acquire(ctx, size); err != nil {
+func (b budget) reserve(ctx context.Context, size int64) (release func(), err error) {
+	size = min(size, b.size)
+	if err := b.Acquire(ctx, size); err != nil {
 		return nil, err
 	}
-	return func() { p.Release(size) }, nil
+	return func() { b.Release(size) }, nil
 }
 
 // NewBodies sizes the budgets so that a node uses about memory bytes in total. 0 means DefaultMemory.
@@ -60,7 +60,7 @@ func NewBodies(memory int64) *Bodies {
 		memory = DefaultMemory
 	}
 	room := max(memory/bodyCost, 4*maxAnonymous)
-	return &Bodies{known: newPlaces(room * 3 / 4), anonymous: newPlaces(room / 8)}
+	return &Bodies{known: newBudget(room * 3 / 4), anonymous: newBudget(room / 8)}
 }
 
 // reserve waits for memory for a body. A tenant gets half of the budget, or one larger body, because it can keep its
@@ -73,8 +73,8 @@ func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release 
 		return b.known.reserve(ctx, size)
 	}
 
-	share, _ := b.tenants.LoadOrStore(from.tenant, newPlaces(b.known.size/2))
-	own := share.(places)
+	share, _ := b.tenants.LoadOrStore(from.tenant, newBudget(b.known.size/2))
+	own := share.(budget)
 	releaseShare, err := own.reserve(ctx, min(size, own.size*3/4)) // a body of unknown length must leave room for small ones
 	if err != nil {
 		return nil, err
