@@ -27,8 +27,16 @@ const (
 // OptionFields declares the parameters that ReadOptions reads.
 func OptionFields() []engine.Field {
 	return []engine.Field{
-		{Name: AllowSlashes, Type: engine.Bool, Help: `Allow "/" in the values of templates. A value can then select deeper paths.`},
-		{Name: AllowWildcards, Type: engine.Bool, Help: `Allow "*" and "+" in the values of templates, as wildcards. A value can then match other users' paths.`},
+		{
+			Name: AllowSlashes,
+			Type: engine.Bool,
+			Help: `Allow "/" in the values of templates. A value can then select deeper paths.`,
+		},
+		{
+			Name: AllowWildcards,
+			Type: engine.Bool,
+			Help: `Allow "*" and "+" in the values of templates, as wildcards. A value can then match other users' paths.`,
+		},
 	}
 }
 
@@ -77,6 +85,7 @@ func (s *Store) parse(ctx context.Context, tx *storage.Tx, name, text string) (p
 	if !p.Templated() {
 		return p, nil
 	}
+
 	options, err := s.options(ctx, tx, name, text)
 	p.SetOptions(options)
 	return p, err
@@ -86,6 +95,7 @@ func (s *Store) parse(ctx context.Context, tx *storage.Tx, name, text string) (p
 func (s *Store) Adopt(tx *storage.Tx, name string, source Source) error {
 	name = strings.ToLower(name)
 	tx.Put(s.prefix+name, []byte(source.Text))
+
 	if source.Options == (policy.Options{}) {
 		tx.Delete(s.optionsKey(name))
 		return nil

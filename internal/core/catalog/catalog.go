@@ -112,6 +112,7 @@ func (c *Catalog) List(ctx context.Context, store storage.Store) ([]ID, error) {
 	for id := range c.Declared {
 		ids = append(ids, id)
 	}
+
 	for key, err := range store.Keys(ctx, Prefix, "") {
 		if err != nil {
 			return nil, err
@@ -119,6 +120,7 @@ func (c *Catalog) List(ctx context.Context, store storage.Store) ([]ID, error) {
 		kind, name, _ := strings.Cut(strings.TrimPrefix(key, Prefix), "/")
 		ids = append(ids, ID{kind, name})
 	}
+
 	slices.SortFunc(ids, func(a, b ID) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name)) })
 	return slices.Compact(ids), nil
 }
@@ -130,6 +132,7 @@ func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested
 	if err != nil {
 		return "", err
 	}
+
 	e, err := c.Get(ctx, r, id)
 	switch {
 	case err != nil:
@@ -137,6 +140,7 @@ func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested
 	case e.Pinned != "" && version != "" && version != e.Pinned:
 		return "", engine.Invalidf("the %s is pinned to %s: omit the version, or delete sys/plugins/pins/%s/%s", id, e.Pinned, id.Type, id.Name)
 	}
+
 	p, err := e.resolve(id, version)
 	return p.Version, err
 }
@@ -152,7 +156,8 @@ func (e Entry) resolve(id ID, version string) (Plugin, error) {
 	case version == "":
 		return e.Versions[len(e.Versions)-1], nil
 	}
-	return p, engine.Invalidf("plugin not found in the catalog: %s has no version %s; \"vault plugin list\" shows its versions", id.Name, version)
+	return p, engine.Invalidf("plugin not found in the catalog: %s has no version %s; \"vault plugin list\" shows its versions",
+		id.Name, version)
 }
 
 // Resolve returns the command that runs for a mount or connection with that version. A pin takes precedence.
@@ -161,6 +166,7 @@ func (c *Catalog) Resolve(ctx context.Context, r storage.Reader, id ID, version 
 	if err != nil {
 		return pluginhost.Command{}, err
 	}
+
 	p, err := e.resolve(id, version)
 	if err != nil {
 		return pluginhost.Command{}, err
@@ -182,6 +188,7 @@ func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin)
 	if err = cmp.Or(err, CheckName(id.Name), c.refuseDeclared(id, p.Version)); err != nil {
 		return err
 	}
+
 	e.add(p)
 	return save(tx, id, e)
 }
@@ -195,6 +202,7 @@ func (c *Catalog) Deregister(ctx context.Context, tx *storage.Tx, id ID, version
 	if version != "" && version == e.Pinned {
 		return engine.Invalidf("the %s is pinned to %s: delete sys/plugins/pins/%s/%s first", id, version, id.Type, id.Name)
 	}
+
 	e.remove(version)
 	return save(tx, id, e)
 }
@@ -208,10 +216,12 @@ func (c *Catalog) Pin(ctx context.Context, tx *storage.Tx, id ID, version string
 	if _, ok := all.Find(version); !ok && version != "" {
 		return engine.Invalidf("the %s has no version %s: register that version first", id, version)
 	}
+
 	e, err := loadEntry(ctx, tx, id)
 	if err != nil {
 		return err
 	}
+
 	e.Pinned = version
 	return save(tx, id, e)
 }

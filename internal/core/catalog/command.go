@@ -94,10 +94,12 @@ func (c *Catalog) locate(command string) (string, error) {
 	if !filepath.IsLocal(command) {
 		return "", fmt.Errorf("the command %q is not in plugin_directory: use the name of a file in that directory", command)
 	}
+
 	dir, err := filepath.EvalSymlinks(c.Directory)
 	if err != nil {
 		return "", fmt.Errorf("open plugin_directory: %w", err)
 	}
+
 	path, err := filepath.EvalSymlinks(filepath.Join(dir, command))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("this node has no file %q in %s: install the plugin on every node", command, c.Directory)
@@ -105,6 +107,7 @@ func (c *Catalog) locate(command string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if inside, err := filepath.Rel(dir, path); err != nil || !filepath.IsLocal(inside) {
 		return "", fmt.Errorf("%q is a link to a file outside plugin_directory: copy the file into plugin_directory", command)
 	}

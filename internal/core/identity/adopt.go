@@ -19,6 +19,7 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 			return err
 		}
 	}
+
 	if err := s.indexExternalID(ctx, tx, nil, e); err != nil {
 		return err
 	}
@@ -34,6 +35,7 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	for _, id := range e.Merged {
 		tx.Put(s.mergedKey(id), []byte(e.ID))
 	}
+
 	return storage.PutJSON(tx, s.idKey(e.ID), e)
 }
 
@@ -47,6 +49,7 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 			return err
 		}
 	}
+
 	slices.Sort(g.Children)
 	tx.Put(s.nameKey(g.Name), []byte(g.ID))
 	if g.Alias != nil {
@@ -54,6 +57,7 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 			return err
 		}
 	}
+
 	return storage.PutJSON(tx, s.idKey(g.ID), g)
 }
 
@@ -67,6 +71,7 @@ func (x index) checkNameAvailable(ctx context.Context, tx *storage.Tx, name, id,
 	if err := CheckName(name); err != nil {
 		return &NameError{err}
 	}
+
 	other, err := x.readID(ctx, tx, x.nameKey(name))
 	if err == nil && other != "" && other != id {
 		err = &NameError{engine.Invalidf("another %s has the name %q", what, name)}

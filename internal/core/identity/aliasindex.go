@@ -55,6 +55,7 @@ func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner st
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case key == legacy: // an earlier release may have stored "mira " under this key alone
 		for _, other := range held {
@@ -65,6 +66,7 @@ func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner st
 	case holder == "": // earlier releases need this key after a rollback
 		tx.Put(legacy, []byte(owner))
 	}
+
 	tx.Put(key, []byte(owner))
 	tx.Put(x.aliasKey(a.ID), []byte(owner))
 	return nil
@@ -77,10 +79,12 @@ func (x index) unindexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner 
 	if err != nil {
 		return err
 	}
+
 	// An imported entity can have several aliases in one mount.
 	if holder == owner && !slices.ContainsFunc(held, func(other Alias) bool { return other.ID != a.ID && x.loginKey(other.Accessor, other.Name) == legacy }) {
 		tx.Delete(legacy)
 	}
+
 	tx.Delete(x.loginKey(a.Accessor, a.Name))
 	tx.Delete(x.aliasKey(a.ID))
 	return nil

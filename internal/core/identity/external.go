@@ -29,19 +29,23 @@ func (s *Entities) indexExternalID(ctx context.Context, tx *storage.Tx, old, e *
 	if old != nil && old.ExternalID == e.ExternalID {
 		return nil
 	}
+
 	if old != nil && old.ExternalID != "" {
 		tx.Delete(s.externalKey(old.ExternalID))
 	}
 	if e.ExternalID == "" {
 		return nil
 	}
+
 	other, err := s.EntityByExternalID(ctx, tx, e.ExternalID)
 	if err != nil {
 		return err
 	}
 	if other != nil && other.ID != e.ID {
-		return engine.Invalidf("the entity %s already has the external_id %q: change that entity, or choose another external_id", other.ID, e.ExternalID)
+		return engine.Invalidf("the entity %s already has the external_id %q: change that entity, or choose another external_id",
+			other.ID, e.ExternalID)
 	}
+
 	tx.Put(s.externalKey(e.ExternalID), []byte(e.ID))
 	return nil
 }

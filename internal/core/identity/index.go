@@ -65,6 +65,7 @@ func (x index) listNames(ctx context.Context, tx *storage.Tx, name func(id strin
 	for i := 0; err == nil && i < len(names); i++ {
 		names[i], err = name(names[i])
 	}
+
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(Fold(a), Fold(b)) })
 	return slices.DeleteFunc(names, func(n string) bool { return n == "" }), err // deleted since the listing
 }

@@ -26,6 +26,7 @@ func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []
 	if err != nil {
 		return err
 	}
+
 	want := map[string]bool{}
 	for _, id := range ids {
 		e, err := s.Entity(ctx, tx, id)
@@ -35,10 +36,12 @@ func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []
 		if e == nil || e.ID != id { // merged into another
 			return engine.Invalidf("invalid entity ID %q", id)
 		}
+
 		if want[e.ID] {
 			continue
 		}
 		want[e.ID] = true
+
 		if slices.Contains(e.Groups, g.ID) {
 			continue
 		}
@@ -46,6 +49,7 @@ func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []
 			return err
 		}
 	}
+
 	for _, id := range have {
 		if want[id] {
 			continue
@@ -66,10 +70,12 @@ func (s *Store) joinGroup(tx *storage.Tx, e *Entity, group string) error {
 
 func (s *Store) leaveGroup(ctx context.Context, tx *storage.Tx, id, group string) error {
 	tx.Delete(s.members.key(group, id))
+
 	e, err := s.Entity(ctx, tx, id)
 	if err != nil || e == nil || !slices.Contains(e.Groups, group) {
 		return err
 	}
+
 	next := e.Clone()
 	next.Groups = without(next.Groups, group)
 	return s.save(tx, next)
@@ -83,6 +89,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 		if err != nil {
 			return tidied, err
 		}
+
 		group, ns, ok := strings.Cut(strings.TrimPrefix(key, gone), ".")
 		if !ok {
 			ns = "root"
@@ -107,6 +114,7 @@ func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n
 	const batch = 200
 	tx := storage.Begin(store)
 	prefix := s.members.key(group, "")
+
 	for key, err := range store.Keys(ctx, prefix, "") {
 		if err != nil {
 			return 0, false, err
@@ -115,11 +123,13 @@ func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n
 			more = true
 			break
 		}
+
 		if err := s.leaveGroup(ctx, tx, strings.TrimPrefix(key, prefix), group); err != nil {
 			return 0, false, err
 		}
 		n++
 	}
+
 	if !more {
 		tx.Delete(s.goneKey(group))
 	}

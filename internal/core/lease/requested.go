@@ -20,6 +20,7 @@ func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) 
 	if l.Over(now) {
 		return nil
 	}
+
 	l.expire(now)
 	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }

@@ -28,6 +28,7 @@ func (b *Book) Expire(tx *storage.Tx, l *Lease) error {
 	if l.Due <= now.Unix() {
 		return nil
 	}
+
 	l.expire(now)
 	l.Retry = l.Due
 	return b.put(tx, l, now.Unix())
@@ -39,6 +40,7 @@ func (b *Book) RecordFailure(tx *storage.Tx, l *Lease, cause error) error {
 	if l.Retry = 0; latest <= time.Now().Unix() {
 		l.Tries, latest = min(l.Tries+1, MaxTries), math.MaxInt64
 	}
+
 	if l.Irrevocable() {
 		tx.Put(b.stuckKey(l.ID), nil)
 	}
@@ -54,9 +56,11 @@ func (b *Book) RequestFailed(tx *storage.Tx, l *Lease, cause error) error {
 func (l *Lease) recordFailure(cause error) int64 {
 	now := time.Now()
 	l.expire(now)
+
 	if l.Error = cause.Error(); len(l.Error) > maxError {
 		l.Error = strings.ToValidUTF8(l.Error[:maxError-len(Ellipsis)], "") + Ellipsis
 	}
+
 	return now.Add(rotation.Backoff(l.Tries)).Unix()
 }
 
@@ -73,6 +77,7 @@ func AllIrrevocable(ctx context.Context, store storage.Store, queues []MountQueu
 				continue
 			}
 			seen[q.Namespace] = true
+
 			for id, err := range Open(q.Namespace).Irrevocables(ctx, storage.Begin(store)) {
 				if !yield(id, err) {
 					return
@@ -91,6 +96,7 @@ func CountFailing(ctx context.Context, store storage.Store) (n int, err error) {
 			if err != nil {
 				return n, err
 			}
+
 			l, _, err := Open(q.Namespace).Get(ctx, storage.Begin(store), it.ID)
 			if err != nil {
 				return n, err
@@ -109,10 +115,12 @@ func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err erro
 	if err != nil {
 		return 0, err
 	}
+
 	for id, err := range AllIrrevocable(ctx, store, queues) {
 		if err != nil {
 			return n, err
 		}
+
 		postponed := false
 		err = attempt(ctx, store, Item{ID: id}, func(ctx context.Context, tx *storage.Tx, _ Item) error {
 			book := Open(Namespace(id))
@@ -125,6 +133,7 @@ func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err erro
 		if err != nil {
 			return n, err
 		}
+
 		if postponed {
 			n++
 		}

@@ -33,11 +33,13 @@ func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	if found, err := storage.GetJSON(ctx, tx, importedKey, &locks); err != nil || !found {
 		return err
 	}
+
 	for _, l := range locks {
 		if remaining := time.Until(l.Until); remaining > 0 {
 			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: remaining})
 		}
 	}
+
 	tx.Delete(importedKey)
 	return tx.Commit(ctx)
 }

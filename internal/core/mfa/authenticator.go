@@ -27,21 +27,25 @@ type Setup struct {
 // caller knows the password.
 const maxLoginAge = 15 * time.Minute
 
-var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
+var errAdminEnrols = engine.Errorf(engine.Denied,
+	"this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
 // ProposeSecret generates a secret for the TOTP method m, and does not store it.
 func (p Person) ProposeSecret(ctx context.Context, m Method) (*Enrolment, error) {
 	if !m.SelfEnrol {
 		return nil, errAdminEnrols
 	}
+
 	replaces, err := p.HasFactor(ctx, m)
 	if err != nil {
 		return nil, err
 	}
+
 	name := p.Entity.Name
 	if replaces { // use a new name: some apps overwrite an entry that has the same name, and the user still needs a code from the old entry
 		name += time.Now().UTC().Format(" (2006-01-02 15.04.05)")
 	}
+
 	_, enrolment, err := newSecret(m, name)
 	return enrolment, err
 }
@@ -51,16 +55,19 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	if !m.SelfEnrol {
 		return errAdminEnrols
 	}
+
 	encoding := base32.StdEncoding.WithPadding(base32.NoPadding)
 	key, err := encoding.DecodeString(setup.Secret)
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
 		return engine.Invalidf("secret must be %d bytes, encoded in base32; omit it to have one generated", m.TOTP.KeySize)
 	}
+
 	// The caller supplied this secret, so a wrong code is a typo and not a guess. The wrong code does not count towards the lockout.
 	s := m.TOTP.secretRecord(setup.Secret)
 	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
 	}
+
 	proved, err := g.verifyCurrentCode(ctx, p, m, setup)
 	if err != nil {
 		return err
@@ -72,6 +79,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	} else if time.Since(setup.LoggedIn) > maxLoginAge {
 		return engine.Errorf(engine.Denied, "to set up MFA for the first time, you must have signed in within the last 15 minutes: sign in again, then set up the app")
 	}
+
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
 
@@ -82,6 +90,7 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 	if err != nil {
 		return false, err
 	}
+
 	var proof *factor
 	for _, f := range factors {
 		if f.method.ID == m.ID {
@@ -95,11 +104,13 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 	if proof == nil {
 		return false, nil
 	}
+
 	if setup.CurrentCode == "" {
 		return false, engine.Invalidf("current_code is required: enter the code from your current authenticator app")
 	}
 	if proof.secret.Key == setup.Secret {
 		return false, engine.Invalidf("secret: the value is the same as your current app's secret; omit this parameter to have a new secret generated")
 	}
+
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

@@ -29,6 +29,7 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	if requester.admin {
 		return nil
 	}
+
 	if requester.login {
 		offering := slices.DeleteFunc(slices.Clone(requester.constraints), func(n Constraint) bool { return n.option(m.ID) == nil })
 		if !m.SelfEnrol || len(offering) == 0 {
@@ -38,9 +39,11 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 			return errAlreadyEnrolled
 		}
 	}
+
 	if requester.proved {
 		return nil
 	}
+
 	enrolled, err := p.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return err
@@ -54,6 +57,7 @@ func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error 
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
 	}
+
 	p.Tx.MarkEssential() // logins do not normally trigger a backup, but a new factor should
 	return f.save(p.Tx)
 }

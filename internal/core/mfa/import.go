@@ -25,9 +25,11 @@ func ImportSecret(tx *storage.Tx, m Method, entity, encodedKey string, settings 
 	if err := settings.CheckSupported(); err != nil {
 		return err
 	}
+
 	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "=")); err != nil || len(key) == 0 {
 		return engine.Invalidf("the entity's TOTP secret is missing or malformed")
 	}
+
 	s := &secret{Key: encodedKey, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
 	return (&factor{method: m, owner: entity, secret: s}).save(tx)
 }

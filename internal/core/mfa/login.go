@@ -78,13 +78,16 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 		if err != nil {
 			return nil, err
 		}
+
 		for _, e := range all {
 			if !e.appliesTo(l) {
 				continue
 			}
 			if l.Caller == nil {
-				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q requires a second factor, but the auth method does not identify the user", e.Name)
+				return nil, engine.Errorf(engine.Denied,
+					"login MFA: the enforcement %q requires a second factor, but the auth method does not identify the user", e.Name)
 			}
+
 			n, err := Person{tx, namespaces, l.Caller.Entity}.constraint(ctx, ns, e)
 			if err != nil {
 				return nil, err
@@ -92,16 +95,19 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 			constraints = append(constraints, n) // keep n even if it offers no MFA method: the login then cannot satisfy it
 		}
 	}
+
 	slices.SortStableFunc(constraints, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
 	if slices.ContainsFunc(constraints, Constraint.enrolled) || !slices.ContainsFunc(constraints, Constraint.canEnrol) {
 		return constraints, nil
 	}
+
 	// The user has to enrol a new factor. If the user already has a factor, mayEnrol requires the user to verify that factor, even
 	// if no enforcement uses it. Add a constraint, so that clients prompt for the existing factor.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return constraints, err
 	}
+
 	existing := Constraint{Name: existingFactor}
 	for _, m := range enrolled {
 		existing.Options = append(existing.Options, Option{Method: m, Enrolled: true})
@@ -120,12 +126,14 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 		if m == nil {
 			continue
 		}
+
 		has, err := p.HasFactor(ctx, *m)
 		if err != nil {
 			return n, err
 		}
 		n.Options = append(n.Options, Option{Method: *m, Enrolled: has})
 	}
+
 	for i, o := range n.Options {
 		err := p.mayBeginEnrolment(ctx, o.Method, n)
 		if err != nil && engine.KindOf(err) != engine.Denied {
@@ -133,6 +141,7 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 		}
 		n.Options[i].CanEnrol = err == nil
 	}
+
 	slices.SortStableFunc(n.Options, func(a, b Option) int {
 		return cmp.Or(trueFirst(a.Enrolled, b.Enrolled), trueFirst(a.CanEnrol, b.CanEnrol))
 	})
@@ -149,6 +158,7 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
+
 		// The list starts with the constraints that an existing factor can satisfy, so they are verified before any enrolment completes.
 		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Method, code string) error {
@@ -174,12 +184,14 @@ func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error
 		if !ok {
 			continue
 		}
+
 		err := verify(o.Method, code)
 		if err == nil || engine.KindOf(err) != engine.Denied {
 			return o.ID, err
 		}
 		denial = cmp.Or(denial, err)
 	}
+
 	switch {
 	case denial != nil:
 		return "", denial

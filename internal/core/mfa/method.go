@@ -46,10 +46,12 @@ func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Method, er
 	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), totpMethodPrefix+id, totpConfig); err != nil || found {
 		return &Method{ID: id, Namespace: ns, Name: totpConfig.Name, SelfEnrol: totpConfig.SelfEnrol, TOTP: totpConfig}, err
 	}
+
 	passkeyConfig := new(PasskeyConfig)
 	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), passkeyMethodPrefix+id, passkeyConfig); err != nil || found {
 		return &Method{ID: id, Namespace: ns, Name: passkeyConfig.Name, SelfEnrol: passkeyConfig.SelfEnrol, Passkeys: passkeyConfig}, err
 	}
+
 	return nil, nil
 }
 
@@ -71,6 +73,7 @@ func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Metho
 			if err != nil {
 				return nil, err
 			}
+
 			for _, id := range ids {
 				m, err := LoadMethod(ctx, tx, ns, id)
 				if err != nil {

@@ -87,6 +87,7 @@ func (g *Guard) SetEnforcement(ctx context.Context, tx *storage.Tx, ns, name str
 	if err != nil {
 		return err
 	}
+
 	next := slices.DeleteFunc(slices.Clone(existing), func(x Enforcement) bool { return x.Name == name })
 	if e != nil {
 		next = append(next, *e)
@@ -95,6 +96,7 @@ func (g *Guard) SetEnforcement(ctx context.Context, tx *storage.Tx, ns, name str
 		return engine.Invalidf("a namespace can have at most %d login enforcements", maxEnforcements)
 	}
 	slices.SortFunc(next, func(a, b Enforcement) int { return strings.Compare(a.Name, b.Name) })
+
 	if len(next) == 0 {
 		namespaceView(tx, ns).Delete(enforcementsKey)
 		return nil

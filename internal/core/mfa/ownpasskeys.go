@@ -51,16 +51,19 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
 		return nil, engine.Invalidf("the name of a passkey must be at most 64 bytes, without line breaks or other control characters")
 	}
+
 	f, err := p.passkeys(ctx, m)
 	if err != nil {
 		return nil, err
 	}
+
 	if response == "" {
 		if len(f.ring.Keys) >= maxPasskeys {
 			return nil, errTooManyPasskeys
 		}
 		return p.issueAddChallenge(f, false)
 	}
+
 	challenge := f.ring.AddChallenge
 	if challenge == nil || time.Now().Unix() > challenge.Expires {
 		return nil, engine.Invalidf("the passkey registration has no pending challenge: each challenge can be used once and expires after 5 minutes. To start again, send a request with only method_id")
@@ -71,6 +74,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	if !challenge.Registration {
 		return p.issueAddChallenge(f, true)
 	}
+
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
 	// Set proved, because the registration challenge is sent only after the caller has used an existing passkey.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
@@ -83,6 +87,7 @@ func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, err
 	if err != nil {
 		return nil, err
 	}
+
 	f.ring.AddChallenge = &addChallenge{*challenge, time.Now().Add(PendingTTL).Unix()}
 	return options, f.save(p.Tx)
 }
@@ -96,6 +101,7 @@ func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 	if len(f.ring.Keys) < 2 {
 		return engine.Invalidf("this is your only passkey for this server: add another passkey before you delete this one, or ask an administrator to use admin-destroy")
 	}
+
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })
 	f.ring.AddChallenge = nil // the deleted passkey may have authorized adding another passkey, so cancel any pending addition
 	return f.save(p.Tx)

@@ -63,7 +63,9 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 
 // Challenge returns a challenge for using or creating a passkey of method m. The new challenge is recorded in pending, and replaces any
 // earlier challenge for m. The caller must store the pending login.
-func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
+func (p Person) Challenge(
+	ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool,
+) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
 			return nil, err
@@ -71,14 +73,17 @@ func (p Person) Challenge(ctx context.Context, m Method, constraints []Constrain
 	} else if !slices.ContainsFunc(constraints, func(n Constraint) bool { return n.option(m.ID) != nil }) {
 		return nil, engine.Invalidf("this login does not require MFA method %q", m.ID)
 	}
+
 	f, err := p.passkeys(ctx, m)
 	if err != nil {
 		return nil, err
 	}
+
 	options, challenge, err := f.newChallenge(cmp.Or(pending.Grant.Alias, p.Entity.Name), create)
 	if err != nil {
 		return nil, err
 	}
+
 	if pending.Challenges == nil {
 		pending.Challenges = map[string]passkey.Challenge{}
 	}
@@ -94,6 +99,7 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 	if g.lockouts.Locked(name, limit) {
 		return errTooManyPasskeyFailures
 	}
+
 	keys, err := m.Passkeys.Verify(passkey.User{ID: f.owner, Keys: f.ring.Keys}, challenge, response)
 	if errors.Is(err, passkey.ErrCloned) {
 		return engine.Errorf(engine.Denied, "login MFA: %v: ask an administrator to delete your passkeys with admin-destroy", err)
@@ -107,6 +113,7 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 	if !g.lockouts.Passed(name, limit) {
 		return errTooManyPasskeyFailures
 	}
+
 	f.ring = &keyring{Keys: keys, Merged: f.ring.Merged}
 	return nil
 }
@@ -121,6 +128,7 @@ func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Method, resp
 	if !ok || !strings.HasPrefix(strings.TrimSpace(response), "{") {
 		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: sign in to the web UI, or run vault login, which opens a browser", m.ID)
 	}
+
 	f, err := p.passkeys(ctx, m)
 	if err != nil {
 		return err
@@ -128,6 +136,7 @@ func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Method, resp
 	if err := g.verifyPasskeyResponse(p, f, challenge, response); err != nil {
 		return err
 	}
+
 	if challenge.Registration {
 		return p.enrol(ctx, f, requester)
 	}

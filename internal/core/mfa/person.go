@@ -42,6 +42,7 @@ func loadFactor(ctx context.Context, tx *storage.Tx, m Method, owner string) (*f
 		}
 		return &factor{method: m, owner: owner, ring: ring}, nil
 	}
+
 	s := new(secret)
 	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unconfirmed {
 		return nil, err
@@ -87,6 +88,7 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []*factor
 	for _, m := range methods {
 		f, err := p.factor(ctx, m)
@@ -130,6 +132,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	if err != nil {
 		return err
 	}
+
 	var conflicts []Method
 	for _, m := range methods {
 		holders := 0
@@ -142,10 +145,12 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 			if f == nil {
 				continue
 			}
+
 			if holders++; holders > 1 {
 				other.Reset(m)
 				continue
 			}
+
 			*f.mergedFlag() = true
 			if err := f.save(p.Tx); err != nil {
 				return err
@@ -155,6 +160,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 			conflicts = append(conflicts, m)
 		}
 	}
+
 	if len(conflicts) > 0 && !force {
 		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
 			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. The merge checks to_entity_id first, then from_entity_ids in order", methodIDs(conflicts))

@@ -36,6 +36,7 @@ func (m *TOTPConfig) Validate() error {
 	if err := checkName(m.Name); err != nil {
 		return err
 	}
+
 	switch {
 	case strings.TrimSpace(m.Issuer) == "" || strings.Contains(m.Issuer, ":") || len(m.Issuer) > 128:
 		return engine.Invalidf("issuer is required, must be at most 128 bytes, and must not contain ':'")
@@ -89,6 +90,7 @@ func (g *Guard) Generate(ctx context.Context, p Person, m Method, codes Codes) (
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range factors {
 		if code, ok := codes.forMethod(f.method); ok && f.secret != nil {
 			if err := g.useCode(p, f, code); err != nil {
@@ -117,10 +119,12 @@ func (p Person) BeginTOTP(ctx context.Context, m Method, constraints []Constrain
 	if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
 		return nil, err
 	}
+
 	s, out, err := newSecret(m, p.Entity.Name)
 	if err != nil {
 		return nil, err
 	}
+
 	if pending.Secrets == nil {
 		pending.Secrets = map[string]*secret{}
 	}
@@ -130,22 +134,33 @@ func (p Person) BeginTOTP(ctx context.Context, m Method, constraints []Constrain
 
 // newSecret generates a secret for the TOTP method m. The authenticator app shows name as the account name.
 func newSecret(m Method, name string) (*secret, *Enrolment, error) {
-	key, err := totp.Generate(totp.GenerateOpts{Issuer: m.TOTP.Issuer, AccountName: name, Period: uint(m.TOTP.Period), SecretSize: uint(m.TOTP.KeySize), Digits: otp.Digits(m.TOTP.Digits), Algorithm: algorithms[m.TOTP.Algorithm]})
+	key, err := totp.Generate(totp.GenerateOpts{
+		Issuer:      m.TOTP.Issuer,
+		AccountName: name,
+		Period:      uint(m.TOTP.Period),
+		SecretSize:  uint(m.TOTP.KeySize),
+		Digits:      otp.Digits(m.TOTP.Digits),
+		Algorithm:   algorithms[m.TOTP.Algorithm],
+	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("mfa: generate a secret: %w", err)
 	}
+
 	out := &Enrolment{URL: key.URL()}
 	if size := int(m.TOTP.QRSize); size > 0 {
 		image, err := key.Image(size, size)
 		if err != nil {
-			return nil, nil, engine.Invalidf("the QR code does not fit in %d pixels: increase qr_size, or set it to 0 to omit the QR code", size)
+			return nil, nil, engine.Invalidf(
+				"the QR code does not fit in %d pixels: increase qr_size, or set it to 0 to omit the QR code", size)
 		}
+
 		var b bytes.Buffer
 		if err := png.Encode(&b, image); err != nil {
 			return nil, nil, fmt.Errorf("mfa: draw a QR code: %w", err)
 		}
 		out.Barcode = base64.StdEncoding.EncodeToString(b.Bytes())
 	}
+
 	return m.TOTP.secretRecord(key.Secret()), out, nil
 }
 
@@ -157,10 +172,14 @@ func (m *TOTPConfig) secretRecord(key string) *secret {
 // match returns the time step of the given code, or 0 if the code is not valid at the given time.
 func (s *secret) match(code string, now time.Time) int64 {
 	code = strings.Join(strings.Fields(code), "") // remove spaces: authenticator apps show the digits in groups
+
 	matched := int64(0)
 	current := now.Unix() / s.Period
 	for step := current - s.Skew; step <= current+s.Skew; step++ {
-		want, err := hotp.GenerateCodeCustom(s.Key, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(s.Digits), Algorithm: algorithms[s.Algorithm]})
+		want, err := hotp.GenerateCodeCustom(s.Key, uint64(step), hotp.ValidateOpts{
+			Digits:    otp.Digits(s.Digits),
+			Algorithm: algorithms[s.Algorithm],
+		})
 		if err == nil && subtle.ConstantTimeCompare([]byte(want), []byte(code)) == 1 {
 			matched = step
 		}
@@ -184,7 +203,8 @@ func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Method, code st
 		}
 		return p.enrol(ctx, f, requester)
 	case m.SelfEnrol:
-		return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: sign in to the web UI to set one up", m.ID)
+		return engine.Errorf(engine.Denied,
+			"login MFA: this user has no secret for method %s yet: sign in to the web UI to set one up", m.ID)
 	}
 	return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: ask an administrator to generate one with identity/mfa/method/totp/admin-generate", m.ID)
 }
@@ -206,6 +226,7 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	if g.lockouts.Locked(name, limit) {
 		return errTooManyCodes
 	}
+
 	step := s.match(code, time.Now())
 	switch {
 	case step == 0:
@@ -218,6 +239,7 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	case !g.lockouts.Passed(name, limit):
 		return errTooManyCodes
 	}
+
 	s.LastStep = step
 	return nil
 }

@@ -52,6 +52,7 @@ func (m *Manager) ByUUID(ctx context.Context, tx *storage.Tx, ns, uuid string) (
 	if err != nil {
 		return nil, err
 	}
+
 	if mounted := routing.ByUUID(uuid); mounted != nil {
 		return mounted, nil
 	}

@@ -24,10 +24,12 @@ func findType(types map[string]Type, name string, auth bool) (Type, bool) {
 	if TypeName(name) != name {
 		return Type{}, false
 	}
+
 	first, second := SecretsKey(name), name
 	if auth {
 		first, second = second, first
 	}
+
 	if t, ok := types[first]; ok {
 		return t, true
 	}

@@ -18,6 +18,7 @@ func (t *Tree) Adopt(ctx context.Context, tx *storage.Tx, adopted []Adopted) err
 	if len(adopted) == 0 {
 		return nil
 	}
+
 	var change entry
 	seen := map[string]bool{}
 	for _, a := range adopted {
@@ -25,11 +26,13 @@ func (t *Tree) Adopt(ctx context.Context, tx *storage.Tx, adopted []Adopted) err
 			return engine.Invalidf("the namespace %q already exists: delete it first", a.Path)
 		}
 		seen[a.ID], seen[a.Path] = true, true
+
 		change.Namespaces = append(change.Namespaces, a.Namespace)
 		if err := storage.PutJSON(tx, recordPrefix+a.ID, a.Record); err != nil {
 			return err
 		}
 	}
+
 	if total := t.byID.count + len(adopted); total > MaxNumber {
 		return engine.Invalidf("there would be %d namespaces, but the limit is %d", total, MaxNumber)
 	}

@@ -29,6 +29,7 @@ func (f *Forest) Tree(ctx context.Context, store storage.Store) (*Tree, uint64, 
 	if err != nil {
 		return nil, 0, err
 	}
+
 	t := f.cached.Load()
 	if t.version != version {
 		if t, err = f.update(ctx, store); err != nil {
@@ -41,10 +42,12 @@ func (f *Forest) Tree(ctx context.Context, store storage.Store) (*Tree, uint64, 
 func (f *Forest) update(ctx context.Context, store storage.Store) (*Tree, error) {
 	f.updating.Lock()
 	defer f.updating.Unlock()
+
 	get := func(key string) ([]byte, error) {
 		e, err := store.Get(ctx, key)
 		return e.Value, err
 	}
+
 	for {
 		e, err := store.Get(ctx, Key)
 		t := f.cached.Load()
@@ -63,6 +66,7 @@ func (f *Forest) update(ctx context.Context, store storage.Store) (*Tree, error)
 			f.cached.Store(t)
 			return t, nil
 		}
+
 		// Retry if Key has changed, because a compaction may have deleted the log meanwhile.
 		if now, versionErr := store.Version(ctx, Key); versionErr != nil || now == e.Version {
 			return nil, err
@@ -106,12 +110,14 @@ func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
 		if err != nil || retry && t.log.Length == 0 { // the write that won has the same effect
 			return err
 		}
+
 		if t.log.Length == 0 {
 			tx.MarkRoutine()
 		}
 		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.whole())); err != nil {
 			return err
 		}
+
 		retry = true
 		return tx.Commit(ctx)
 	})

@@ -51,6 +51,7 @@ func (t *Tree) decode(value []byte, get func(key string) ([]byte, error)) (*Tree
 	if err == nil {
 		return emptyTree(t.forest).apply(whole), nil
 	}
+
 	var h head
 	if json.Unmarshal(value, &h) != nil || h.Guard != "log" || h.Last == "" {
 		return nil, fmt.Errorf("namespace: decode the tree: %w", err)
@@ -68,11 +69,13 @@ func (t *Tree) decode(value []byte, get func(key string) ([]byte, error)) (*Tree
 		}
 		entries, at = append(entries, e), position{e.Previous, at.Length - 1}
 	}
+
 	if at == (position{}) {
 		t = emptyTree(t.forest)
 	} else if at != t.log {
 		return nil, fmt.Errorf("namespace: the log is damaged: it has more than %d entries", h.Length)
 	}
+
 	slices.Reverse(entries)
 	t = t.apply(entries...)
 	t.log = h.position
@@ -88,6 +91,7 @@ func (t *Tree) apply(changes ...entry) *Tree {
 			next.byPath.set(n.Path, nil)
 			next.size -= len(n.Path) + maxOverhead
 		}
+
 		for i := range e.Namespaces {
 			n := &e.Namespaces[i]
 			if n.Root() {
@@ -131,9 +135,11 @@ func (t *Tree) save(ctx context.Context, tx *storage.Tx, change entry) error {
 		}
 		change, at = t.apply(change).whole(), position{}
 	}
+
 	if !useLog {
 		return storage.PutJSON(tx, Key, change)
 	}
+
 	change.Previous = at.Last
 	at = position{rand.Text(), at.Length + 1}
 	if err := storage.PutJSON(tx, logPrefix+at.Last, change); err != nil {

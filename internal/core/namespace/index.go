@@ -35,6 +35,7 @@ func (x *index) set(key string, n *Namespace) {
 		x.shards[i] = maps.Clone(x.shards[i])
 	}
 	x.owned[i] = true
+
 	x.count -= len(x.shards[i])
 	if n == nil {
 		delete(x.shards[i], key)

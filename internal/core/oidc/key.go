@@ -96,6 +96,7 @@ func decodeKey(b []byte) (*Key, error) {
 	if err := json.Unmarshal(b, k); err != nil {
 		return nil, fmt.Errorf("oidc: decode a key: %w", err)
 	}
+
 	private, err := x509.ParsePKCS8PrivateKey(k.Current.Private)
 	if err != nil {
 		return nil, fmt.Errorf("oidc: decode the private key of %s: %w", k.Current.ID, err)
@@ -126,6 +127,7 @@ func NewPair(algorithm string) (Pair, error) {
 	if err != nil {
 		return Pair{}, fmt.Errorf("oidc: generate a key: %w", err)
 	}
+
 	p := Pair{ID: uuid.NewString(), Algorithm: algorithm}
 	if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err == nil {
 		p.Public, err = x509.MarshalPKIXPublicKey(private.Public())
@@ -153,6 +155,7 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
 	r.Retired = slices.DeleteFunc(slices.Clone(k.Retired), func(p Pair) bool { return p.Expires <= now.Unix() })
+
 	if verificationTTL > 0 {
 		if len(r.Retired) >= maxRetiredPairs {
 			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Retired))
@@ -161,6 +164,7 @@ func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (
 		retired.Private, retired.Expires = nil, now.Add(verificationTTL).Unix()
 		r.Retired = append(r.Retired, retired)
 	}
+
 	r.Current, r.Next, r.NextRotation, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
 	return &r, nil
 }
@@ -177,15 +181,21 @@ func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
 		return "", engine.Errorf(engine.Internal, "the OIDC key has no key pair to sign with")
 	}
+
 	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
 	}
-	signingKey := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Current.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Current.ID}}
+
+	signingKey := jose.SigningKey{
+		Algorithm: jose.SignatureAlgorithm(k.Current.Algorithm),
+		Key:       jose.JSONWebKey{Key: k.signer, KeyID: k.Current.ID},
+	}
 	signer, err := jose.NewSigner(signingKey, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("oidc: %w", err)
 	}
+
 	signed, err := signer.Sign(payload)
 	if err != nil {
 		return "", fmt.Errorf("oidc: sign a token: %w", err)
@@ -198,11 +208,13 @@ func (k *Key) PublicKeys(now time.Time) ([]jose.JSONWebKey, error) {
 	if !k.HasPairs() {
 		return nil, nil
 	}
+
 	var out []jose.JSONWebKey
 	for _, p := range append([]Pair{k.Current, k.Next}, k.Retired...) {
 		if p.Expires != 0 && p.Expires <= now.Unix() {
 			continue
 		}
+
 		public, err := x509.ParsePKIXPublicKey(p.Public)
 		if err != nil {
 			return nil, fmt.Errorf("oidc: decode the public key of %s: %w", p.ID, err)

@@ -49,10 +49,12 @@ func ParseTemplate(text string) (*Template, error) {
 	if len(text) > maxTemplateSize {
 		return nil, engine.Invalidf("the template is larger than %d bytes", maxTemplateSize)
 	}
+
 	marked, err := markParameters(text)
 	if err != nil {
 		return nil, err
 	}
+
 	t := &Template{}
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
 		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must stand alone as a JSON value, without quotes")
@@ -62,6 +64,7 @@ func ParseTemplate(text string) (*Template, error) {
 			return nil, engine.Invalidf("the template cannot set the claim %q, which is reserved", name)
 		}
 	}
+
 	compiled, err := compile(t.claims)
 	if err != nil {
 		return nil, err
@@ -79,10 +82,12 @@ func markParameters(text string) (string, error) {
 		if !found {
 			return b.String(), nil
 		}
+
 		name, rest, closed := strings.Cut(after, "}}")
 		if !closed {
 			return "", engine.Invalidf("the template has \"{{\" without a closing \"}}\"")
 		}
+
 		quoted, err := json.Marshal(paramMarker + strings.TrimSpace(name))
 		if err != nil {
 			return "", err
@@ -148,11 +153,13 @@ func (t *Template) AddClaims(claims map[string]any, c *identity.Caller, now time
 		size += templatelimit.SizeOf(value).Memory()
 		return value
 	}
+
 	for name, node := range t.claims {
 		claims[name] = evaluateNode(node, evaluate)
 	}
 	if size > maxClaimsSize {
-		return engine.Invalidf("the claims are larger than %d MiB: use fewer parameters in the template of the role or scope", maxClaimsSize>>20)
+		return engine.Invalidf("the claims are larger than %d MiB: use fewer parameters in the template of the role or scope",
+			maxClaimsSize>>20)
 	}
 	return nil
 }
@@ -183,6 +190,7 @@ func parseParam(name string) paramFunc {
 	if rest, ok := strings.CutPrefix(name, "identity.entity."); ok {
 		return entityParam(rest)
 	}
+
 	rest, ok := strings.CutPrefix(name, "time.now")
 	if !ok {
 		return nil
@@ -219,12 +227,17 @@ func entityParam(name string) paramFunc {
 	if v := metadataParam(name, "metadata", func(c *identity.Caller) map[string]string { return c.Entity.Metadata }); v != nil {
 		return v
 	}
+
 	rest, ok := strings.CutPrefix(name, "aliases.")
 	accessor, field, hasField := strings.Cut(rest, ".")
 	if !ok || !hasField || accessor == "" {
 		return nil
 	}
-	alias := func(c *identity.Caller) identity.Alias { a, _ := c.Entity.In(accessor); return a }
+
+	alias := func(c *identity.Caller) identity.Alias {
+		a, _ := c.Entity.In(accessor)
+		return a
+	}
 	switch field {
 	case "id":
 		return func(c *identity.Caller, _ time.Time) any { return alias(c).ID }
