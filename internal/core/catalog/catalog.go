@@ -134,11 +134,12 @@ func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested
 	}
 
 	e, err := c.Get(ctx, r, id)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case e.Pinned != "" && version != "" && version != e.Pinned:
-		return "", engine.Invalidf("the %s is pinned to %s: omit the version, or delete sys/plugins/pins/%s/%s", id, e.Pinned, id.Type, id.Name)
+	}
+	if e.Pinned != "" && version != "" && version != e.Pinned {
+		return "", engine.Invalidf("the %s is pinned to %s: omit the version, or delete sys/plugins/pins/%s/%s",
+			id, e.Pinned, id.Type, id.Name)
 	}
 
 	p, err := e.resolve(id, version)
@@ -177,7 +178,8 @@ func (c *Catalog) Resolve(ctx context.Context, r storage.Reader, id ID, version 
 // refuseDeclared keeps the API from changing what the configuration would override.
 func (c *Catalog) refuseDeclared(id ID, version string) error {
 	if _, ok := (Entry{Versions: c.Declared[id]}).Find(version); ok {
-		return engine.Invalidf("this version of the %s is registered by a plugin block in the server's configuration: edit that block instead", id)
+		return engine.Invalidf("this version of the %s is registered by a plugin block in the server's configuration: "+
+			"edit that block instead", id)
 	}
 	return nil
 }
@@ -185,7 +187,14 @@ func (c *Catalog) refuseDeclared(id ID, version string) error {
 // Register adds or replaces one version.
 func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin) error {
 	e, err := loadEntry(ctx, tx, id)
-	if err = cmp.Or(err, CheckName(id.Name), c.refuseDeclared(id, p.Version)); err != nil {
+	if err != nil {
+		return err
+	}
+
+	if err := CheckName(id.Name); err != nil {
+		return err
+	}
+	if err := c.refuseDeclared(id, p.Version); err != nil {
 		return err
 	}
 
@@ -196,7 +205,11 @@ func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin)
 // Deregister removes one version, if it exists.
 func (c *Catalog) Deregister(ctx context.Context, tx *storage.Tx, id ID, version string) error {
 	e, err := loadEntry(ctx, tx, id)
-	if err = cmp.Or(err, c.refuseDeclared(id, version)); err != nil {
+	if err != nil {
+		return err
+	}
+
+	if err := c.refuseDeclared(id, version); err != nil {
 		return err
 	}
 	if version != "" && version == e.Pinned {

@@ -21,7 +21,8 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 // CheckName rejects a name that cannot be used in a path or an accessor.
 func CheckName(name string) error {
 	if len(name) > 128 || !validName.MatchString(name) {
-		return engine.Invalidf("the plugin name %.140q is invalid: use up to 128 letters, digits, dots, - and _, and begin with a letter or digit", name)
+		return engine.Invalidf("the plugin name %.140q is invalid: "+
+			"use up to 128 letters, digits, dots, - and _, and begin with a letter or digit", name)
 	}
 	return nil
 }
@@ -41,7 +42,8 @@ func CheckEnv(env []string) error {
 		case !ok || name == "" || strings.ContainsRune(entry, 0):
 			return engine.Invalidf("env: entry %d is not NAME=VALUE", i+1)
 		case strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || name == "GCONV_PATH":
-			return engine.Invalidf("env: %s can make the plugin load code that its SHA-256 checksum does not cover: set this variable in a plugin block of the server's configuration instead", name)
+			return engine.Invalidf("env: %s can make the plugin load code that its SHA-256 checksum does not cover: "+
+				"set this variable in a plugin block of the server's configuration instead", name)
 		}
 	}
 	return nil
@@ -78,13 +80,27 @@ func compareVersions(a, b string) int {
 // Command returns the command that starts p on this node. The file must be in the plugin directory after symlinks are resolved.
 func (c *Catalog) Command(p Plugin) (pluginhost.Command, error) {
 	path, err := c.locate(p.Command)
-	if err == nil && len(p.SHA256) != sha256.Size {
-		err = errors.New("the registration has no SHA-256: register the plugin again")
+	command := pluginhost.Command{
+		Path:     path,
+		Args:     p.Args,
+		Env:      p.Env,
+		SHA256:   p.SHA256,
+		TempDir:  c.TempDir,
+		File:     c.File,
+		Version:  p.Version,
+		Isolated: true,
 	}
-	if err == nil && !p.Declared { // imported registrations need this check too
-		err = CheckEnv(p.Env)
+	if err != nil {
+		return command, err
 	}
-	return pluginhost.Command{Path: path, Args: p.Args, Env: p.Env, SHA256: p.SHA256, TempDir: c.TempDir, File: c.File, Version: p.Version, Isolated: true}, err
+
+	if len(p.SHA256) != sha256.Size {
+		return command, errors.New("the registration has no SHA-256: register the plugin again")
+	}
+	if p.Declared {
+		return command, nil
+	}
+	return command, CheckEnv(p.Env) // imported registrations need this check too
 }
 
 func (c *Catalog) locate(command string) (string, error) {

@@ -94,8 +94,10 @@ func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 	pattern := rule.Pattern()
 	acl = acl.With(&policy.Policy{Rules: []policy.Rule{{Path: pattern, Capabilities: rule.Capabilities}}})
 
+	// Derive the name of an object that the rule matches.
 	const unusedName = "\x01"
-	name, depth := unusedName, strings.Count(c.folder, "/")
+	name := unusedName
+	depth := strings.Count(c.folder, "/")
 	if segments := strings.SplitN(pattern, "/", depth+1); len(segments) > depth {
 		name = segments[depth]
 	}
@@ -105,7 +107,10 @@ func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 
 	return slices.ContainsFunc([]string{name, name + "/" + unusedName}, func(name string) bool {
 		deciding := acl.DecidingRule(engine.Create, c.folder+name)
-		return c.creates(name) && deciding != nil && deciding.Path == pattern && deciding.Allows(engine.Create) != deciding.Allows(engine.Update)
+		if !c.creates(name) || deciding == nil || deciding.Path != pattern {
+			return false
+		}
+		return deciding.Allows(engine.Create) != deciding.Allows(engine.Update)
 	})
 }
 

@@ -15,7 +15,7 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 		return err
 	}
 	for _, a := range e.Aliases {
-		if err := s.freeAlias(ctx, tx, a, e.ID, "entity"); err != nil {
+		if err := s.checkAliasAvailable(ctx, tx, a, e.ID, "entity"); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 		return err
 	}
 	if g.Alias != nil {
-		if err := s.freeAlias(ctx, tx, *g.Alias, g.ID, "group"); err != nil {
+		if err := s.checkAliasAvailable(ctx, tx, *g.Alias, g.ID, "group"); err != nil {
 			return err
 		}
 	}
@@ -73,18 +73,24 @@ func (x index) checkNameAvailable(ctx context.Context, tx *storage.Tx, name, id,
 	}
 
 	other, err := x.readID(ctx, tx, x.nameKey(name))
-	if err == nil && other != "" && other != id {
-		err = &NameError{engine.Invalidf("another %s has the name %q", what, name)}
+	if err != nil {
+		return err
 	}
-	return err
+	if other != "" && other != id {
+		return &NameError{engine.Invalidf("another %s has the name %q", what, name)}
+	}
+	return nil
 }
 
-// freeAlias rejects an alias that belongs to a record other than id, ignoring case. An invalid name is harmless, because Bind rejects its
-// logins.
-func (x index) freeAlias(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
+// checkAliasAvailable rejects an alias that belongs to a record other than id, ignoring case. An invalid name is harmless, because Bind
+// rejects its logins.
+func (x index) checkAliasAvailable(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
 	other, err := x.aliasOwner(ctx, tx, a.Accessor, a.Name)
-	if err == nil && other != "" && other != id {
-		err = engine.Invalidf("the %s %s already has the alias %q", what, other, a.Name)
+	if err != nil {
+		return err
 	}
-	return err
+	if other != "" && other != id {
+		return engine.Invalidf("the %s %s already has the alias %q", what, other, a.Name)
+	}
+	return nil
 }

@@ -39,13 +39,19 @@ func (x index) aliasOwner(ctx context.Context, tx *storage.Tx, accessor, name st
 
 // aliasesAt returns the owner ID stored at key, and those of the owner's aliases that map to key, in its current or legacy form.
 func (x index) aliasesAt(ctx context.Context, tx *storage.Tx, key string) (owner string, found []Alias, err error) {
-	if owner, err = x.readID(ctx, tx, key); err != nil || owner == "" {
+	owner, err = x.readID(ctx, tx, key)
+	if err != nil {
 		return "", nil, err
 	}
+	if owner == "" {
+		return "", nil, nil
+	}
+
 	aliases, err := x.aliasesOf(ctx, tx, owner)
-	return owner, slices.DeleteFunc(slices.Clone(aliases), func(a Alias) bool {
+	found = slices.DeleteFunc(slices.Clone(aliases), func(a Alias) bool {
 		return x.loginKey(a.Accessor, a.Name) != key && x.legacyLoginKey(a.Accessor, a.Name) != key
-	}), err
+	})
+	return owner, found, err
 }
 
 // indexAlias writes the keys of a. The caller has checked that no other alias has its name.
@@ -81,7 +87,8 @@ func (x index) unindexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner 
 	}
 
 	// An imported entity can have several aliases in one mount.
-	if holder == owner && !slices.ContainsFunc(held, func(other Alias) bool { return other.ID != a.ID && x.loginKey(other.Accessor, other.Name) == legacy }) {
+	needsLegacyKey := func(other Alias) bool { return other.ID != a.ID && x.loginKey(other.Accessor, other.Name) == legacy }
+	if holder == owner && !slices.ContainsFunc(held, needsLegacyKey) {
 		tx.Delete(legacy)
 	}
 

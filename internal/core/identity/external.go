@@ -18,8 +18,11 @@ func CheckExternal(name, value string) error {
 // EntityByExternalID returns the entity with that external ID, or nil.
 func (s *Entities) EntityByExternalID(ctx context.Context, tx *storage.Tx, id string) (*Entity, error) {
 	e, err := s.entityByIndexKey(ctx, tx, s.externalKey(id))
-	if err != nil || e == nil || e.ExternalID != id { // an earlier release drops the field, but not its key
+	if err != nil {
 		return nil, err
+	}
+	if e == nil || e.ExternalID != id { // an earlier release drops the field, but not its key
+		return nil, nil
 	}
 	return e, nil
 }

@@ -72,8 +72,11 @@ func (s *Store) leaveGroup(ctx context.Context, tx *storage.Tx, id, group string
 	tx.Delete(s.members.key(group, id))
 
 	e, err := s.Entity(ctx, tx, id)
-	if err != nil || e == nil || !slices.Contains(e.Groups, group) {
+	if err != nil {
 		return err
+	}
+	if e == nil || !slices.Contains(e.Groups, group) {
+		return nil
 	}
 
 	next := e.Clone()
@@ -94,11 +97,12 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 		if !ok {
 			ns = "root"
 		}
-		of := s.In(ns)
-		for left := true; left; {
+		identities := s.In(ns)
+
+		for more := true; more; {
 			var n int
 			err := storage.Retry(ctx, func() (err error) {
-				n, left, err = of.sweep(ctx, store, group)
+				n, more, err = identities.sweep(ctx, store, group)
 				return err
 			})
 			if err != nil {

@@ -34,22 +34,28 @@ func (b *Book) Expire(tx *storage.Tx, l *Lease) error {
 	return b.put(tx, l, now.Unix())
 }
 
-// RecordFailure records a failed attempt to revoke l, and queues the next one. An attempt that Expire moved up is treated as in RequestFailed.
+// RecordFailure records a failed attempt to revoke l, and queues the next one.
+// An attempt that Expire moved up is treated as in RequestFailed.
 func (b *Book) RecordFailure(tx *storage.Tx, l *Lease, cause error) error {
-	latest := l.Retry
-	if l.Retry = 0; latest <= time.Now().Unix() {
-		l.Tries, latest = min(l.Tries+1, MaxTries), math.MaxInt64
+	latest := l.Retry // the next attempt is not postponed beyond this time
+	l.Retry = 0
+	if latest <= time.Now().Unix() {
+		l.Tries = min(l.Tries+1, MaxTries)
+		latest = math.MaxInt64
 	}
 
 	if l.Irrevocable() {
 		tx.Put(b.stuckKey(l.ID), nil)
 	}
-	return b.put(tx, l, min(latest, l.recordFailure(cause)))
+
+	backoffEnd := l.recordFailure(cause)
+	return b.put(tx, l, min(latest, backoffEnd))
 }
 
 // RequestFailed records that a client's request to revoke l has failed. That neither advances the backoff nor postpones the next attempt.
 func (b *Book) RequestFailed(tx *storage.Tx, l *Lease, cause error) error {
-	return b.put(tx, l, min(l.Due, l.recordFailure(cause)))
+	backoffEnd := l.recordFailure(cause)
+	return b.put(tx, l, min(l.Due, backoffEnd))
 }
 
 // recordFailure expires l, stores the error, and returns the time at which its backoff ends.
@@ -57,7 +63,8 @@ func (l *Lease) recordFailure(cause error) int64 {
 	now := time.Now()
 	l.expire(now)
 
-	if l.Error = cause.Error(); len(l.Error) > maxError {
+	l.Error = cause.Error()
+	if len(l.Error) > maxError {
 		l.Error = strings.ToValidUTF8(l.Error[:maxError-len(Ellipsis)], "") + Ellipsis
 	}
 
@@ -125,7 +132,8 @@ func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err erro
 		err = attempt(ctx, store, Item{ID: id}, func(ctx context.Context, tx *storage.Tx, _ Item) error {
 			book := Open(Namespace(id))
 			l, _, err := book.Get(ctx, tx, id)
-			if postponed = l != nil && l.Due > time.Now().Add(rotation.MaxBackoff).Unix(); !postponed {
+			postponed = l != nil && l.Due > time.Now().Add(rotation.MaxBackoff).Unix()
+			if !postponed {
 				return err
 			}
 			return book.put(tx, l, time.Now().Unix())

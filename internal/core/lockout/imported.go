@@ -30,8 +30,12 @@ func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	tx := storage.Begin(store)
 	var locks []Lock
-	if found, err := storage.GetJSON(ctx, tx, importedKey, &locks); err != nil || !found {
+	found, err := storage.GetJSON(ctx, tx, importedKey, &locks)
+	if err != nil {
 		return err
+	}
+	if !found {
+		return nil
 	}
 
 	for _, l := range locks {

@@ -64,7 +64,8 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 
 	// The caller supplied this secret, so a wrong code is a typo and not a guess. The wrong code does not count towards the lockout.
 	s := m.TOTP.secretRecord(setup.Secret)
-	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
+	s.LastStep = s.match(setup.Code, time.Now())
+	if s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
 	}
 
@@ -74,10 +75,14 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	}
 	if proved {
 		p.Reset(m) // also deletes an old secret that is stored under the ID of a merged entity
-	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
-		return err
-	} else if time.Since(setup.LoggedIn) > maxLoginAge {
-		return engine.Errorf(engine.Denied, "to set up MFA for the first time, you must have signed in within the last 15 minutes: sign in again, then set up the app")
+	} else {
+		if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
+			return err
+		}
+		if time.Since(setup.LoggedIn) > maxLoginAge {
+			return engine.Errorf(engine.Denied, "to set up MFA for the first time, you must have signed in within the last 15 minutes: "+
+				"sign in again, then set up the app")
+		}
 	}
 
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
@@ -109,7 +114,8 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 		return false, engine.Invalidf("current_code is required: enter the code from your current authenticator app")
 	}
 	if proof.secret.Key == setup.Secret {
-		return false, engine.Invalidf("secret: the value is the same as your current app's secret; omit this parameter to have a new secret generated")
+		return false, engine.Invalidf("secret: the value is the same as your current app's secret; " +
+			"omit this parameter to have a new secret generated")
 	}
 
 	return true, g.useCode(p, proof, setup.CurrentCode)

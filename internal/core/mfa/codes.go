@@ -29,7 +29,8 @@ func ParseHeaderCodes(h http.Header) Codes {
 }
 
 func (c Codes) forMethod(m Method) (code string, ok bool) {
-	if code, ok = c[m.ID]; !ok && m.Name != "" {
+	code, ok = c[m.ID]
+	if !ok && m.Name != "" {
 		code, ok = c[m.Name]
 	}
 	return code, ok

@@ -17,8 +17,10 @@ type enroller struct {
 }
 
 var (
-	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: this login does not offer self-enrolment in this method: set enable_self_enrollment on the method, or ask an administrator")
-	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor that this login accepts: an administrator can delete that factor with admin-destroy")
+	errNoSelfEnrol = engine.Errorf(engine.Denied, "login MFA: this login does not offer self-enrolment in this method: "+
+		"set enable_self_enrollment on the method, or ask an administrator")
+	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor that this login accepts: "+
+		"an administrator can delete that factor with admin-destroy")
 )
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
@@ -45,10 +47,14 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	}
 
 	enrolled, err := p.EnrolledMethods(ctx)
-	if err != nil || len(enrolled) == 0 {
+	if err != nil {
 		return err
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing factor in the same request, or ask an administrator", methodIDs(enrolled))
+	if len(enrolled) == 0 {
+		return nil
+	}
+	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): "+
+		"to add another, verify the existing factor in the same request, or ask an administrator", methodIDs(enrolled))
 }
 
 // enrol stores a factor that has a new secret or passkey. It calls mayEnrol in the same transaction, so the check sees any factor that

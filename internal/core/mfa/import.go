@@ -12,8 +12,11 @@ import (
 // methods may have settings that other servers allow.
 func (m *TOTPConfig) CheckSupported() error {
 	_, known := algorithms[m.Algorithm]
-	if !known || m.Period < 1 || m.Digits != 6 && m.Digits != 8 || m.Skew != 0 && m.Skew != 1 ||
-		m.KeySize < 1 || m.KeySize > 1024 || m.QRSize < 0 || m.QRSize > 4096 || m.MaxAttempts < 1 {
+	validDigits := m.Digits == 6 || m.Digits == 8
+	validSkew := m.Skew == 0 || m.Skew == 1
+	validKeySize := m.KeySize >= 1 && m.KeySize <= 1024
+	validQRSize := m.QRSize >= 0 && m.QRSize <= 4096
+	if !known || m.Period < 1 || !validDigits || !validSkew || !validKeySize || !validQRSize || m.MaxAttempts < 1 {
 		return engine.Invalidf("its TOTP settings are not supported")
 	}
 	return nil
@@ -26,10 +29,11 @@ func ImportSecret(tx *storage.Tx, m Method, entity, encodedKey string, settings 
 		return err
 	}
 
-	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "=")); err != nil || len(key) == 0 {
+	key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "="))
+	if err != nil || len(key) == 0 {
 		return engine.Invalidf("the entity's TOTP secret is missing or malformed")
 	}
 
-	s := &secret{Key: encodedKey, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
-	return (&factor{method: m, owner: entity, secret: s}).save(tx)
+	f := &factor{method: m, owner: entity, secret: settings.secretRecord(encodedKey)}
+	return f.save(tx)
 }

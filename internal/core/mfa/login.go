@@ -22,9 +22,15 @@ func (e *Enforcement) appliesTo(l Login) bool {
 	if slices.Contains(e.Accessors, l.Accessor) || slices.Contains(e.Types, l.Type) {
 		return true
 	}
-	listed := func(id string) bool { return slices.Contains(e.Entities, id) }
-	return l.Caller != nil && (listed(l.Caller.Entity.ID) || slices.ContainsFunc(l.Caller.Entity.Merged, listed) ||
-		slices.ContainsFunc(l.Caller.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
+	if l.Caller == nil {
+		return false
+	}
+
+	listsEntity := func(id string) bool { return slices.Contains(e.Entities, id) }
+	listsGroup := func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }
+	return listsEntity(l.Caller.Entity.ID) ||
+		slices.ContainsFunc(l.Caller.Entity.Merged, listsEntity) ||
+		slices.ContainsFunc(l.Caller.Groups, listsGroup)
 }
 
 // Constraint requires a login to pass MFA. The user satisfies the constraint by passing any one of the options.
@@ -104,8 +110,11 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 	// The user has to enrol a new factor. If the user already has a factor, mayEnrol requires the user to verify that factor, even
 	// if no enforcement uses it. Add a constraint, so that clients prompt for the existing factor.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
-	if err != nil || len(enrolled) == 0 {
+	if err != nil {
 		return constraints, err
+	}
+	if len(enrolled) == 0 {
+		return constraints, nil
 	}
 
 	existing := Constraint{Name: existingFactor}
@@ -186,7 +195,10 @@ func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error
 		}
 
 		err := verify(o.Method, code)
-		if err == nil || engine.KindOf(err) != engine.Denied {
+		if err == nil {
+			return o.ID, nil
+		}
+		if engine.KindOf(err) != engine.Denied {
 			return o.ID, err
 		}
 		denial = cmp.Or(denial, err)
@@ -196,7 +208,8 @@ func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error
 	case denial != nil:
 		return "", denial
 	case n.Name == existingFactor:
-		return "", engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing factor in the same request", n.Options[0].ID)
+		return "", engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): "+
+			"to add another, verify the existing factor in the same request", n.Options[0].ID)
 	}
 	return "", engine.Errorf(engine.Denied, "login MFA: a code is missing for the enforcement %q", n.Name)
 }

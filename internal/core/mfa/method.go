@@ -58,8 +58,12 @@ func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Method, er
 // FindMethod looks up a method by ID in each of the namespaces. It returns nil if the method is not found.
 func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Method, error) {
 	for _, ns := range namespaces {
-		if m, err := LoadMethod(ctx, tx, ns, id); err != nil || m != nil {
+		m, err := LoadMethod(ctx, tx, ns, id)
+		if err != nil {
 			return m, err
+		}
+		if m != nil {
+			return m, nil
 		}
 	}
 	return nil, nil

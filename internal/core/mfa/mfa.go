@@ -64,16 +64,23 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 		}
 		return e, nil
 	})
-	if err != nil || e == nil {
+	if err != nil {
 		return nil, err
+	}
+	if e == nil {
+		return nil, nil
 	}
 	return e.All, nil
 }
 
 func (g *Guard) HasEnforcements(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
 	for _, ns := range namespaces {
-		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {
+		all, err := g.Enforcements(ctx, tx, ns)
+		if err != nil {
 			return true, err
+		}
+		if len(all) > 0 {
+			return true, nil
 		}
 	}
 	return false, nil

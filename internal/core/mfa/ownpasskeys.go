@@ -66,7 +66,8 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 
 	challenge := f.ring.AddChallenge
 	if challenge == nil || time.Now().Unix() > challenge.Expires {
-		return nil, engine.Invalidf("the passkey registration has no pending challenge: each challenge can be used once and expires after 5 minutes. To start again, send a request with only method_id")
+		return nil, engine.Invalidf("the passkey registration has no pending challenge: " +
+			"each challenge can be used once and expires after 5 minutes. To start again, send a request with only method_id")
 	}
 	if err := g.verifyPasskeyResponse(p, f, challenge.Challenge, response); err != nil {
 		return nil, err
@@ -99,7 +100,8 @@ func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 		return err
 	}
 	if len(f.ring.Keys) < 2 {
-		return engine.Invalidf("this is your only passkey for this server: add another passkey before you delete this one, or ask an administrator to use admin-destroy")
+		return engine.Invalidf("this is your only passkey for this server: " +
+			"add another passkey before you delete this one, or ask an administrator to use admin-destroy")
 	}
 
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })

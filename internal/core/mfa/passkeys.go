@@ -43,7 +43,10 @@ const maxPasskeys = 20
 // passkeys returns the user's factor for the passkey method m. If the user has not enrolled, it returns a factor with no passkeys.
 func (p Person) passkeys(ctx context.Context, m Method) (*factor, error) {
 	f, err := p.factor(ctx, m)
-	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
+	if f == nil {
+		f = &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}
+	}
+	return f, err
 }
 
 // newChallenge returns a challenge for authenticating with one of f's passkeys, or for creating a passkey. The name argument is the
@@ -95,7 +98,8 @@ func (p Person) Challenge(
 // or created. An invalid response counts towards the user's lockout.
 func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Challenge, response string) error {
 	m := f.method
-	name, limit := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}, lockout.Config{}
+	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}
+	limit := lockout.Config{}
 	if g.lockouts.Locked(name, limit) {
 		return errTooManyPasskeyFailures
 	}
@@ -110,7 +114,7 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the passkey was not accepted: %v", err)
 	}
-	if !g.lockouts.Passed(name, limit) {
+	if allowed := g.lockouts.Passed(name, limit); !allowed {
 		return errTooManyPasskeyFailures
 	}
 
@@ -126,7 +130,8 @@ var errTooManyPasskeyFailures = engine.Errorf(engine.Denied, "login MFA: too man
 func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Method, response string, pending *Pending, requester enroller) error {
 	challenge, ok := pending.Challenges[m.ID]
 	if !ok || !strings.HasPrefix(strings.TrimSpace(response), "{") {
-		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: sign in to the web UI, or run vault login, which opens a browser", m.ID)
+		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: "+
+			"sign in to the web UI, or run vault login, which opens a browser", m.ID)
 	}
 
 	f, err := p.passkeys(ctx, m)

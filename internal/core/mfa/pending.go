@@ -41,8 +41,11 @@ func (p *Pending) Put(req *engine.Request, id string) error {
 func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, error) {
 	p := new(Pending)
 	found, err := storage.GetJSON(ctx, v, pendingPrefix+id, p)
-	if err != nil || !found || time.Now().Unix() > p.Expires {
+	if err != nil {
 		return nil, err
+	}
+	if !found || time.Now().Unix() > p.Expires {
+		return nil, nil
 	}
 	return p, nil
 }

@@ -34,18 +34,27 @@ func factorKey(m Method, owner string) string { return factorPrefix + m.ID + "/"
 
 // loadFactor returns owner's factor for m, or nil if owner has not enrolled.
 func loadFactor(ctx context.Context, tx *storage.Tx, m Method, owner string) (*factor, error) {
-	v, key := namespaceView(tx, m.Namespace), factorKey(m, owner)
+	v := namespaceView(tx, m.Namespace)
+	key := factorKey(m, owner)
+
 	if m.Passkeys != nil {
 		ring := new(keyring)
-		if _, err := storage.GetJSON(ctx, v, key, ring); err != nil || len(ring.Keys) == 0 {
+		if _, err := storage.GetJSON(ctx, v, key, ring); err != nil {
 			return nil, err
+		}
+		if len(ring.Keys) == 0 {
+			return nil, nil
 		}
 		return &factor{method: m, owner: owner, ring: ring}, nil
 	}
 
 	s := new(secret)
-	if found, err := storage.GetJSON(ctx, v, key, s); err != nil || !found || s.Unconfirmed {
+	found, err := storage.GetJSON(ctx, v, key, s)
+	if err != nil {
 		return nil, err
+	}
+	if !found || s.Unconfirmed {
+		return nil, nil
 	}
 	return &factor{method: m, owner: owner, secret: s}, nil
 }
@@ -75,8 +84,15 @@ func (f *factor) mergedFlag() *bool {
 // after an administrator had reset the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {
-		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
-			return f, err
+		f, err := loadFactor(ctx, p.Tx, m, id)
+		if err != nil {
+			return nil, err
+		}
+		if f == nil {
+			continue
+		}
+		if id == p.Entity.ID || *f.mergedFlag() {
+			return f, nil
 		}
 	}
 	return nil, nil
@@ -146,7 +162,8 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 				continue
 			}
 
-			if holders++; holders > 1 {
+			holders++
+			if holders > 1 {
 				other.Reset(m)
 				continue
 			}
@@ -163,7 +180,8 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 
 	if len(conflicts) > 0 && !force {
 		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
-			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. The merge checks to_entity_id first, then from_entity_ids in order", methodIDs(conflicts))
+			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. "+
+			"The merge checks to_entity_id first, then from_entity_ids in order", methodIDs(conflicts))
 	}
 	return nil
 }
@@ -172,14 +190,25 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 // other entity has none. After such a move, anyone with the alias's password could enrol a new factor.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	sourceMethods, err := p.EnrolledMethods(ctx)
-	if err != nil || len(sourceMethods) == 0 {
+	if err != nil {
 		return err
 	}
-	if targetMethods, err := (Person{p.Tx, p.Namespaces, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
+	if len(sourceMethods) == 0 {
+		return nil
+	}
+
+	targetMethods, err := Person{p.Tx, p.Namespaces, to}.EnrolledMethods(ctx)
+	if err != nil {
 		return err
 	}
-	return engine.Invalidf("the alias would lose its second factor: entity %s has a second factor for MFA method %s, but entity %s has none. "+
-		"Merge the two entities with identity/entity/merge. If the entities are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
+	if len(targetMethods) > 0 {
+		return nil
+	}
+
+	return engine.Invalidf("the alias would lose its second factor: "+
+		"entity %s has a second factor for MFA method %s, but entity %s has none. "+
+		"Merge the two entities with identity/entity/merge. If the entities are different people, delete the alias and create it again",
+		p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
 func methodIDs(methods []Method) string {

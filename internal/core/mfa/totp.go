@@ -191,9 +191,11 @@ func (s *secret) match(code string, now time.Time) int64 {
 // in the pending login. A valid code then completes the enrolment.
 func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Method, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case f != nil:
 		return g.useCode(p, f, code)
 	case pending.Secrets[m.ID] != nil:
@@ -206,7 +208,8 @@ func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Method, code st
 		return engine.Errorf(engine.Denied,
 			"login MFA: this user has no secret for method %s yet: sign in to the web UI to set one up", m.ID)
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: ask an administrator to generate one with identity/mfa/method/totp/admin-generate", m.ID)
+	return engine.Errorf(engine.Denied, "login MFA: this user has no secret for method %s yet: "+
+		"ask an administrator to generate one with identity/mfa/method/totp/admin-generate", m.ID)
 }
 
 // useCode checks a code for an existing factor, and records in storage that the code was used.
@@ -228,15 +231,16 @@ func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	}
 
 	step := s.match(code, time.Now())
-	switch {
-	case step == 0:
+	if step == 0 {
 		if locked, lockedBefore := g.lockouts.CountFailure(name, limit); locked || lockedBefore {
 			return errTooManyCodes
 		}
 		return engine.Errorf(engine.Denied, "login MFA: the code is invalid or has expired")
-	case step <= s.LastStep:
+	}
+	if step <= s.LastStep {
 		return engine.Errorf(engine.Denied, "login MFA: this code or a later one was already used: wait for the next code")
-	case !g.lockouts.Passed(name, limit):
+	}
+	if allowed := g.lockouts.Passed(name, limit); !allowed {
 		return errTooManyCodes
 	}
 

@@ -32,7 +32,9 @@ func (m *Manager) typeOf(ns string, e Entry) (Type, bool) {
 	if e.Plugin == nil {
 		return m.Type(e.Type, e.Auth())
 	}
-	return Type{Auth: e.Auth(), Factory: func(engine.Env) (engine.Engine, error) { return m.plugins.Engine(ns, e), nil }}, m.plugins != nil
+
+	factory := func(engine.Env) (engine.Engine, error) { return m.plugins.Engine(ns, e), nil }
+	return Type{Auth: e.Auth(), Factory: factory}, m.plugins != nil
 }
 
 func (m *Manager) env(ns string, e Entry) engine.Env {

@@ -50,9 +50,10 @@ type storedEntry Entry
 // Given the bare name, that build would serve the auth method's login with the engine's configuration. Plugin names get a prefix too,
 // because a build without plugins would drop Entry.Plugin when it saves the table.
 func (e Entry) MarshalJSON() ([]byte, error) {
+	sharesName := e.Type == "kubernetes" || e.Type == "ldap"
 	if e.Plugin != nil {
 		e.Type = pluginPrefix + e.Type
-	} else if !e.Auth() && (e.Type == "kubernetes" || e.Type == "ldap") {
+	} else if !e.Auth() && sharesName {
 		e.Type = SecretsKey(e.Type)
 	}
 	return json.Marshal(storedEntry(e))

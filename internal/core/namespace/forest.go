@@ -32,7 +32,8 @@ func (f *Forest) Tree(ctx context.Context, store storage.Store) (*Tree, uint64, 
 
 	t := f.cached.Load()
 	if t.version != version {
-		if t, err = f.update(ctx, store); err != nil {
+		t, err = f.update(ctx, store)
+		if err != nil {
 			return nil, 0, err
 		}
 	}
@@ -50,10 +51,12 @@ func (f *Forest) update(ctx context.Context, store storage.Store) (*Tree, error)
 
 	for {
 		e, err := store.Get(ctx, Key)
+		if err != nil {
+			return nil, err
+		}
+
 		t := f.cached.Load()
 		switch {
-		case err != nil:
-			return nil, err
 		case e.Version == t.version:
 			return t, nil
 		case e.Exists():
@@ -94,8 +97,11 @@ func (t *Tree) Reload(ctx context.Context, tx *storage.Tx) (*Tree, error) {
 // Flatten replaces a log that is no longer allowed with a single value.
 func (f *Forest) Flatten(ctx context.Context, store storage.Store) error {
 	t, _, err := f.Tree(ctx, store)
-	if err != nil || t.log.Length == 0 || t.wantsLog() {
+	if err != nil {
 		return err
+	}
+	if t.log.Length == 0 || t.wantsLog() {
+		return nil
 	}
 	return f.FlattenNow(ctx, store)
 }
@@ -107,8 +113,11 @@ func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
 	return storage.Retry(ctx, func() error {
 		tx := storage.Begin(store)
 		t, err := f.Load(ctx, tx)
-		if err != nil || retry && t.log.Length == 0 { // the write that won has the same effect
+		if err != nil {
 			return err
+		}
+		if retry && t.log.Length == 0 { // the write that won has the same effect
+			return nil
 		}
 
 		if t.log.Length == 0 {

@@ -53,9 +53,12 @@ func (t *Tree) decode(value []byte, get func(key string) ([]byte, error)) (*Tree
 	}
 
 	var h head
-	if json.Unmarshal(value, &h) != nil || h.Guard != "log" || h.Last == "" {
+	headErr := json.Unmarshal(value, &h)
+	if headErr != nil || h.Guard != "log" || h.Last == "" {
 		return nil, fmt.Errorf("namespace: decode the tree: %w", err)
 	}
+
+	// Read the log backwards, to t's position or to its first entry.
 	var entries []entry
 	at := h.position
 	for at != t.log && at.Length > 0 {
@@ -67,7 +70,8 @@ func (t *Tree) decode(value []byte, get func(key string) ([]byte, error)) (*Tree
 		if err := json.Unmarshal(value, &e); err != nil {
 			return nil, fmt.Errorf("namespace: the record %s is missing or damaged: %w", logPrefix+at.Last, err)
 		}
-		entries, at = append(entries, e), position{e.Previous, at.Length - 1}
+		entries = append(entries, e)
+		at = position{e.Previous, at.Length - 1}
 	}
 
 	if at == (position{}) {
@@ -128,12 +132,15 @@ func (t *Tree) wantsLog() bool {
 
 // save stores a change to t, which must have been loaded in tx. A transaction can save only one change.
 func (t *Tree) save(ctx context.Context, tx *storage.Tx, change entry) error {
-	useLog, at := t.wantsLog(), t.log
-	if !useLog || at.Length == 0 || at.Length > t.byID.count/compactionRatio {
+	useLog := t.wantsLog()
+	at := t.log
+	needsCompaction := at.Length > t.byID.count/compactionRatio
+	if !useLog || at.Length == 0 || needsCompaction {
 		if err := deleteLog(ctx, tx); err != nil {
 			return err
 		}
-		change, at = t.apply(change).whole(), position{}
+		change = t.apply(change).whole()
+		at = position{}
 	}
 
 	if !useLog {
@@ -150,10 +157,10 @@ func (t *Tree) save(ctx context.Context, tx *storage.Tx, change entry) error {
 
 func deleteLog(ctx context.Context, tx *storage.Tx) error {
 	for key, err := range tx.Keys(ctx, logPrefix, "") {
-		if err == nil {
-			_, err = tx.Version(ctx, key) // an import can delete only keys that it has read
-		}
 		if err != nil {
+			return err
+		}
+		if _, err := tx.Version(ctx, key); err != nil { // an import can delete only keys that it has read
 			return err
 		}
 		tx.Delete(key)

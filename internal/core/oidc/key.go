@@ -46,8 +46,9 @@ type Key struct {
 	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"How long a public key stays published after it is rotated out." answer:"Seconds."`
 	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
-	Current      Pair   `json:"signs" param:"-"`
-	Next         Pair   `json:"next" param:"-"` // becomes Current at the next rotation; its public key is published early, so that verifiers already have it
+	Current Pair `json:"signs" param:"-"`
+	// Next becomes Current at the next rotation. Its public key is published early, so that verifiers already have it.
+	Next         Pair   `json:"next" param:"-"`
 	Retired      []Pair `json:"old,omitempty" param:"-"`
 	NextRotation int64  `json:"rotates" param:"-"` // time of the next rotation
 
@@ -74,21 +75,29 @@ const keyPrefix = "oidc/key/"
 // DefaultKey and that key has not been stored yet, Load returns a key that has no key pairs.
 func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
 	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
-	if err == nil && key == nil && name == DefaultKey {
+	if err != nil {
+		return key, err
+	}
+
+	if key == nil && name == DefaultKey {
 		key = param.New[Key]()
 		key.AllowedClients = []string{"*"}
 	}
-	return key, err
+	return key, nil
 }
 
 // ListKeys returns the names of the keys in v, including the default key.
 func ListKeys(ctx context.Context, v storage.View) ([]string, error) {
 	names, err := v.List(ctx, keyPrefix, "", 0)
-	if err == nil && !slices.Contains(names, DefaultKey) {
+	if err != nil {
+		return names, err
+	}
+
+	if !slices.Contains(names, DefaultKey) {
 		names = append(names, DefaultKey)
 		slices.Sort(names)
 	}
-	return names, err
+	return names, nil
 }
 
 func decodeKey(b []byte) (*Key, error) {
@@ -109,7 +118,8 @@ func decodeKey(b []byte) (*Key, error) {
 func (k *Key) HasPairs() bool { return k.Current.ID != "" }
 
 func (k *Key) Validate() error {
-	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
+	period := time.Duration(k.RotationPeriod) * time.Second
+	verificationTTL := time.Duration(k.VerificationTTL) * time.Second
 	switch {
 	case !slices.Contains(Algorithms(), k.Algorithm):
 		return engine.Invalidf("unknown signing algorithm %q: it must be one of %v", k.Algorithm, Algorithms())
@@ -129,9 +139,11 @@ func NewPair(algorithm string) (Pair, error) {
 	}
 
 	p := Pair{ID: uuid.NewString(), Algorithm: algorithm}
-	if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err == nil {
-		p.Public, err = x509.MarshalPKIXPublicKey(private.Public())
+	p.Private, err = x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		return p, err
 	}
+	p.Public, err = x509.MarshalPKIXPublicKey(private.Public())
 	return p, err
 }
 
@@ -158,14 +170,19 @@ func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (
 
 	if verificationTTL > 0 {
 		if len(r.Retired) >= maxRetiredPairs {
-			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Retired))
+			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: "+
+				"wait for one to expire, or rotate with verification_ttl=0", len(r.Retired))
 		}
 		retired := k.Current
-		retired.Private, retired.Expires = nil, now.Add(verificationTTL).Unix()
+		retired.Private = nil
+		retired.Expires = now.Add(verificationTTL).Unix()
 		r.Retired = append(r.Retired, retired)
 	}
 
-	r.Current, r.Next, r.NextRotation, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
+	r.Current = k.Next
+	r.Next = next
+	r.NextRotation = now.Unix() + k.RotationPeriod
+	r.signer = nil
 	return &r, nil
 }
 

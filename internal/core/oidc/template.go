@@ -57,7 +57,8 @@ func ParseTemplate(text string) (*Template, error) {
 
 	t := &Template{}
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
-		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must stand alone as a JSON value, without quotes")
+		return nil, engine.Invalidf("the template must be a JSON object, " +
+			"and each {{parameter}} must stand alone as a JSON value, without quotes")
 	}
 	for _, name := range ReservedClaims() {
 		if _, taken := t.claims[name]; taken {
@@ -108,12 +109,15 @@ func compile(node any) (any, error) {
 		if v := parseParam(name); v != nil {
 			return v, nil
 		}
-		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are time.now and identity.entity.FIELD. FIELD is id, name, metadata, groups.ids, groups.names or "+
-			"aliases.ACCESSOR.ALIAS_FIELD. ALIAS_FIELD is id, name, metadata or custom_metadata. You can append .KEY to a metadata field, and .plus.DURATION or .minus.DURATION to time.now", name)
+		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are time.now and identity.entity.FIELD. "+
+			"FIELD is id, name, metadata, groups.ids, groups.names or "+
+			"aliases.ACCESSOR.ALIAS_FIELD. ALIAS_FIELD is id, name, metadata or custom_metadata. "+
+			"You can append .KEY to a metadata field, and .plus.DURATION or .minus.DURATION to time.now", name)
 	case []any:
 		for i := range n {
 			var err error
-			if n[i], err = compile(n[i]); err != nil {
+			n[i], err = compile(n[i])
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -123,7 +127,8 @@ func compile(node any) (any, error) {
 				return nil, engine.Invalidf("the template cannot use a parameter as a claim name")
 			}
 			var err error
-			if n[k], err = compile(n[k]); err != nil {
+			n[k], err = compile(n[k])
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -195,20 +200,23 @@ func parseParam(name string) paramFunc {
 	if !ok {
 		return nil
 	}
-	sign, text := time.Duration(1), ""
-	if plus, ok := strings.CutPrefix(rest, ".plus."); ok {
-		text = plus
-	} else if minus, ok := strings.CutPrefix(rest, ".minus."); ok {
-		sign, text = -1, minus
-	} else if rest != "" {
+	if rest == "" {
+		return func(_ *identity.Caller, now time.Time) any { return now.Unix() }
+	}
+
+	sign := time.Duration(1)
+	text, ok := strings.CutPrefix(rest, ".plus.")
+	if !ok {
+		sign = -1
+		text, ok = strings.CutPrefix(rest, ".minus.")
+	}
+	if !ok || text == "" {
 		return nil
 	}
-	shift := time.Duration(0)
-	if rest != "" {
-		var err error
-		if shift, err = engine.ParseDuration(text); err != nil || text == "" {
-			return nil
-		}
+
+	shift, err := engine.ParseDuration(text)
+	if err != nil {
+		return nil
 	}
 	return func(_ *identity.Caller, now time.Time) any { return now.Add(sign * shift).Unix() }
 }
