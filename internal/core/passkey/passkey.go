@@ -31,6 +31,7 @@ func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
 		return errors.New("origins is required: list the addresses at which users open the web UI, such as https://vault.example.com:8200")
 	}
+
 	for i, origin := range s.Origins {
 		host, err := originHost(origin)
 		if err != nil {
@@ -40,12 +41,15 @@ func (s *RelyingParty) Normalize() error {
 			s.ID = host
 		}
 		if host != s.ID && !strings.HasSuffix(host, "."+s.ID) {
-			return fmt.Errorf("the origin %s is outside the domain of relying_party_id %q, so browsers would not offer passkeys there", origin, s.ID)
+			return fmt.Errorf("the origin %s is outside the domain of relying_party_id %q, so browsers would not offer passkeys there",
+				origin, s.ID)
 		}
 	}
+
 	if err := protocol.ValidateRPID(s.ID); err != nil || s.ID != "localhost" && !strings.Contains(s.ID, ".") {
 		return fmt.Errorf("the relying_party_id %q is not a domain name: use a name such as vault.example.com", s.ID)
 	}
+
 	if strings.TrimSpace(s.Name) == "" || len(s.Name) > 64 {
 		return errors.New("relying_party_name must be 1 to 64 bytes long")
 	}
@@ -102,6 +106,7 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	u := webauthnUser(p)
 	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()))
 	if err != nil {
@@ -115,6 +120,7 @@ func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	assertion, session, err := server.BeginLogin(webauthnUser(p), webauthn.WithUserVerification(protocol.VerificationPreferred))
 	if err != nil {
 		return nil, nil, fmt.Errorf("passkey: begin login: %w", err)
@@ -127,6 +133,7 @@ func (s RelyingParty) buildOptions(options any, challenge string, registration b
 	if err != nil {
 		return nil, nil, err
 	}
+
 	out := &Options{Origins: s.Origins}
 	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
@@ -137,7 +144,13 @@ func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Ke
 	if err != nil {
 		return nil, err
 	}
-	session := webauthn.SessionData{Challenge: challenge.Value, RelyingPartyID: s.ID, UserID: []byte(p.ID), UserVerification: protocol.VerificationPreferred}
+
+	session := webauthn.SessionData{
+		Challenge:        challenge.Value,
+		RelyingPartyID:   s.ID,
+		UserID:           []byte(p.ID),
+		UserVerification: protocol.VerificationPreferred,
+	}
 	if challenge.Registration {
 		return finishRegistration(server, p, session, response)
 	}
@@ -149,12 +162,20 @@ func finishRegistration(server *webauthn.WebAuthn, p User, session webauthn.Sess
 	if err != nil {
 		return nil, err
 	}
+
 	session.CredParams = webauthn.CredentialParametersDefault()
 	c, err := server.CreateCredential(webauthnUser(p), session, parsed)
 	if err != nil {
 		return nil, err
 	}
-	k := Key{ID: c.ID, Public: c.PublicKey, Flags: byte(c.Flags.ProtocolValue()), Count: c.Authenticator.SignCount, Created: time.Now().Unix()}
+
+	k := Key{
+		ID:      c.ID,
+		Public:  c.PublicKey,
+		Flags:   byte(c.Flags.ProtocolValue()),
+		Count:   c.Authenticator.SignCount,
+		Created: time.Now().Unix(),
+	}
 	for _, t := range c.Transport {
 		k.Transports = append(k.Transports, string(t))
 	}
@@ -166,6 +187,7 @@ func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData
 	if err != nil {
 		return nil, err
 	}
+
 	for _, k := range p.Keys {
 		session.AllowedCredentialIDs = append(session.AllowedCredentialIDs, k.ID)
 	}
@@ -176,6 +198,7 @@ func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData
 	if c.Authenticator.CloneWarning {
 		return nil, ErrCloned
 	}
+
 	keys := slices.Clone(p.Keys)
 	i := slices.IndexFunc(keys, func(k Key) bool { return string(k.ID) == string(c.ID) })
 	keys[i].Flags, keys[i].Count = byte(c.Flags.ProtocolValue()), c.Authenticator.SignCount
@@ -184,8 +207,14 @@ func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData
 
 func (s RelyingParty) server() (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
-		RPID: s.ID, RPDisplayName: s.Name, RPOrigins: s.Origins, AttestationPreference: protocol.PreferNoAttestation,
-		AuthenticatorSelection: protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred},
+		RPID:                  s.ID,
+		RPDisplayName:         s.Name,
+		RPOrigins:             s.Origins,
+		AttestationPreference: protocol.PreferNoAttestation,
+		AuthenticatorSelection: protocol.AuthenticatorSelection{
+			ResidentKey:      protocol.ResidentKeyRequirementPreferred,
+			UserVerification: protocol.VerificationPreferred,
+		},
 		// Some password managers return results for WebAuthn extensions that the server did not request. Ignore those results.
 		ExtensionsUnsolicitedOutputPolicy: protocol.UnsolicitedOutputPolicyIgnore,
 	})
@@ -200,7 +229,12 @@ func (u webauthnUser) WebAuthnDisplayName() string { return u.Name }
 func (u webauthnUser) WebAuthnCredentials() []webauthn.Credential {
 	var all []webauthn.Credential
 	for _, k := range u.Keys {
-		c := webauthn.Credential{ID: k.ID, PublicKey: k.Public, Flags: webauthn.NewCredentialFlags(protocol.AuthenticatorFlags(k.Flags)), Authenticator: webauthn.Authenticator{SignCount: k.Count}}
+		c := webauthn.Credential{
+			ID:            k.ID,
+			PublicKey:     k.Public,
+			Flags:         webauthn.NewCredentialFlags(protocol.AuthenticatorFlags(k.Flags)),
+			Authenticator: webauthn.Authenticator{SignCount: k.Count},
+		}
 		for _, t := range k.Transports {
 			c.Transport = append(c.Transport, protocol.AuthenticatorTransport(t))
 		}

@@ -35,6 +35,7 @@ func (b *backend) Running() (version, sha256 string) {
 	if r == nil {
 		return "", ""
 	}
+
 	c, _ := r.Running()
 	return c.Version, hex.EncodeToString(c.SHA256)
 }
@@ -44,6 +45,7 @@ func (b *backend) withPlugin(ctx context.Context, do func(*pluginhost.Attachment
 	if b.host.Standby {
 		return storage.ErrNotLeader
 	}
+
 	err := pluginError(b.id, b.host.instance(b.place, b.id).withPlugin(ctx, do))
 	if failed, ok := errors.AsType[*engine.PluginError](err); ok {
 		return engine.Errorf(engine.Upstream, "%s", failed.Text)
@@ -67,6 +69,7 @@ func matchesPath(pattern, path string) bool {
 	if len(have) < len(want) || !isPrefix && len(have) > len(want) {
 		return false
 	}
+
 	for i, segment := range want {
 		last := i == len(want)-1
 		if segment != "+" && segment != have[i] && (!last || !isPrefix || !strings.HasPrefix(have[i], segment)) {
@@ -86,11 +89,23 @@ func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (
 	}); err != nil {
 		return nil, cmp.Or(b.host.Gate.closedError(), err)
 	}
+
 	serve := func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		return b.serve(ctx, req, admitted)
 	}
-	route := &engine.Route{Path: "{path...}", Public: admitted.public && !admitted.sudo, Sudo: admitted.sudo, External: true, FreeForm: true,
-		Exists: b.exists, Read: serve, Write: serve, Delete: serve, List: serve, Patch: serve}
+	route := &engine.Route{
+		Path:     "{path...}",
+		Public:   admitted.public && !admitted.sudo,
+		Sudo:     admitted.sudo,
+		External: true,
+		FreeForm: true,
+		Exists:   b.exists,
+		Read:     serve,
+		Write:    serve,
+		Delete:   serve,
+		List:     serve,
+		Patch:    serve,
+	}
 	route.Role = func(ctx context.Context, req *engine.Request) string { return b.role(ctx, req, path) }
 	return route, nil
 }
@@ -127,6 +142,7 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 		return nil, err
 	}
 	in.Unauthenticated = admitted.public
+
 	var reply *pluginwire.RequestReply
 	err = b.withPlugin(ctx, func(a *pluginhost.Attachment) (err error) {
 		if accessTo(a, in.Path) != admitted {
@@ -142,6 +158,7 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 	if err != nil {
 		return nil, err
 	}
+
 	resp, err := clientResponse(req, in.Path, reply)
 	if resp != nil && resp.Grant != nil && resp.Grant.Role == "" {
 		resp.Grant.Role = b.role(ctx, req, in.Path)
@@ -154,6 +171,7 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 	if err != nil {
 		return false, err
 	}
+
 	var reply pluginwire.ExistenceReply
 	err = b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		return a.Call(ctx, backendService+"HandleExistenceCheck", &pluginwire.RequestArgs{Request: in}, &reply)

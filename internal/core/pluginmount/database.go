@@ -29,13 +29,18 @@ func (d databases) Find(ctx context.Context, name, version string) (string, erro
 // Open implements engine.DatabasePlugins.
 func (d databases) Open(name, version string, setup func(context.Context, engine.PluginConn) error, cleanup string) engine.PluginInstance {
 	db := &database{databases: d, id: catalog.ID{Type: catalog.Database, Name: name}, version: version}
-	db.instance = d.host.pool.Open(pluginhost.Spec{Protocol: d.host.protocol(catalog.Database), Command: db.command, Cleanup: cleanup,
+	db.instance = d.host.pool.Open(pluginhost.Spec{
+		Protocol: d.host.protocol(catalog.Database),
+		Command:  db.command,
+		Cleanup:  cleanup,
 		Setup: func(ctx context.Context, a *pluginhost.Attachment) error {
 			if err := setup(ctx, setupConn{a, db.id}); err != nil {
 				return setupError{err}
 			}
 			return nil
-		}})
+		},
+	})
+
 	d.host.mu.Lock()
 	defer d.host.mu.Unlock()
 	d.host.databases[db] = true
@@ -65,6 +70,7 @@ func (d *database) Call(ctx context.Context, method string, in, out any) error {
 // Close implements engine.PluginInstance.
 func (d *database) Close() {
 	d.instance.Close()
+
 	d.host.mu.Lock()
 	defer d.host.mu.Unlock()
 	delete(d.host.databases, d)
@@ -90,6 +96,7 @@ func pluginError(id catalog.ID, err error) error {
 	if !ok {
 		return err
 	}
+
 	out := &engine.PluginError{NotSent: failed.NotSent, Responded: failed.Responded}
 	switch setup, inSetup := failed.Err.(setupError); {
 	case inSetup:

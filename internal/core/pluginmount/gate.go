@@ -28,6 +28,7 @@ type Gate struct {
 func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	draining := g.drains > 0
 	if err := g.await(ctx, func() bool { return g.drains == 0 || g.err != nil }); err != nil {
 		return nil, err
@@ -41,6 +42,7 @@ func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err e
 		g.calls = map[string]int{}
 	}
 	g.calls[mountUUID]++
+
 	return func() {
 		g.update(func() {
 			if g.calls[mountUUID]--; g.calls[mountUUID] == 0 {
@@ -54,12 +56,15 @@ func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err e
 func (g *Gate) Drain(ctx context.Context) (resume func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.drains++; g.drains == 1 {
 		g.deadline = time.Now().Add(drainTimeout)
 	}
+
 	ctx, cancel := context.WithDeadline(ctx, g.deadline)
 	defer cancel()
 	_ = g.await(ctx, func() bool { return len(g.calls) == 0 }) // an interrupted call logs its own error
+
 	return func() { g.update(func() { g.drains-- }) }
 }
 
@@ -81,6 +86,7 @@ func (g *Gate) idle(mountUUID string) bool {
 func (g *Gate) update(change func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	change()
 	if g.changed != nil {
 		close(g.changed)
@@ -94,10 +100,12 @@ func (g *Gate) await(ctx context.Context, done func() bool) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+
 		if g.changed == nil {
 			g.changed = make(chan struct{})
 		}
 		changed := g.changed
+
 		g.mu.Unlock()
 		select {
 		case <-changed:

@@ -42,7 +42,12 @@ type Host struct {
 
 // New returns a Host and registers it with c.Mounts. It starts no plugins.
 func New(c Config) *Host {
-	h := &Host{Config: c, pool: pluginhost.NewPool(pluginhost.DefaultTimeouts()), backends: map[string]*mountInstance{}, databases: map[*database]bool{}}
+	h := &Host{
+		Config:    c,
+		pool:      pluginhost.NewPool(pluginhost.DefaultTimeouts()),
+		backends:  map[string]*mountInstance{},
+		databases: map[*database]bool{},
+	}
 	c.Mounts.UsePlugins(h)
 	return h
 }
@@ -61,6 +66,7 @@ func (h *Host) Engine(ns string, e mount.Entry) engine.Engine {
 // Drop implements mount.Plugins.
 func (h *Host) Drop(uuid string) {
 	h.mu.Lock()
+
 	defer h.mu.Unlock()
 	if r := h.backends[uuid]; r != nil {
 		r.Close()
@@ -121,6 +127,7 @@ func (h *Host) MayCall(ctx context.Context, m *mount.Mounted) bool {
 	if m.Entry.Type != "database" {
 		return m.Entry.Plugin != nil
 	}
+
 	ids, err := h.Catalog.List(ctx, h.Store)
 	for _, id := range ids {
 		if id.Type == catalog.Database {

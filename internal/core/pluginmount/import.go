@@ -15,10 +15,12 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		if err != nil {
 			return err
 		}
+
 		value, err := from.Get(key)
 		if err != nil {
 			return err
 		}
+
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			req.Storage.Put(key, value)
 			return nil
@@ -35,8 +37,18 @@ func (b *backend) ImportLease(l takeover.Lease) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if b.id.Type == catalog.Auth {
-		return json.Marshal(login{Path: l.Path, Internal: internal, DisplayName: l.DisplayName, Alias: l.Alias, Groups: l.Groups, TTL: l.TTL, MaxTTL: l.MaxTTL, Period: l.Period})
+		return json.Marshal(login{
+			Path:        l.Path,
+			Internal:    internal,
+			DisplayName: l.DisplayName,
+			Alias:       l.Alias,
+			Groups:      l.Groups,
+			TTL:         l.TTL,
+			MaxTTL:      l.MaxTTL,
+			Period:      l.Period,
+		})
 	}
 	return json.Marshal(secret{Path: l.Path, Internal: internal, Data: l.Data, TTL: l.TTL, MaxTTL: l.MaxTTL})
 }

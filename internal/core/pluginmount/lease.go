@@ -31,11 +31,13 @@ func leaseLimits(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool
 func newLease(path string, resp *pluginwire.Response) (l *engine.Lease, err error) {
 	l = &engine.Lease{}
 	l.TTL, l.MaxTTL, l.Renewable = leaseLimits(resp.Secret.Lease)
+
 	s := secret{Path: path, Internal: jsonObjectOrNil(resp.Secret.Internal), Data: jsonObjectOrNil(resp.Data), TTL: l.TTL, MaxTTL: l.MaxTTL}
 	if s.Internal == nil { // the SDK cannot revoke such a secret; its TTL is only a refresh hint, as in a KV store
 		l.Renewable = false
 		return l, nil
 	}
+
 	l.Revoke, err = json.Marshal(s)
 	return l, err
 }
@@ -46,6 +48,7 @@ func secretRequest(req *engine.Request, operation string, stored []byte) (secret
 	if err := json.Unmarshal(stored, &s); err != nil {
 		return s, nil, fmt.Errorf("decode the lease of a plugin: %w", err)
 	}
+
 	o, out := origin(req), newRequest(req.Mount, operation, s.Path)
 	out.Data, out.Secret = orEmpty(s.Data), &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: validUTF8(o.LeaseID)}
 	return s, out, nil
@@ -53,7 +56,9 @@ func secretRequest(req *engine.Request, operation string, stored []byte) (secret
 
 // sendOnce is send for a handler that may be retried after a conflict. Retries get the first attempt's result.
 func (b *backend) sendOnce(ctx context.Context, req *engine.Request, out *pluginwire.Request) (*pluginwire.Response, error) {
-	return engine.Act(req, "plugin "+out.Operation+" "+origin(req).LeaseID, func() (*pluginwire.Response, error) { return b.send(ctx, out) })
+	return engine.Act(req, "plugin "+out.Operation+" "+origin(req).LeaseID, func() (*pluginwire.Response, error) {
+		return b.send(ctx, out)
+	})
 }
 
 // Revoke implements engine.Revoker.
@@ -71,6 +76,7 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.
 	if err != nil {
 		return l, err
 	}
+
 	resp, err := b.sendOnce(ctx, req, out)
 	if err != nil {
 		return l, err
@@ -78,6 +84,7 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.
 	if resp == nil || resp.Secret == nil {
 		return l, engine.Invalidf("the %s did not renew the lease: request a new secret", b.id)
 	}
+
 	o := origin(req)
 	s.TTL, s.MaxTTL, l.Renewable = leaseLimits(resp.Secret.Lease)
 	l.TTL = cmp.Or(o.Increment, s.TTL, req.Mount.DefaultTTL)
@@ -85,6 +92,7 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.
 	if l.MaxTTL <= 0 {
 		return l, engine.Invalidf("the lease has reached its maximum TTL: request a new secret")
 	}
+
 	if internal := jsonObjectOrNil(resp.Secret.Internal); internal != nil {
 		s.Internal = internal
 	}

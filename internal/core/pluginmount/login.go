@@ -24,8 +24,18 @@ type login struct {
 }
 
 func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
-	g := &engine.Grant{Policies: auth.Policies, NoDefaultPolicy: auth.NoDefaultPolicy, DisplayName: auth.DisplayName, Metadata: auth.Metadata, Role: auth.Metadata["role"],
-		Period: time.Duration(auth.Period), ExplicitMaxTTL: time.Duration(auth.ExplicitMaxTTL), NumUses: int(auth.NumUses), BoundCIDRs: auth.BoundCIDRs}
+	g := &engine.Grant{
+		Policies:        auth.Policies,
+		NoDefaultPolicy: auth.NoDefaultPolicy,
+		DisplayName:     auth.DisplayName,
+		Metadata:        auth.Metadata,
+		Role:            auth.Metadata["role"],
+		Period:          time.Duration(auth.Period),
+		ExplicitMaxTTL:  time.Duration(auth.ExplicitMaxTTL),
+		NumUses:         int(auth.NumUses),
+		BoundCIDRs:      auth.BoundCIDRs,
+	}
+
 	var renewable, known bool
 	g.TTL, g.MaxTTL, renewable = leaseLimits(auth.Lease)
 	g.NotRenewable = !renewable
@@ -44,10 +54,20 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	for _, group := range auth.Groups {
 		g.Groups = append(g.Groups, group.Name)
 	}
+
 	if !renewable {
 		return g, nil
 	}
-	proof, err := json.Marshal(login{Path: path, Internal: jsonObjectOrNil(auth.Internal), DisplayName: g.DisplayName, Alias: g.Alias, Groups: g.Groups, TTL: g.TTL, MaxTTL: g.MaxTTL, Period: g.Period})
+	proof, err := json.Marshal(login{
+		Path:        path,
+		Internal:    jsonObjectOrNil(auth.Internal),
+		DisplayName: g.DisplayName,
+		Alias:       g.Alias,
+		Groups:      g.Groups,
+		TTL:         g.TTL,
+		MaxTTL:      g.MaxTTL,
+		Period:      g.Period,
+	})
 	g.Proof = string(proof)
 	return g, err
 }
@@ -61,16 +81,25 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 	if json.Unmarshal([]byte(granted.Proof), &l) != nil {
 		return nil, engine.Invalidf("lease is not renewable")
 	}
+
 	out := newRequest(req.Mount, "renew", l.Path)
 	out.Connection = connection(req)
-	out.Auth = &pluginwire.Auth{Lease: leaseTimes(origin(req), l.TTL, l.MaxTTL), Internal: orEmpty(l.Internal), DisplayName: l.DisplayName,
-		Policies: granted.Policies, TokenPolicies: granted.Policies, Metadata: granted.Metadata, Period: int64(l.Period)}
+	out.Auth = &pluginwire.Auth{
+		Lease:         leaseTimes(origin(req), l.TTL, l.MaxTTL),
+		Internal:      orEmpty(l.Internal),
+		DisplayName:   l.DisplayName,
+		Policies:      granted.Policies,
+		TokenPolicies: granted.Policies,
+		Metadata:      granted.Metadata,
+		Period:        int64(l.Period),
+	}
 	if l.Alias != "" {
 		out.Auth.Alias = &pluginwire.Alias{Name: l.Alias, MountType: req.Mount.Type, MountAccessor: req.Mount.Accessor}
 	}
 	for _, name := range l.Groups {
 		out.Auth.Groups = append(out.Auth.Groups, &pluginwire.Alias{Name: name, ID: fromLogin})
 	}
+
 	resp, err := b.sendOnce(ctx, req, out)
 	if err != nil {
 		return nil, err
@@ -78,6 +107,7 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 	if resp == nil || resp.Auth == nil {
 		return nil, engine.Invalidf("the %s did not renew the token: log in again", b.id)
 	}
+
 	now, err := newGrant(l.Path, resp.Auth)
 	if err != nil {
 		return nil, err
@@ -95,11 +125,13 @@ func (b *backend) role(ctx context.Context, req *engine.Request, path string) st
 	if err != nil {
 		return ""
 	}
+
 	out := newRequest(req.Mount, "resolve-role", path)
 	out.Data, out.Connection = data, connection(req)
 	if resp, err := b.send(ctx, out); err == nil && resp != nil {
 		data = resp.Data
 	}
+
 	var named map[string]any
 	_ = json.Unmarshal([]byte(data), &named) // without a role, no role's quota applies
 	role, _ := named["role"].(string)

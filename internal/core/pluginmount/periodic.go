@@ -20,6 +20,7 @@ func (h *Host) Run(ctx context.Context) {
 		if err := h.runRound(ctx); err != nil && ctx.Err() == nil {
 			h.Logger.Error("cannot list the plugin mounts; retrying in a minute", "error", err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -35,14 +36,17 @@ func (h *Host) runRound(ctx context.Context) error {
 			h.Drop(r.uuid)
 		}
 	}
+
 	ids, err := h.Catalog.List(ctx, h.Store)
 	if err != nil || len(ids) == 0 && len(known) == 0 { // most servers have no plugins, and may have many namespaces
 		return err
 	}
+
 	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
 	if err != nil {
 		return err
 	}
+
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, storage.Begin(h.Store), n.ID)
 		if err != nil {
@@ -63,6 +67,7 @@ func (r *mountInstance) periodic() {
 		return
 	}
 	defer r.working.Store(false)
+
 	if path, err := r.rollback("{}"); path != "" && err != nil { // use has logged a failed start
 		r.host.logger(r.id).Warn("the plugin's periodic work failed; retrying in a minute", "mount", path, "error", err)
 	}
@@ -76,11 +81,13 @@ func (r *mountInstance) rollback(data string) (mountPath string, err error) {
 		return "", err
 	}
 	defer leave()
+
 	err = r.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		m, err := r.host.currentMount(ctx, r.place)
 		if err != nil {
 			return err
 		}
+
 		req := newRequest(m.Mount, "rollback", "")
 		mountPath, req.Data = m.Entry.Path, data
 		reply, err := handle(ctx, a, req)

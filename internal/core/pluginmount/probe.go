@@ -29,8 +29,10 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 			return d, nil
 		}
 	}
+
 	e := mount.NewEntry(map[bool]string{true: "auth/probe/", false: "probe/"}[id.Type == catalog.Auth], id.Name, "", nil)
 	e.Plugin = &mount.Plugin{Backend: e.UUID}
+
 	d := Description{Type: id.Type}
 	c.Log = h.logger(catalog.ID{Type: cmp.Or(id.Type, "unknown"), Name: id.Name})
 	err := h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) (err error) {
@@ -40,6 +42,7 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 				d.Version = v
 			}
 		}
+
 		if id.Type != catalog.Database {
 			d.Type, err = reportedType(ctx, a)
 		}
@@ -62,10 +65,13 @@ func (h *Host) CheckStarts(ctx context.Context, e mount.Entry) error {
 }
 
 // probe runs ask on a temporary, uninitialized instance with its own in-memory storage.
-func (h *Host) probe(ctx context.Context, kind string, c pluginhost.Command, e mount.Entry, ask func(context.Context, *pluginhost.Attachment) error) error {
+func (h *Host) probe(
+	ctx context.Context, kind string, c pluginhost.Command, e mount.Entry, ask func(context.Context, *pluginhost.Attachment) error,
+) error {
 	if h.Standby {
 		return errStandby
 	}
+
 	spec := pluginhost.Spec{Protocol: h.protocol(kind), Command: func(context.Context) (pluginhost.Command, error) { return c, nil }}
 	spec.Setup, spec.Cleanup = func(context.Context, *pluginhost.Attachment) error { return nil }, "/dbplugin.v5.Database/Close"
 	if kind != catalog.Database {
@@ -75,8 +81,10 @@ func (h *Host) probe(ctx context.Context, kind string, c pluginhost.Command, e m
 		spec.Setup = func(ctx context.Context, a *pluginhost.Attachment) error { return createBackend(ctx, a, e, callbacks) }
 		spec.Cleanup = backendService + "Cleanup"
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+
 	instance := h.pool.Open(spec)
 	err := instance.Use(ctx, func(a *pluginhost.Attachment) error { return ask(ctx, a) })
 	select {

@@ -18,6 +18,7 @@ func selectAll(catalog.ID, string, string) bool { return true }
 // fails.
 func (h *Host) Reload(ctx context.Context, selected Selection) error {
 	backends, databases := h.selectInstances(selected)
+
 	checked := map[string]bool{}
 	verify := func(id catalog.ID, command func(context.Context) (pluginhost.Command, error)) error {
 		c, err := command(ctx)
@@ -29,6 +30,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 		}
 		return nil
 	}
+
 	var instances []*pluginhost.Instance
 	for _, r := range backends {
 		if err := verify(r.id, r.command); err != nil {
@@ -42,9 +44,11 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 		}
 		instances = append(instances, d.instance)
 	}
+
 	for _, i := range instances { // stop all before starting any, so that they share the new process
 		i.Restart()
 	}
+
 	var errs []error
 	for _, r := range backends { // a database plugin starts with its next call
 		if err := r.start(ctx); err == nil {
@@ -54,7 +58,8 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 		}
 	}
 	if len(errs) > 0 {
-		return engine.Errorf(engine.Upstream, "%d of the reloaded mounts did not start; the first failure was in the %v", len(errs), errs[0])
+		return engine.Errorf(engine.Upstream, "%d of the reloaded mounts did not start; the first failure was in the %v",
+			len(errs), errs[0])
 	}
 	return nil
 }
@@ -62,6 +67,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 func (h *Host) selectInstances(selected Selection) (backends []*mountInstance, databases []*database) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	for _, r := range h.backends {
 		if selected(r.id, r.ns, r.uuid) {
 			backends = append(backends, r)

@@ -14,8 +14,16 @@ import (
 
 // newRequest returns a request without data. Plugins expect a connection in every request.
 func newRequest(m engine.Mount, operation, path string) *pluginwire.Request {
-	return &pluginwire.Request{ID: uuid.NewString(), Operation: operation, Path: validUTF8(path), Data: "{}",
-		MountPoint: m.Path, MountType: m.Type, MountAccessor: m.Accessor, Connection: &pluginwire.Connection{}}
+	return &pluginwire.Request{
+		ID:            uuid.NewString(),
+		Operation:     operation,
+		Path:          validUTF8(path),
+		Data:          "{}",
+		MountPoint:    m.Path,
+		MountType:     m.Type,
+		MountAccessor: m.Accessor,
+		Connection:    &pluginwire.Connection{},
+	}
 }
 
 // validUTF8 makes s valid UTF-8, as the protocol requires. JSON decoding would replace the same bytes.
@@ -34,12 +42,14 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 	case !req.Operation.Reads() && req.Operation != engine.Delete && strings.HasSuffix(req.Path, "/"):
 		return nil, engine.Invalidf("cannot write to a path ending in '/': remove the slash")
 	}
+
 	o := origin(req)
 	out := newRequest(req.Mount, string(req.Operation), pluginPath(req.Operation, req.Path))
 	data, err := requestData(req.Body, o.Query)
 	if err != nil {
 		return nil, err
 	}
+
 	out.Data, out.DisplayName, out.EntityID, out.Connection = data, validUTF8(req.Caller.DisplayName), req.Caller.EntityID, connection(req)
 	if o.RequestID != "" {
 		out.ID = o.RequestID
@@ -47,6 +57,7 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 	if o.WrapTTL > 0 {
 		out.WrapTTL = &pluginwire.Number{Value: int64(o.WrapTTL)}
 	}
+
 	out.Headers = map[string]*pluginwire.Header{}
 	for name, values := range req.Header {
 		header := &pluginwire.Header{}
@@ -64,6 +75,7 @@ func requestData(body []byte, query map[string][]string) (string, error) {
 	if len(strings.TrimSpace(string(body))) > 0 && json.Unmarshal(body, &members) != nil {
 		return "", engine.Invalidf("failed to parse JSON input: the body must be an object")
 	}
+
 	data := map[string]any{}
 	for name, value := range members {
 		data[name] = value
@@ -77,6 +89,7 @@ func requestData(body []byte, query map[string][]string) (string, error) {
 			data[name] = values
 		}
 	}
+
 	encoded, err := json.Marshal(data)
 	return validUTF8(string(encoded)), err
 }
@@ -96,8 +109,13 @@ func connection(req *engine.Request) *pluginwire.Connection {
 }
 
 func leaseTimes(o engine.Origin, ttl, maxTTL time.Duration) *pluginwire.Lease {
-	return &pluginwire.Lease{TTL: int64(ttl), MaxTTL: int64(maxTTL), Renewable: true, Increment: int64(o.Increment),
-		Issued: &pluginwire.Timestamp{Seconds: o.Issued.Unix(), Nanos: int32(o.Issued.Nanosecond())}}
+	return &pluginwire.Lease{
+		TTL:       int64(ttl),
+		MaxTTL:    int64(maxTTL),
+		Renewable: true,
+		Increment: int64(o.Increment),
+		Issued:    &pluginwire.Timestamp{Seconds: o.Issued.Unix(), Nanos: int32(o.Issued.Nanosecond())},
+	}
 }
 
 // jsonObjectOrNil returns encoded if it is a JSON object, or nil.

@@ -28,10 +28,12 @@ func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 			message = string(raw)
 		}
 	}
+
 	e := reply.Err
 	if e == nil {
 		return status, message
 	}
+
 	if status = http.StatusInternalServerError; reply.Response != nil {
 		status = http.StatusBadRequest
 	}
@@ -56,9 +58,15 @@ func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 
 func errorKind(status int) (engine.Kind, bool) {
 	kind, ok := map[int]engine.Kind{
-		http.StatusBadRequest: engine.Invalid, http.StatusForbidden: engine.Denied, http.StatusNotFound: engine.NotFound,
-		http.StatusMethodNotAllowed: engine.Unsupported, http.StatusPreconditionFailed: engine.Precondition, http.StatusTooManyRequests: engine.TooMany,
-		http.StatusInternalServerError: engine.Internal, http.StatusBadGateway: engine.Upstream, http.StatusServiceUnavailable: engine.Unavailable,
+		http.StatusBadRequest:          engine.Invalid,
+		http.StatusForbidden:           engine.Denied,
+		http.StatusNotFound:            engine.NotFound,
+		http.StatusMethodNotAllowed:    engine.Unsupported,
+		http.StatusPreconditionFailed:  engine.Precondition,
+		http.StatusTooManyRequests:     engine.TooMany,
+		http.StatusInternalServerError: engine.Internal,
+		http.StatusBadGateway:          engine.Upstream,
+		http.StatusServiceUnavailable:  engine.Unavailable,
 	}[status]
 	return kind, ok
 }
@@ -79,10 +87,12 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 		if _, ok := errorKind(status); ok && len(header) == 0 {
 			return nil, replyError(reply)
 		}
+
 		// Such as Kerberos's 401 with WWW-Authenticate.
 		body, err := json.Marshal(map[string][]string{"errors": {message}})
 		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body, Err: replyError(reply)}}, err
 	}
+
 	data := responseFields(resp)
 	if isMissing(req.Operation, resp, data) {
 		return nil, engine.ErrNotFound
@@ -90,6 +100,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 	if resp == nil {
 		return nil, nil
 	}
+
 	out := &engine.Response{Warnings: resp.Warnings, Header: header}
 	if data != nil {
 		out.Data = json.RawMessage(resp.Data)
@@ -97,6 +108,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 	if resp.WrapTTL != nil {
 		out.WrapTTL = time.Duration(max(resp.WrapTTL.Value, 0))
 	}
+
 	var err error
 	if resp.Secret != nil {
 		if out.Lease, err = newLease(path, resp); err != nil {
@@ -108,6 +120,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 			return nil, err
 		}
 	}
+
 	if out.Raw = rawResponse(resp, data, header); out.Raw != nil {
 		out.Data, out.Header = nil, nil
 	}
@@ -131,6 +144,7 @@ func allowedHeaders(m engine.Mount, resp *pluginwire.Response) http.Header {
 	if resp == nil {
 		return header
 	}
+
 	for name, h := range resp.Headers {
 		if h != nil && slices.ContainsFunc(m.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) }) {
 			header[http.CanonicalHeaderKey(name)] = h.Values
@@ -145,10 +159,12 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 		header.Set("Location", resp.Redirect)
 		return &engine.Raw{Status: http.StatusTemporaryRedirect, ContentType: "text/plain", Header: header}
 	}
+
 	var status int
 	if json.Unmarshal(data["http_status_code"], &status) != nil || status < 200 || status > 599 {
 		return nil
 	}
+
 	member := func(name string) (value string) {
 		_ = json.Unmarshal(data[name], &value) // all of them are optional
 		return value
@@ -158,10 +174,17 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 			header.Set(to, value)
 		}
 	}
+
 	// JSON does not distinguish a plugin's bytes from its strings, so a body that is valid base64 is treated as bytes.
 	body, err := base64.StdEncoding.DecodeString(member("http_raw_body"))
 	if err != nil || string(data["http_raw_body_already_json_decoded"]) == "true" {
 		body = []byte(member("http_raw_body"))
 	}
-	return &engine.Raw{Status: status, ContentType: cmp.Or(member("http_content_type"), "application/octet-stream"), Header: header, Body: body}
+
+	return &engine.Raw{
+		Status:      status,
+		ContentType: cmp.Or(member("http_content_type"), "application/octet-stream"),
+		Header:      header,
+		Body:        body,
+	}
 }

@@ -23,11 +23,13 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 		ns = in
 		return e.Plugin != nil && pluginID(e) == id || id.Type == catalog.Database && e.Type == "database"
 	}
+
 	for deadline := time.Now().Add(retireTimeout); ; {
 		e, err := mount.FindDisabled(ctx, h.Store, needsPlugin)
 		if e == nil || err != nil {
 			return err
 		}
+
 		if time.Now().After(deadline) {
 			return h.stillNeeded(ctx, id, ns, e.Path)
 		}
@@ -43,6 +45,7 @@ func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) 
 	if err != nil {
 		return err
 	}
+
 	n := tree.ByID(ns)
 	if n == nil || n.Deleting {
 		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: try again when the deletion has finished", id)
@@ -57,6 +60,7 @@ func (h *Host) Retire(ns string, e mount.Entry) bool {
 	if !h.Gate.idle(e.UUID) {
 		return false
 	}
+
 	r := h.instance(place{ns, e.UUID}, pluginID(e))
 	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
 		go func() {

@@ -18,9 +18,20 @@ const backendService = "/pb.Backend/"
 func (h *Host) protocol(kind string) pluginhost.Protocol {
 	env := []string{"VAULT_VERSION=" + h.Version, "VAULT_PLUGIN_AUTOMTLS_ENABLED=true", "VAULT_PLUGIN_METADATA_MODE=false"}
 	if kind == catalog.Database {
-		return pluginhost.Protocol{CookieKey: "VAULT_DATABASE_PLUGIN", CookieValue: "926a0820-aea2-be28-51d6-83cdf00e8edb", Versions: []int{5, 6}, Env: env}
+		return pluginhost.Protocol{
+			CookieKey:   "VAULT_DATABASE_PLUGIN",
+			CookieValue: "926a0820-aea2-be28-51d6-83cdf00e8edb",
+			Versions:    []int{5, 6},
+			Env:         env,
+		}
 	}
-	return pluginhost.Protocol{CookieKey: "VAULT_BACKEND_PLUGIN", CookieValue: "6669da05-b1c8-4f49-97d9-c8e5bed98e20", Versions: []int{5}, Env: env, Callbacks: true}
+	return pluginhost.Protocol{
+		CookieKey:   "VAULT_BACKEND_PLUGIN",
+		CookieValue: "6669da05-b1c8-4f49-97d9-c8e5bed98e20",
+		Versions:    []int{5},
+		Env:         env,
+		Callbacks:   true,
+	}
 }
 
 // mountInstance is the plugin instance of one mount. It survives changes to the mount, such as tuning.
@@ -40,10 +51,16 @@ type mountInstance struct {
 func (h *Host) instance(at place, id catalog.ID) *mountInstance {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	r := h.backends[at.uuid]
 	if r == nil {
 		r = &mountInstance{place: at, host: h, id: id}
-		r.Instance = h.pool.Open(pluginhost.Spec{Protocol: h.protocol(id.Type), Command: r.command, Setup: r.setup, Cleanup: backendService + "Cleanup"})
+		r.Instance = h.pool.Open(pluginhost.Spec{
+			Protocol: h.protocol(id.Type),
+			Command:  r.command,
+			Setup:    r.setup,
+			Cleanup:  backendService + "Cleanup",
+		})
 		h.backends[at.uuid] = r
 	}
 	return r
@@ -69,6 +86,7 @@ func (r *mountInstance) withPlugin(ctx context.Context, use func(*pluginhost.Att
 		r.failure.Store(nil)
 		return err
 	}
+
 	if last := r.failure.Swap(new(err.Error())); (last == nil || *last != err.Error()) && ctx.Err() == nil && !errors.Is(err, pluginhost.ErrClosed) {
 		if m, gone := r.host.currentMount(ctx, r.place); gone == nil {
 			r.host.logger(r.id).Error("the plugin is not running, so requests to its mount fail", "mount", m.Entry.Path, "namespace_id", r.ns, "error", err)
@@ -90,6 +108,7 @@ func (r *mountInstance) setup(ctx context.Context, a *pluginhost.Attachment) err
 	if err != nil {
 		return err
 	}
+
 	callbacks := systemView{r.host, r.place, r.host.currentMount}.callbacks()
 	maps.Copy(callbacks, storageCallbacks(mountStorage{r.host, r.place}))
 	if err := createBackend(ctx, a, m.Entry, callbacks); err != nil {
@@ -98,6 +117,7 @@ func (r *mountInstance) setup(ctx context.Context, a *pluginhost.Attachment) err
 	if err := checkType(ctx, a, r.id); err != nil {
 		return err
 	}
+
 	var special pluginwire.PathsReply
 	if err := a.Call(ctx, backendService+"SpecialPaths", &pluginwire.Empty{}, &special); err != nil {
 		return fmt.Errorf("read the plugin's special paths: %w", err)
@@ -105,12 +125,14 @@ func (r *mountInstance) setup(ctx context.Context, a *pluginhost.Attachment) err
 	if a.State = special.Paths; special.Paths == nil {
 		a.State = &pluginwire.Paths{}
 	}
+
 	var reply pluginwire.InitializeReply
 	if err := a.Call(ctx, backendService+"Initialize", &pluginwire.Empty{}, &reply); err != nil {
 		return fmt.Errorf("initialize the plugin: %w", err)
 	}
 	if reply.Err != nil { // the mount must stay usable, or nobody could correct its configuration
-		a.Command.Log.Error("the plugin's initialization failed: check the mount's configuration, and reload the plugin", "mount", m.Entry.Path, "error", reply.Err.Text)
+		a.Command.Log.Error("the plugin's initialization failed: check the mount's configuration, and reload the plugin",
+			"mount", m.Entry.Path, "error", reply.Err.Text)
 	}
 	return nil
 }
@@ -121,9 +143,11 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 	if err != nil {
 		return err
 	}
+
 	config := map[string]string{}
 	maps.Copy(config, e.Options)
 	config["plugin_name"], config["plugin_type"], config["plugin_version"] = e.Type, catalog.MountType(e.Auth()), a.Command.Version
+
 	var failure pluginwire.Text
 	if err := a.Call(ctx, backendService+"Setup", &pluginwire.SetupArgs{BrokerID: broker, Config: config, BackendUUID: e.Plugin.Backend}, &failure); err != nil {
 		return fmt.Errorf("the plugin's setup failed: %w", err)

@@ -34,6 +34,7 @@ func storageCallbacks(r records) map[string]pluginhost.Callback {
 		}
 		return &pluginwire.Text{Value: errorText(err)}, nil
 	}
+
 	return map[string]pluginhost.Callback{
 		"/pb.Storage/Get": pluginhost.Handle(func(ctx context.Context, key *pluginwire.Text) (*pluginwire.Stored, error) {
 			e, err := r.get(ctx, key.Value)
@@ -94,6 +95,7 @@ func (s mountStorage) list(ctx context.Context, folder string) ([]string, error)
 func (s mountStorage) write(ctx context.Context, w storage.Write) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pluginhost.DefaultTimeouts().Call)
 	defer cancel()
+
 	return s.host.transact(ctx, s.place, func(tx *storage.Tx, m *mount.Mounted) error {
 		if w.Delete {
 			tx.Delete(m.Prefix + w.Key)
@@ -114,6 +116,7 @@ type scratchStorage struct {
 func (s *scratchStorage) get(_ context.Context, key string) (storage.Entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if value, ok := s.records[key]; ok {
 		return storage.Entry{Value: value, Version: 1}, nil
 	}
@@ -123,6 +126,7 @@ func (s *scratchStorage) get(_ context.Context, key string) (storage.Entry, erro
 func (s *scratchStorage) list(_ context.Context, folder string) (names []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, key := range slices.Sorted(maps.Keys(s.records)) {
 		if rest, ok := strings.CutPrefix(key, folder); ok {
 			names = append(names, strings.SplitAfterN(rest, "/", 2)[0])
@@ -134,9 +138,11 @@ func (s *scratchStorage) list(_ context.Context, folder string) (names []string,
 func (s *scratchStorage) write(_ context.Context, w storage.Write) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.written += len(w.Key) + len(w.Value); s.written > storage.MaxBatch {
 		return storage.ErrTooLarge
 	}
+
 	if s.records[w.Key] = w.Value; w.Delete {
 		delete(s.records, w.Key)
 	}

@@ -91,6 +91,7 @@ func (s systemView) withEntity(ctx context.Context, id string, do func(*storage.
 	if id == "" || s.ns == "" { // a probe has no namespace
 		return nil
 	}
+
 	identities := s.host.Identities.In(s.ns)
 	return s.host.transact(ctx, s.place, func(tx *storage.Tx, _ *mount.Mounted) error {
 		e, err := identities.Entity(ctx, tx, id)
@@ -108,6 +109,7 @@ func (s systemView) entity(ctx context.Context, id *pluginwire.Text) (*pluginwir
 		if err != nil {
 			return err
 		}
+
 		reply.Entity = &pluginwire.Entity{ID: e.ID, Name: e.Name, Metadata: e.Metadata, Disabled: e.Disabled, NamespaceID: s.ns}
 		for _, a := range e.Aliases {
 			kind := cmp.Or(routing.ByAccessor(a.Accessor), &mount.Mounted{}).Entry.Type

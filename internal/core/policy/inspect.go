@@ -78,6 +78,7 @@ func (r *Rule) Pattern() string {
 	if r.template == nil {
 		return r.Path
 	}
+
 	const marker = "\x00"
 	f, _ := r.options.fill(r.template, func([]string) (string, bool) { return marker, true })
 	segments := strings.Split(f.path, "/")
@@ -112,13 +113,21 @@ func (r *Rule) Reaches(folder string) bool { return compile(Rule{Path: r.Pattern
 
 // Equal reports whether two rules have the same path, options, capabilities and constraints.
 func (r Rule) Equal(other Rule) bool {
-	return r.Path == other.Path && r.options == other.options && r.Capabilities == other.Capabilities && slices.Equal(r.EventTypes, other.EventTypes) && r.SameConstraints(&other)
+	return r.Path == other.Path &&
+		r.options == other.options &&
+		r.Capabilities == other.Capabilities &&
+		slices.Equal(r.EventTypes, other.EventTypes) &&
+		r.SameConstraints(&other)
 }
 
 // SameConstraints reports whether two rules restrict parameters, wrapping and lists in the same way.
 func (r *Rule) SameConstraints(o *Rule) bool {
-	return reflect.DeepEqual(r.Allowed, o.Allowed) && reflect.DeepEqual(r.Denied, o.Denied) && slices.Equal(r.Required, o.Required) &&
-		r.MinWrappingTTL == o.MinWrappingTTL && r.MaxWrappingTTL == o.MaxWrappingTTL && slices.EqualFunc(r.ListFilters, o.ListFilters, ListFilter.equal)
+	return reflect.DeepEqual(r.Allowed, o.Allowed) &&
+		reflect.DeepEqual(r.Denied, o.Denied) &&
+		slices.Equal(r.Required, o.Required) &&
+		r.MinWrappingTTL == o.MinWrappingTTL &&
+		r.MaxWrappingTTL == o.MaxWrappingTTL &&
+		slices.EqualFunc(r.ListFilters, o.ListFilters, ListFilter.equal)
 }
 
 // Only returns a copy of p with the rules whose Prefix satisfies keep, or nil if that copy would have no effect.
@@ -129,6 +138,7 @@ func (p *Policy) Only(keep func(prefix string) bool) *Policy {
 			out.Rules = append(out.Rules, r)
 		}
 	}
+
 	if len(out.Rules) == 0 && !p.DeniesAll {
 		return nil
 	}

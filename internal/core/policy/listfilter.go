@@ -30,19 +30,23 @@ func parseListFilter(text string) (ListFilter, error) {
 	if len(text) > maxFilterText {
 		return ListFilter{}, fmt.Errorf("it is over %d bytes long", maxFilterText)
 	}
+
 	functions := listFilterFunctions()
 	trees, err := parse.Parse("filter", text, "", "", functions)
 	if err != nil {
 		return ListFilter{}, errors.New(strings.TrimPrefix(err.Error(), "template: filter:1: "))
 	}
+
 	tree := trees["filter"]
 	if len(trees) != 1 || slices.ContainsFunc(tree.Root.Nodes, func(n parse.Node) bool { return n.Type() != parse.NodeText && n.Type() != parse.NodeAction }) {
 		return ListFilter{}, errors.New("conditions, loops and nested templates are not supported")
 	}
+
 	f := ListFilter{text: text}
 	if f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions)).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
 		return ListFilter{}, err
 	}
+
 	first, err := f.Path("folder/", "first")
 	if err != nil {
 		return ListFilter{}, err
@@ -70,13 +74,16 @@ func (r *Rule) setListFilter(n node) error {
 	if ok && text == "" {
 		return nil
 	}
+
 	f, err := parseListFilter(text)
 	if !ok {
 		err = errors.New("it is not a string")
 	}
 	if err != nil {
-		return fmt.Errorf(`%s: %v. Write a template such as "{{ .path }}{{ .key }}"; the functions are replace, lowercase and uppercase`, listFilterKey, err)
+		return fmt.Errorf(`%s: %v. Write a template such as "{{ .path }}{{ .key }}"; the functions are replace, lowercase and uppercase`,
+			listFilterKey, err)
 	}
+
 	r.ListFilters = append(r.ListFilters, f)
 	return nil
 }

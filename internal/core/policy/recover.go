@@ -7,6 +7,7 @@ func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained b
 	if a == nil || a.root {
 		return a != nil, false
 	}
+
 	c := a.find(path, op.Lists())
 	if c == nil || c.Capabilities&(Deny|Recover) != Recover {
 		return false, false
@@ -14,6 +15,7 @@ func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained b
 	if a.limit == nil {
 		return true, c.checks
 	}
+
 	granted, constrained = a.limit.Recovers(op, path)
 	return granted, constrained || c.checks
 }

@@ -19,16 +19,19 @@ type Salvaged struct {
 func Salvage(name, text string) Salvaged {
 	s := Salvaged{Policy: &Policy{Name: name}}
 	unreadable := Salvaged{Policy: &Policy{Name: name, DeniesAll: true}}
+
 	tree, err := read(usertext.Lines(text))
 	if err != nil || name == rootName {
 		return unreadable
 	}
+
 	places := map[string]int{}
 	for _, it := range tree.items {
 		if it.key != "name" && (it.key != "path" || s.addPaths(it, places, s.decodeRule) != nil) {
 			return unreadable
 		}
 	}
+
 	for i := range s.Rules {
 		s.Rules[i].tidy()
 	}
@@ -45,12 +48,14 @@ func (s *Salvaged) decodeRule(entry item) (Rule, error) {
 		}
 		path = strings.TrimPrefix(entry.key, "/")
 	}
+
 	entry.key = "*"
 	r, err := decodeRule(entry)
 	if err != nil {
 		r = Rule{Line: entry.line, Capabilities: Deny}
 		s.Denied = append(s.Denied, path)
 	}
+
 	r.Path, r.template = path, template
 	return r, nil
 }

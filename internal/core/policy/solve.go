@@ -31,6 +31,7 @@ func (r *Rule) Solve(op engine.Operation, path string) (solutions []Bindings, co
 	if r.template == nil || !r.Matches(op, path) {
 		return nil, true
 	}
+
 	s := solver{options: r.options, op: op, path: path, segments: strings.Split(path, "/"), bound: Bindings{}}
 	s.search("", r.template)
 	return s.solutions, !s.exhausted()
@@ -54,18 +55,21 @@ func (s *solver) search(filled string, rest []piece) {
 	if s.steps++; s.exhausted() {
 		return
 	}
+
 	if len(rest) == 0 {
 		if (&Rule{Path: filled}).Matches(s.op, s.path) {
 			s.solutions = append(s.solutions, maps.Clone(s.bound))
 		}
 		return
 	}
+
 	next, rest := rest[0], rest[1:]
 	name := templateName(next.parts)
 	if value, ok := s.bound[name]; ok || next.parts == nil {
 		s.search(filled+next.text+value, rest)
 		return
 	}
+
 	endsSegment := len(rest) == 0 || strings.HasPrefix(rest[0].text, "/")
 	for _, value := range s.candidates(filled, endsSegment) {
 		s.bound[name] = value
@@ -80,16 +84,19 @@ func (s *solver) candidates(filled string, endsSegment bool) (values []string) {
 	if index >= len(s.segments) {
 		return nil
 	}
+
 	tail, ok := strings.CutPrefix(strings.Join(s.segments[index:], "/"), filled[strings.LastIndexByte(filled, '/')+1:])
 	n := strings.IndexFunc(tail, s.options.forbids)
 	if n < 0 {
 		n = len(tail)
 	}
+
 	for ; ok && n > 0; n-- {
 		if n == len(tail) || tail[n] == '/' || !endsSegment && utf8.RuneStart(tail[n]) {
 			values = append(values, tail[:n])
 		}
 	}
+
 	if s.options.Wildcards {
 		values = append(values, "+", "*")
 	}

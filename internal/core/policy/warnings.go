@@ -10,6 +10,7 @@ func (p *Policy) Warnings() []string {
 	if len(p.Rules) == 0 {
 		return []string{"the policy allows nothing: it has no path \"…\" { … } block"}
 	}
+
 	var warnings []string
 	for _, r := range p.Rules {
 		pattern := r.Path
@@ -19,6 +20,7 @@ func (p *Policy) Warnings() []string {
 		if !strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
 			continue
 		}
+
 		effect := "does not grant or restrict access to paths that would match only if that \"*\" were a wildcard"
 		if r.Capabilities&Deny != 0 {
 			effect = "does NOT deny paths that would match only if that \"*\" were a wildcard. Other rules still decide access to those paths"

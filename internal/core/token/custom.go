@@ -54,6 +54,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 		raw = Prefix + randomBase62(24) + s.suffix
 		t.ID = s.hash(raw)
 	}
+
 	return raw, tx.Expect(s.recordKey(t.ID), 0)
 }
 
@@ -63,6 +64,7 @@ func (s *Store) releaseValue(ctx context.Context, tx *storage.Tx, hash string) e
 	if err != nil || old == nil {
 		return err
 	}
+
 	// Only root tokens create custom tokens, so all ancestors come from auth/token/, which cannot be disabled.
 	switch _, err := s.ByID(ctx, tx, old.ID, AnyMount{}); err {
 	case nil:

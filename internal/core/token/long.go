@@ -28,15 +28,18 @@ func shortForm(raw string) string {
 	if strings.HasPrefix(raw, jwtPrefix) {
 		return insideJWT(raw)
 	}
+
 	body, ok := strings.CutPrefix(raw, Prefix)
 	if !ok || len(body) <= shortBody || len(body) > maxLongBody || strings.ContainsAny(body, ".\r\n") { // base64 would skip line breaks
 		return raw
 	}
+
 	message, err := base64.RawURLEncoding.DecodeString(body)
 	if err != nil {
 		return raw
 	}
 	defer clear(message)
+
 	if short := string(bytesField(bytesField(message, longPayloadField), longTokenField)); strings.HasPrefix(short, Prefix) {
 		return short
 	}
@@ -50,6 +53,7 @@ func insideJWT(raw string) string {
 	if len(parts) != 3 || len(parts[1]) > 2*maxLongBody {
 		return raw
 	}
+
 	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
 	defer clear(payload)
 	var claims struct{ JTI, Type string }

@@ -43,10 +43,12 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 	if found, err := storage.GetJSON(ctx, tx, s.oldKeysKey(), &k); err != nil || !found {
 		return nil, orInvalid(err)
 	}
+
 	t, err := k.open(strings.TrimSuffix(body, s.suffix))
 	if err != nil {
 		return nil, err
 	}
+
 	if t.ID = s.hash(raw); t.Parent != "" {
 		t.Parent = s.hash(t.Parent)
 	}
@@ -59,6 +61,7 @@ func (k OldKeys) BatchParent(raw string) (parent string, expires int64, ok bool)
 	if !ok {
 		return "", 0, false
 	}
+
 	body, _, _ = strings.Cut(body, ".") // its namespace
 	t, err := k.open(body)
 	if err != nil {
@@ -74,10 +77,12 @@ func (k OldKeys) open(body string) (*Token, error) {
 	if err != nil || len(box) < head {
 		return nil, ErrInvalid
 	}
+
 	plain, err := secret.Open(k.Keys[binary.BigEndian.Uint32(box)], box[head:], nil)
 	if err != nil {
 		return nil, ErrInvalid
 	}
+
 	t := &Token{Type: Batch, Meta: map[string]string{}}
 	var ttl time.Duration
 	err = takeover.EachField(plain, func(f takeover.Field) (err error) {

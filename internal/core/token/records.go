@@ -111,6 +111,7 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 		if err != nil {
 			return nil, err
 		}
+
 		for _, accessor := range page {
 			// Use a separate transaction, so that tx does not collect a condition for every token.
 			if _, err := s.ByAccessor(ctx, storage.Begin(tx.Store()), accessor, mounts); err == ErrInvalid {
@@ -118,10 +119,12 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 			} else if err != nil {
 				return nil, err
 			}
+
 			if valid = append(valid, accessor); len(valid) == limit {
 				return valid, nil
 			}
 		}
+
 		if limit <= 0 || len(page) < limit {
 			return valid, nil
 		}
@@ -140,6 +143,7 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 	case 1:
 		return s.Revoke(ctx, tx, t)
 	}
+
 	next := *t
 	next.Uses--
 	return storage.PutJSON(tx, s.recordKey(t.ID), next)
@@ -155,10 +159,12 @@ func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns 
 	if id == "" {
 		return "", nil
 	}
+
 	have, err := at.byIDShallow(ctx, tx, id)
 	if err != nil || have.HasLeases {
 		return at.idForNamespace(ns, id), err
 	}
+
 	next := *have
 	next.HasLeases = true
 	return at.idForNamespace(ns, id), storage.PutJSON(tx, at.recordKey(id), next)
@@ -170,6 +176,7 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	key := s.recordKey(t.ID)
 	tx.Delete(key)
 	tx.OnApplied(func(uint64) { s.cache.Drop(key) }) // nobody will ask for it again
+
 	tx.Delete(s.accessorKey(t.Accessor))
 	if t.Hash != "" {
 		tx.Delete(s.customKey(t.Hash))
@@ -181,6 +188,7 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	if t.Parent != "" {
 		tx.Delete(s.ownKey(t))
 	}
+
 	if t.HasChildren || t.HasLeases {
 		tx.Put(s.brokenKey(t.ID), nil)
 	}
@@ -190,9 +198,11 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	if t.Cubbyhole || len(t.Elsewhere) > 0 {
 		tx.Put(s.emptyKey(t.ID), []byte(strings.Join(t.Elsewhere, "\n")))
 	}
+
 	if t.Hash != "" || !strings.HasPrefix(t.Path, "auth/token/") { // a login cannot choose its token's value
 		return nil
 	}
+
 	// An earlier release does not read the index of custom tokens. After a rollback, it may have created t with the value of an
 	// older token, which byHash would now find again.
 	older, err := s.byIndex(ctx, tx, t.ID)
@@ -208,6 +218,7 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 		if err != nil {
 			return err
 		}
+
 		at, id := s.resolveNamespacedID(strings.TrimPrefix(child, s.childKey(t.ID, "")))
 		c, err := at.byIDShallow(ctx, tx, id)
 		if err == ErrInvalid {
@@ -215,6 +226,7 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 		} else if err != nil {
 			return err
 		}
+
 		next := *c
 		next.Parent = ""
 		if err := storage.PutJSON(tx, at.recordKey(id), next); err != nil {
@@ -222,6 +234,7 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 		}
 		tx.Delete(child)
 	}
+
 	alone := *t
 	alone.HasChildren = false
 	return s.Revoke(ctx, tx, &alone)

@@ -44,6 +44,7 @@ func Open(ctx context.Context, store storage.Store, ns string) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("token: read the hash key: %w", err)
 	}
+
 	records := &Records{cache: storage.NewCache[*Token](cachedTokens)}
 	first := &Store{Records: records, RoleRecords: RoleRecords{cache: storage.NewCache[*Role](cachedRoles)}}
 	return first.In(ns, "", e.Value)
@@ -54,14 +55,20 @@ func (s *Store) In(ns, path string, key []byte) (*Store, error) {
 	if len(key) != sha256.Size {
 		return nil, fmt.Errorf("token: namespace %s has no hash key", ns)
 	}
+
 	box, err := newBatchBox(key)
 	if err != nil {
 		return nil, err
 	}
+
 	records := s.At(ns)
 	return &Store{
-		Records: records, RoleRecords: RoleRecords{records.prefix + "role/", s.RoleRecords.cache}, Sweeper: Sweeper{records},
-		path: path, hasher: newHasher(key), box: box,
+		Records:     records,
+		RoleRecords: RoleRecords{records.prefix + "role/", s.RoleRecords.cache},
+		Sweeper:     Sweeper{records},
+		path:        path,
+		hasher:      newHasher(key),
+		box:         box,
 	}, nil
 }
 
@@ -71,6 +78,7 @@ func Namespace(raw string) string {
 	for _, prefix := range []string{Prefix, BatchPrefix} {
 		body = strings.TrimPrefix(body, prefix)
 	}
+
 	if i := strings.LastIndexByte(body, '.'); i >= 0 {
 		return body[i+1:]
 	}
@@ -97,6 +105,7 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	if raw == "" || len(raw) > maxRaw {
 		return nil, ErrInvalid
 	}
+
 	var t *Token
 	var err error
 	if body, ok := strings.CutPrefix(canonical(raw), BatchPrefix); !ok {
@@ -107,6 +116,7 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	if err != nil {
 		return nil, err
 	}
+
 	if t == nil || t.expiredAt(time.Now()) {
 		return nil, ErrInvalid
 	}

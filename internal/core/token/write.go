@@ -19,6 +19,7 @@ func (s *Records) registerParent(ctx context.Context, tx *storage.Tx, parent *To
 	if parent.Type == Batch {
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	}
+
 	depth := 0
 	for _, err := range s.Line(ctx, tx, parent) {
 		if err != nil {
@@ -28,12 +29,14 @@ func (s *Records) registerParent(ctx context.Context, tx *storage.Tx, parent *To
 			return engine.Invalidf("a token can have at most %d ancestors, because every request checks all of them: create an orphan (no_parent) instead", maxDepth)
 		}
 	}
+
 	if parent.MaxUses > 0 {
 		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
 	}
 	if parent.HasChildren || kind == Batch { // batch tokens are not stored, so there is nothing to clean up
 		return nil
 	}
+
 	next := *parent
 	next.HasChildren = true
 	return storage.PutJSON(tx, s.recordKey(parent.ID), next)
@@ -43,6 +46,7 @@ func (s *Records) put(tx *storage.Tx, t *Token) error {
 	if err := storage.PutJSON(tx, s.recordKey(t.ID), t); err != nil {
 		return err
 	}
+
 	tx.Put(s.accessorKey(t.Accessor), []byte(t.ID))
 	if t.Hash != "" {
 		tx.Put(s.customKey(t.Hash), []byte(t.ID))
@@ -62,6 +66,7 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	if !t.Renewable || t.Expires == 0 {
 		return nil, nil, engine.Invalidf("lease is not renewable")
 	}
+
 	now := time.Now()
 	next := *t
 	requested := secondsToDuration(cmp.Or(t.Period, roundUpToSeconds(increment), t.TTL))
@@ -70,6 +75,7 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	if t.Period == 0 {
 		limit -= age
 	}
+
 	ttl := min(requested, limit)
 	if t.ExplicitMaxTTL > 0 {
 		ttl = min(ttl, secondsToDuration(t.ExplicitMaxTTL)-age)

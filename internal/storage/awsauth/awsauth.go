@@ -65,6 +65,7 @@ func New(ctx context.Context, c Config) (*Reader, error) {
 	if _, err := config.NewEnvConfig(); err != nil && !c.Bucket { // a mistyped AWS_USE_FIPS_ENDPOINT must not mean false
 		return nil, err
 	}
+
 	if path := r.env("AWS_CA_BUNDLE"); path != "" {
 		pem, err := usertext.ReadPEM(path)
 		if err == nil {
@@ -74,9 +75,11 @@ func New(ctx context.Context, c Config) (*Reader, error) {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}
 	}
+
 	if err := r.readProfile(ctx); err != nil && !c.Bucket { // bucketProfile checks a bucket's profile, if it is needed
 		return nil, err
 	}
+
 	r.metadata = r.metadataClient()
 	r.Region = r.findRegion(ctx)
 	return r, nil
@@ -102,6 +105,7 @@ func (r *Reader) findRegion(ctx context.Context) string {
 	if region != "" {
 		return region
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	if out, err := r.metadata.GetRegion(ctx, nil); err == nil {
@@ -123,6 +127,7 @@ func (r *Reader) Retrieve(ctx context.Context) (found aws.Credentials, _ error) 
 	if err == nil && !found.HasKeys() {
 		err = ErrNoKeys
 	}
+
 	r.secrets = append(r.secrets, found.SessionToken, found.SecretAccessKey)
 	return found, err
 }

@@ -34,8 +34,13 @@ func (r *Reader) EndpointVariants() (fips aws.FIPSEndpointState, dualStack aws.D
 }
 
 func (r *Reader) metadataClient() *imds.Client {
-	options := imds.Options{HTTPClient: metadataHTTPClient{r.HTTPClient(nil)}, Retryer: NewRetryer(), ClientEnableState: imds.ClientEnabled,
-		Endpoint: r.env("AWS_EC2_METADATA_SERVICE_ENDPOINT")}
+	options := imds.Options{
+		HTTPClient:        metadataHTTPClient{r.HTTPClient(nil)},
+		Retryer:           NewRetryer(),
+		ClientEnableState: imds.ClientEnabled,
+		Endpoint:          r.env("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+	}
+
 	// Config.Getenv cannot override the process's setting for the default address.
 	if r.isTrue("AWS_EC2_METADATA_DISABLED") || options.Endpoint == "" && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
 		options.ClientEnableState = imds.ClientDisabled
@@ -72,7 +77,10 @@ func NewRetryer() aws.Retryer {
 func (r *Reader) HTTPClient(proxy func(*http.Request) (*url.URL, error)) *http.Client {
 	transport := &http.Transport{Proxy: proxy}
 	r.configureTransport(transport)
-	return &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return &http.Client{
+		Transport:     transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 // configureTransport uses one connection for each request, so a limit on the connection bounds the response.
@@ -80,6 +88,7 @@ func (r *Reader) configureTransport(t *http.Transport) {
 	t.DisableKeepAlives, t.DisableCompression, t.ForceAttemptHTTP2 = true, true, false
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: r.roots}
 	t.TLSHandshakeTimeout = r.config.Timeout
+
 	dial := r.config.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -105,6 +114,7 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	if c.remaining <= 0 {
 		return 0, ErrTooLarge
 	}
+
 	n, err := c.Conn.Read(p)
 	c.remaining -= n
 	return n, err

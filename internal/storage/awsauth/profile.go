@@ -33,6 +33,7 @@ func (r *Reader) sharedFiles() (credentialFiles, configFiles []string) {
 	} else if r.config.Bucket {
 		keys, settings = "", ""
 	}
+
 	return []string{cmp.Or(r.config.CredentialsFile, r.env("AWS_SHARED_CREDENTIALS_FILE"), keys)}, []string{cmp.Or(r.env("AWS_CONFIG_FILE"), settings)}
 }
 
@@ -47,6 +48,7 @@ func (r *Reader) profileProvider(ctx context.Context) (aws.CredentialsProvider, 
 	} else if p.Credentials.HasKeys() || cmp.Or(p.SSOSessionName, p.SSOStartURL, p.RoleARN, p.CredentialProcess, p.LoginSession) != "" {
 		return r.sharedProfile(ctx)
 	}
+
 	if r.config.Profile != "" || r.config.CredentialsFile != "" {
 		return nil, errors.New("the profile has no credentials in the shared files")
 	}
@@ -72,7 +74,12 @@ func (r *Reader) bucketProfile(ctx context.Context) (aws.CredentialsProvider, er
 		file := credentials.FileAWSCredentials{Filename: path, Profile: r.profileName()}
 		v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: r.HTTPClient(http.ProxyFromEnvironment)})
 		if err == nil && v.AccessKeyID != "" {
-			return static(aws.Credentials{AccessKeyID: v.AccessKeyID, SecretAccessKey: v.SecretAccessKey, SessionToken: v.SessionToken, Expires: v.Expiration}), nil
+			return static(aws.Credentials{
+				AccessKeyID:     v.AccessKeyID,
+				SecretAccessKey: v.SecretAccessKey,
+				SessionToken:    v.SessionToken,
+				Expires:         v.Expiration,
+			}), nil
 		}
 		if err != nil && !strings.HasPrefix(err.Error(), "section ") { // the parser's other errors quote the file
 			return nil, fmt.Errorf("in %s, it is unreadable, incomplete or expired", path)
@@ -128,6 +135,7 @@ func (r *Reader) readProfile(ctx context.Context) error {
 	profile, err := config.LoadSharedConfigProfile(ctx, r.profileName(), func(o *config.LoadSharedConfigOptions) {
 		o.CredentialsFiles, o.ConfigFiles = credentialFiles, configFiles
 	})
+
 	_, missing := errors.AsType[config.SharedConfigProfileNotExistError](err)
 	_, hasVariables := r.envCredentials()
 	switch {
@@ -149,8 +157,15 @@ func (r *Reader) sharedProfile(ctx context.Context) (aws.CredentialsProvider, er
 			t.TLSClientConfig.RootCAs, _ = x509.SystemCertPool()
 		}
 	})
-	loaded, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(r.profileName()), config.WithRegion(r.Region),
-		config.WithSharedCredentialsFiles(credentialFiles), config.WithSharedConfigFiles(configFiles), config.WithHTTPClient(httpClient),
-		config.WithRetryer(NewRetryer), config.WithDefaultsMode(aws.DefaultsModeLegacy), config.WithLogger(logging.Nop{}))
+
+	loaded, err := config.LoadDefaultConfig(ctx,
+		config.WithSharedConfigProfile(r.profileName()),
+		config.WithRegion(r.Region),
+		config.WithSharedCredentialsFiles(credentialFiles),
+		config.WithSharedConfigFiles(configFiles),
+		config.WithHTTPClient(httpClient),
+		config.WithRetryer(NewRetryer),
+		config.WithDefaultsMode(aws.DefaultsModeLegacy),
+		config.WithLogger(logging.Nop{}))
 	return loaded.Credentials, err
 }

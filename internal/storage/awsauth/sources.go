@@ -25,8 +25,11 @@ func static(key aws.Credentials) aws.CredentialsProvider {
 
 // envCredentials returns the access key in the environment, and whether there is one.
 func (r *Reader) envCredentials() (aws.Credentials, bool) {
-	key := aws.Credentials{AccessKeyID: r.env("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"), SecretAccessKey: r.env("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
-		SessionToken: r.env("AWS_SESSION_TOKEN")}
+	key := aws.Credentials{
+		AccessKeyID:     r.env("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"),
+		SecretAccessKey: r.env("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
+		SessionToken:    r.env("AWS_SESSION_TOKEN"),
+	}
 	return key, key.HasKeys() || r.config.Bucket && key.AccessKeyID+key.SecretAccessKey != ""
 }
 
@@ -79,6 +82,7 @@ func (r *Reader) stsEndpoint() string {
 func (r *Reader) stsClient(provider aws.CredentialsProvider) *sts.Client {
 	options := sts.Options{Region: r.Region, Credentials: provider, HTTPClient: r.HTTPClient(http.ProxyFromEnvironment),
 		Retryer: retry.AddWithErrorCodes(NewRetryer(), "InvalidIdentityToken")} // STS also reports an unreachable issuer this way
+
 	if endpoint := r.stsEndpoint(); endpoint != "" {
 		options.BaseEndpoint = &endpoint
 		if r.config.Bucket { // its request is unsigned, and the SDK refuses some regions of other S3 servers
@@ -100,16 +104,26 @@ func (r *Reader) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 	case tokenFile == "":
 		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. To assume a role without a web identity token, unset AWS_ROLE_ARN and set role_arn")
 	}
+
 	token, err := r.readToken(tokenFile)
 	// The SDK's own provider panics at a response without credentials.
 	return aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
-		out, err := r.stsClient(nil).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{RoleArn: &role, RoleSessionName: new(r.sessionName()), WebIdentityToken: &token})
+		out, err := r.stsClient(nil).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
+			RoleArn:          &role,
+			RoleSessionName:  new(r.sessionName()),
+			WebIdentityToken: &token,
+		})
 		if err != nil || out.Credentials == nil {
 			return aws.Credentials{}, err
 		}
+
 		c := out.Credentials
-		return aws.Credentials{AccessKeyID: aws.ToString(c.AccessKeyId), SecretAccessKey: aws.ToString(c.SecretAccessKey), SessionToken: aws.ToString(c.SessionToken),
-			Expires: aws.ToTime(c.Expiration)}, nil
+		return aws.Credentials{
+			AccessKeyID:     aws.ToString(c.AccessKeyId),
+			SecretAccessKey: aws.ToString(c.SecretAccessKey),
+			SessionToken:    aws.ToString(c.SessionToken),
+			Expires:         aws.ToTime(c.Expiration),
+		}, nil
 	}), err
 }
 
@@ -136,10 +150,12 @@ func (r *Reader) containerIdentity() (_ aws.CredentialsProvider, err error) {
 	if !isContainerEndpoint(address) {
 		return nil, fmt.Errorf("%s must be an https URL, or point to a loopback or link-local address", containerURI)
 	}
+
 	r.secrets = append(r.secrets, token)
 	if path := r.env(containerTokenFile); path != "" {
 		token, err = r.readToken(path)
 	}
+
 	return endpointcreds.New(address, func(o *endpointcreds.Options) {
 		o.HTTPClient, o.Retryer, o.AuthorizationToken = r.HTTPClient(nil), NewRetryer(), token
 	}), err
@@ -151,6 +167,7 @@ func isContainerEndpoint(address string) bool {
 	if err != nil {
 		return false
 	}
+
 	ip, _ := netip.ParseAddr(u.Hostname())
 	return u.Scheme == "https" || u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip == netip.MustParseAddr("fd00:ec2::23")
 }

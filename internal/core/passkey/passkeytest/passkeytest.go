@@ -31,6 +31,7 @@ var encode = base64.RawURLEncoding.EncodeToString
 // CreatePasskey creates a passkey from the registration options, and returns the authenticator's response.
 func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 	t.Helper()
+
 	var err error
 	if d.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		t.Fatal(err)
@@ -39,17 +40,21 @@ func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 	if user, ok := options["user"].(map[string]any); ok {
 		d.user = user["id"]
 	}
+
 	point, err := d.key.PublicKey.Bytes() // 4, x, y
 	if err != nil {
 		t.Fatal(err)
 	}
 	public, err := webauthncbor.Marshal(webauthncose.EC2PublicKeyData{
 		PublicKeyData: webauthncose.PublicKeyData{KeyType: int64(webauthncose.EllipticKey), Algorithm: int64(webauthncose.AlgES256)},
-		Curve:         int64(webauthncose.P256), XCoord: point[1:33], YCoord: point[33:],
+		Curve:         int64(webauthncose.P256),
+		XCoord:        point[1:33],
+		YCoord:        point[33:],
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data := d.authenticatorData(options["rp"].(map[string]any)["id"].(string), protocol.FlagAttestedCredentialData)
 	data = append(data, make([]byte, 16)...) // AAGUID; zero hides the device model
 	data = binary.BigEndian.AppendUint16(data, uint16(len(d.id)))
@@ -58,7 +63,12 @@ func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.credentialJSON(t, map[string]any{"clientDataJSON": encode(d.clientData(t, "webauthn.create", options)), "attestationObject": encode(object), "transports": []string{"internal"}})
+
+	return d.credentialJSON(t, map[string]any{
+		"clientDataJSON":    encode(d.clientData(t, "webauthn.create", options)),
+		"attestationObject": encode(object),
+		"transports":        []string{"internal"},
+	})
 }
 
 // Use signs the challenge in the login options, and returns the response.
@@ -67,6 +77,7 @@ func (d *Device) Use(t testing.TB, options map[string]any) string {
 	if d.Count > 0 {
 		d.Count++
 	}
+
 	data, client := d.authenticatorData(options["rpId"].(string), 0), d.clientData(t, "webauthn.get", options)
 	sum := sha256.Sum256(client)
 	signed := sha256.Sum256(append(data[:len(data):len(data)], sum[:]...))
@@ -74,7 +85,13 @@ func (d *Device) Use(t testing.TB, options map[string]any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return d.credentialJSON(t, map[string]any{"clientDataJSON": encode(client), "authenticatorData": encode(data), "signature": encode(signature), "userHandle": d.user})
+
+	return d.credentialJSON(t, map[string]any{
+		"clientDataJSON":    encode(client),
+		"authenticatorData": encode(data),
+		"signature":         encode(signature),
+		"userHandle":        d.user,
+	})
 }
 
 func (d *Device) authenticatorData(rpID string, extraFlags protocol.AuthenticatorFlags) []byte {
@@ -89,7 +106,13 @@ func (d *Device) clientData(t testing.TB, kind string, options map[string]any) [
 
 func (d *Device) credentialJSON(t testing.TB, response map[string]any) string {
 	t.Helper()
-	return string(marshal(t, map[string]any{"id": encode(d.id), "rawId": encode(d.id), "type": "public-key", "clientExtensionResults": map[string]any{}, "response": response}))
+	return string(marshal(t, map[string]any{
+		"id":                     encode(d.id),
+		"rawId":                  encode(d.id),
+		"type":                   "public-key",
+		"clientExtensionResults": map[string]any{},
+		"response":               response,
+	}))
 }
 
 func marshal(t testing.TB, v any) []byte {

@@ -61,12 +61,14 @@ func New(c Config) (*Seal, error) {
 	case c.Region != "" && !regionName.MatchString(c.Region):
 		return nil, fmt.Errorf("region: %q is not an AWS region: use a name such as eu-west-1", c.Region)
 	}
+
 	if region := KeyRegion(c.KeyID); region != "" {
 		if c.Region != "" && c.Region != region {
 			return nil, fmt.Errorf("kms_key_id refers to a key in %s, but region is set to %s: for a multi-Region key, set kms_key_id to the replica in %[2]s", region, c.Region)
 		}
 		c.Region = region
 	}
+
 	if c.Endpoint != "" {
 		u, err := parseEndpoint(c.Endpoint)
 		if err != nil {
@@ -74,6 +76,7 @@ func New(c Config) (*Seal, error) {
 		}
 		c.Endpoint = u.String()
 	}
+
 	return &Seal{config: c, timeout: 10 * time.Second, dial: (&net.Dialer{Timeout: 10 * time.Second}).DialContext}, nil
 }
 
@@ -111,6 +114,7 @@ func parseEnvelope(wrapped []byte) (e envelope, err error) {
 func (s *Seal) call(ctx context.Context, use func(context.Context, *client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
+
 	c, err := s.connect(ctx)
 	if err == nil {
 		err = use(ctx, c)
@@ -125,14 +129,17 @@ func (s *Seal) call(ctx context.Context, use func(context.Context, *client) erro
 func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error) {
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
+
 	var e envelope
 	if e.Box, err = secret.Seal(dataKey, key, boxAAD); err != nil {
 		return nil, err
 	}
+
 	err = s.call(ctx, func(ctx context.Context, c *client) (err error) {
 		if e.KeyARN, e.DataKey, err = c.encrypt(ctx, dataKey); err != nil {
 			return err
 		}
+
 		again, err := c.decrypt(ctx, e.DataKey)
 		defer clear(again)
 		if err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
@@ -143,6 +150,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	e.Sum = e.checksum()
 	return json.Marshal(e)
 }
@@ -153,11 +161,13 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	dataKey, err := s.decryptStored(ctx, e.KeyARN, e.DataKey)
 	if err != nil {
 		return nil, err
 	}
 	defer clear(dataKey)
+
 	if len(dataKey) == secret.KeySize {
 		if key, err := secret.Open(dataKey, e.Box, boxAAD); err == nil {
 			return key, nil
@@ -182,6 +192,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (stale bool, err error
 	if err != nil {
 		return false, err
 	}
+
 	current := s.config.KeyID
 	if strings.Contains(current, "alias/") {
 		err = s.call(ctx, func(ctx context.Context, c *client) (err error) {
@@ -210,6 +221,7 @@ func (c *client) encrypt(ctx context.Context, plain []byte) (keyARN string, ciph
 	if err != nil {
 		return "", nil, c.kmsError("Encrypt", err)
 	}
+
 	if keyARN = aws.ToString(out.KeyId); len(keyARN) > maxKeyName || !keyName.MatchString(keyARN) || len(out.CiphertextBlob) == 0 || len(out.CiphertextBlob) > maxCiphertext {
 		return "", nil, fmt.Errorf("kms:Encrypt returned no valid ciphertext. Check the endpoint: %w", seal.ErrBadResponse)
 	}
@@ -250,6 +262,7 @@ func (c *client) explainDecrypt(ctx context.Context, keyARN string, failure erro
 	if !errors.Is(failure, seal.ErrRefused) && !errors.Is(failure, seal.ErrNoKey) {
 		return failure
 	}
+
 	current, err := c.resolveKey(ctx)
 	switch {
 	case err == nil && keyARN != "" && !sameKey(current, keyARN):

@@ -27,10 +27,12 @@ type client struct {
 // BucketOwnsVariables reports whether variables such as AWS_ACCESS_KEY_ID and AWS_REGION are for a non-AWS bucket, such as MinIO or R2.
 // If so, the seal must ignore them. endpoint is the seal's, because an emulator may serve both.
 func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
-	bucket := strings.TrimSpace(cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), getenv("AWS_ENDPOINTS"), getenv("AWS_S3_ENDPOINT")))
+	bucket := strings.TrimSpace(
+		cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), getenv("AWS_ENDPOINTS"), getenv("AWS_S3_ENDPOINT")))
 	if bucket == "" {
 		return false
 	}
+
 	u, err := parseEndpoint(bucket)
 	if err != nil {
 		return true
@@ -40,6 +42,7 @@ func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
 			return false
 		}
 	}
+
 	own, err := parseEndpoint(endpoint)
 	return err != nil || own.Host != u.Host
 }
@@ -49,6 +52,7 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "https://" + endpoint
 	}
+
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
 		return nil, errors.New("must be a URL such as https://kms.eu-west-1.amazonaws.com, without credentials or a query")
@@ -59,10 +63,21 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 // connect finds the region and the credentials.
 func (s *Seal) connect(ctx context.Context) (*client, error) {
 	auth, err := awsauth.New(ctx, awsauth.Config{
-		Getenv: s.getenv, Timeout: s.timeout, Dial: s.dial, Region: s.config.Region, SharedVariables: s.config.SharedVariables,
-		Key:             aws.Credentials{AccessKeyID: s.config.AccessKey, SecretAccessKey: string(s.config.SecretKey), SessionToken: string(s.config.SessionToken)},
-		CredentialsFile: s.config.CredentialsFile, Profile: s.config.Profile,
-		RoleARN: s.config.RoleARN, RoleSessionName: s.config.RoleSessionName, WebIdentityTokenFile: s.config.WebIdentityTokenFile,
+		Getenv:          s.getenv,
+		Timeout:         s.timeout,
+		Dial:            s.dial,
+		Region:          s.config.Region,
+		SharedVariables: s.config.SharedVariables,
+		Key: aws.Credentials{
+			AccessKeyID:     s.config.AccessKey,
+			SecretAccessKey: string(s.config.SecretKey),
+			SessionToken:    string(s.config.SessionToken),
+		},
+		CredentialsFile:      s.config.CredentialsFile,
+		Profile:              s.config.Profile,
+		RoleARN:              s.config.RoleARN,
+		RoleSessionName:      s.config.RoleSessionName,
+		WebIdentityTokenFile: s.config.WebIdentityTokenFile,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", sanitize(err.Error()), seal.ErrRefused)
@@ -70,14 +85,20 @@ func (s *Seal) connect(ctx context.Context) (*client, error) {
 	if !regionName.MatchString(auth.Region) {
 		return nil, fmt.Errorf("%q is not an AWS region. Set region in the seal stanza: %w", auth.Region, seal.ErrRefused)
 	}
+
 	c := &client{Seal: s, auth: auth}
 	credentials, err := auth.Retrieve(ctx)
 	if err != nil {
 		return nil, c.credentialsError(err)
 	}
+
 	// NewFromConfig would follow AWS_ENDPOINT_URL, and send the data key to the snapshot bucket's server.
-	options := kms.Options{Region: auth.Region, HTTPClient: auth.HTTPClient(http.ProxyFromEnvironment), Retryer: awsauth.NewRetryer(),
-		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return credentials, nil })}
+	options := kms.Options{
+		Region:      auth.Region,
+		HTTPClient:  auth.HTTPClient(http.ProxyFromEnvironment),
+		Retryer:     awsauth.NewRetryer(),
+		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return credentials, nil }),
+	}
 	if s.config.Endpoint != "" {
 		options.BaseEndpoint = &s.config.Endpoint
 	} else {
