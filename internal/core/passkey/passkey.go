@@ -46,7 +46,8 @@ func (s *RelyingParty) Normalize() error {
 		}
 	}
 
-	if err := protocol.ValidateRPID(s.ID); err != nil || s.ID != "localhost" && !strings.Contains(s.ID, ".") {
+	isDomain := s.ID == "localhost" || strings.Contains(s.ID, ".")
+	if err := protocol.ValidateRPID(s.ID); err != nil || !isDomain {
 		return fmt.Errorf("the relying_party_id %q is not a domain name: use a name such as vault.example.com", s.ID)
 	}
 
@@ -59,12 +60,16 @@ func (s *RelyingParty) Normalize() error {
 // originHost returns the host of origin, or an error if browsers do not support passkeys there.
 func originHost(origin string) (string, error) {
 	u, err := url.Parse(origin)
+	if err != nil || u.Hostname() == "" || u.Scheme+"://"+u.Host != origin || strings.ToLower(origin) != origin {
+		return "", fmt.Errorf("%q is not a valid origin: "+
+			"use a scheme, a lower-case host and an optional port, such as https://vault.example.com:8200", origin)
+	}
+
+	isLocalHTTP := u.Scheme == "http" && u.Hostname() == "localhost"
 	switch {
-	case err != nil || u.Hostname() == "" || u.Scheme+"://"+u.Host != origin || strings.ToLower(origin) != origin:
-		return "", fmt.Errorf("%q is not a valid origin: use a scheme, a lower-case host and an optional port, such as https://vault.example.com:8200", origin)
 	case net.ParseIP(u.Hostname()) != nil:
 		return "", fmt.Errorf("the origin %s uses an IP address, but passkeys need a host name", origin)
-	case u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
+	case u.Scheme != "https" && !isLocalHTTP:
 		return "", fmt.Errorf("the origin %s must use https: passkeys require TLS, except on localhost", origin)
 	}
 	return u.Hostname(), nil
@@ -108,7 +113,8 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	}
 
 	u := webauthnUser(p)
-	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()))
+	existing := webauthn.Credentials(u.WebAuthnCredentials()).CredentialDescriptors()
+	creation, session, err := server.BeginRegistration(u, webauthn.WithExclusions(existing))
 	if err != nil {
 		return nil, nil, fmt.Errorf("passkey: begin registration: %w", err)
 	}
@@ -135,7 +141,8 @@ func (s RelyingParty) buildOptions(options any, challenge string, registration b
 	}
 
 	out := &Options{Origins: s.Origins}
-	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
+	err = json.Unmarshal(encoded, &out.PublicKey)
+	return out, &Challenge{challenge, registration}, err
 }
 
 // Verify checks the browser's response to the challenge, and returns the updated passkeys of user p.
@@ -201,7 +208,8 @@ func finishLogin(server *webauthn.WebAuthn, p User, session webauthn.SessionData
 
 	keys := slices.Clone(p.Keys)
 	i := slices.IndexFunc(keys, func(k Key) bool { return string(k.ID) == string(c.ID) })
-	keys[i].Flags, keys[i].Count = byte(c.Flags.ProtocolValue()), c.Authenticator.SignCount
+	keys[i].Flags = byte(c.Flags.ProtocolValue())
+	keys[i].Count = c.Authenticator.SignCount
 	return keys, nil
 }
 

@@ -66,13 +66,19 @@ func accessTo(a *pluginhost.Attachment, path string) access {
 func matchesPath(pattern, path string) bool {
 	pattern, isPrefix := strings.CutSuffix(pattern, "*")
 	want, have := strings.Split(pattern, "/"), strings.Split(path, "/")
-	if len(have) < len(want) || !isPrefix && len(have) > len(want) {
+	if len(have) < len(want) {
+		return false
+	}
+	if len(have) > len(want) && !isPrefix {
 		return false
 	}
 
 	for i, segment := range want {
-		last := i == len(want)-1
-		if segment != "+" && segment != have[i] && (!last || !isPrefix || !strings.HasPrefix(have[i], segment)) {
+		if segment == "+" || segment == have[i] {
+			continue
+		}
+		endsInWildcard := isPrefix && i == len(want)-1
+		if !endsInWildcard || !strings.HasPrefix(have[i], segment) {
 			return false
 		}
 	}
@@ -83,10 +89,11 @@ func matchesPath(pattern, path string) bool {
 func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (*engine.Route, error) {
 	path = pluginPath(op, path)
 	var admitted access
-	if err := b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
+	err := b.withPlugin(ctx, func(a *pluginhost.Attachment) error {
 		admitted = accessTo(a, path)
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, cmp.Or(b.host.Gate.closedError(), err)
 	}
 
@@ -120,7 +127,8 @@ func pluginPath(op engine.Operation, path string) string {
 
 func handle(ctx context.Context, a *pluginhost.Attachment, req *pluginwire.Request) (*pluginwire.RequestReply, error) {
 	var reply pluginwire.RequestReply
-	return &reply, a.Call(ctx, backendService+"HandleRequest", &pluginwire.RequestArgs{Request: req}, &reply)
+	err := a.Call(ctx, backendService+"HandleRequest", &pluginwire.RequestArgs{Request: req}, &reply)
+	return &reply, err
 }
 
 // send sends a request that the server originates. It also returns an error if the reply contains one.
@@ -150,7 +158,8 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 		}
 		reply, err = handle(ctx, a, in)
 		if failed, ok := errors.AsType[*pluginhost.CallError](err); ok && !failed.NotSent {
-			a.Command.Log.Error("a request was interrupted, and the plugin may have created a secret that has no lease: look for that secret in the plugin's external system",
+			a.Command.Log.Error("a request was interrupted, and the plugin may have created a secret that has no lease: "+
+				"look for that secret in the plugin's external system",
 				"path", req.Mount.Path+in.Path, "namespace_id", b.ns, "request_id", in.ID, "error", err)
 		}
 		return err
@@ -179,7 +188,9 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 	if err == nil && reply.Err != nil && reply.Err.Type != pluginwire.ErrorUnsupportedPath { // the request itself reports a wrong path
 		err = replyError(&pluginwire.RequestReply{Err: reply.Err})
 	}
-	return reply.Exists || !reply.Checked, cmp.Or(b.host.Gate.closedError(), err)
+
+	exists := reply.Exists || !reply.Checked
+	return exists, cmp.Or(b.host.Gate.closedError(), err)
 }
 
 // Help implements engine.Plugin.

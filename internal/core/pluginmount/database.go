@@ -64,7 +64,8 @@ func (d *database) command(ctx context.Context) (pluginhost.Command, error) {
 
 // Call implements engine.PluginConn.
 func (d *database) Call(ctx context.Context, method string, in, out any) error {
-	return pluginError(d.id, d.instance.Use(ctx, func(a *pluginhost.Attachment) error { return a.Call(ctx, method, in, out) }))
+	err := d.instance.Use(ctx, func(a *pluginhost.Attachment) error { return a.Call(ctx, method, in, out) })
+	return pluginError(d.id, err)
 }
 
 // Close implements engine.PluginInstance.
@@ -98,9 +99,11 @@ func pluginError(id catalog.ID, err error) error {
 	}
 
 	out := &engine.PluginError{NotSent: failed.NotSent, Responded: failed.Responded}
-	switch setup, inSetup := failed.Err.(setupError); {
+	setup, inSetup := failed.Err.(setupError)
+	switch {
 	case inSetup:
-		out.Text, out.Err = setup.Error(), setup.error
+		out.Text = setup.Error()
+		out.Err = setup.error
 	case failed.Responded:
 		out.Text = failed.Error()
 	case failed.NotSent:

@@ -33,19 +33,22 @@ func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err e
 	if err := g.await(ctx, func() bool { return g.drains == 0 || g.err != nil }); err != nil {
 		return nil, err
 	}
-	switch {
-	case g.err != nil:
+	if g.err != nil {
 		return nil, g.err
-	case draining:
+	}
+	if draining {
 		return nil, storage.ErrNotLeader
-	case g.calls == nil:
+	}
+
+	if g.calls == nil {
 		g.calls = map[string]int{}
 	}
 	g.calls[mountUUID]++
 
 	return func() {
 		g.update(func() {
-			if g.calls[mountUUID]--; g.calls[mountUUID] == 0 {
+			g.calls[mountUUID]--
+			if g.calls[mountUUID] == 0 {
 				delete(g.calls, mountUUID)
 			}
 		})
@@ -57,7 +60,8 @@ func (g *Gate) Drain(ctx context.Context) (resume func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.drains++; g.drains == 1 {
+	g.drains++
+	if g.drains == 1 {
 		g.deadline = time.Now().Add(drainTimeout)
 	}
 

@@ -89,10 +89,13 @@ var errDisabled = errors.New("the mount has been disabled")
 // lookupMount returns the mount as tx sees it. A disabled mount is found until its leases are revoked.
 func (h *Host) lookupMount(ctx context.Context, tx *storage.Tx, at place) (*mount.Mounted, error) {
 	m, err := h.Mounts.ByUUID(ctx, tx, at.ns, at.uuid)
-	if m == nil && err == nil {
-		err = errDisabled
+	if err != nil {
+		return m, err
 	}
-	return m, err
+	if m == nil {
+		return nil, errDisabled
+	}
+	return m, nil
 }
 
 // transact runs do in a transaction that commits only if the mount still exists. It retries on conflict.
@@ -134,5 +137,5 @@ func (h *Host) MayCall(ctx context.Context, m *mount.Mounted) bool {
 			return true
 		}
 	}
-	return err != nil
+	return err != nil // an unreadable catalog may have a database plugin
 }

@@ -21,10 +21,11 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			return err
 		}
 
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+		err = into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			req.Storage.Put(key, value)
 			return nil
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -49,8 +49,10 @@ func secretRequest(req *engine.Request, operation string, stored []byte) (secret
 		return s, nil, fmt.Errorf("decode the lease of a plugin: %w", err)
 	}
 
-	o, out := origin(req), newRequest(req.Mount, operation, s.Path)
-	out.Data, out.Secret = orEmpty(s.Data), &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: validUTF8(o.LeaseID)}
+	o := origin(req)
+	out := newRequest(req.Mount, operation, s.Path)
+	out.Data = orEmpty(s.Data)
+	out.Secret = &pluginwire.Secret{Lease: leaseTimes(o, s.TTL, s.MaxTTL), Internal: orEmpty(s.Internal), LeaseID: validUTF8(o.LeaseID)}
 	return s, out, nil
 }
 
@@ -64,9 +66,11 @@ func (b *backend) sendOnce(ctx context.Context, req *engine.Request, out *plugin
 // Revoke implements engine.Revoker.
 func (b *backend) Revoke(ctx context.Context, req *engine.Request, stored []byte) error {
 	_, out, err := secretRequest(req, "revoke", stored)
-	if err == nil {
-		_, err = b.sendOnce(ctx, req, out)
+	if err != nil {
+		return err
 	}
+
+	_, err = b.sendOnce(ctx, req, out)
 	return err
 }
 
@@ -88,7 +92,8 @@ func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.
 	o := origin(req)
 	s.TTL, s.MaxTTL, l.Renewable = leaseLimits(resp.Secret.Lease)
 	l.TTL = cmp.Or(o.Increment, s.TTL, req.Mount.DefaultTTL)
-	l.MaxTTL = time.Until(o.Issued.Add(min(cmp.Or(s.MaxTTL, req.Mount.MaxTTL), req.Mount.MaxTTL)))
+	lifetime := min(cmp.Or(s.MaxTTL, req.Mount.MaxTTL), req.Mount.MaxTTL)
+	l.MaxTTL = time.Until(o.Issued.Add(lifetime))
 	if l.MaxTTL <= 0 {
 		return l, engine.Invalidf("the lease has reached its maximum TTL: request a new secret")
 	}

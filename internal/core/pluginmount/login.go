@@ -40,13 +40,18 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	g.TTL, g.MaxTTL, renewable = leaseLimits(auth.Lease)
 	g.NotRenewable = !renewable
 	g.Type, known = map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
-	switch {
-	case !known || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0:
-		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an unknown token type or a negative value (period, explicit max TTL or number of uses)")
-	case auth.Alias != nil && strings.TrimSpace(auth.Alias.Name) == "":
-		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an alias without a name")
-	case auth.Alias != nil:
-		g.Alias, g.AliasMetadata, g.CustomMetadata = auth.Alias.Name, auth.Alias.Metadata, auth.Alias.CustomMetadata
+	if !known || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0 {
+		return nil, engine.Errorf(engine.Upstream, "no token was issued, "+
+			"because the plugin returned an unknown token type or a negative value (period, explicit max TTL or number of uses)")
+	}
+
+	if auth.Alias != nil {
+		if strings.TrimSpace(auth.Alias.Name) == "" {
+			return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an alias without a name")
+		}
+		g.Alias = auth.Alias.Name
+		g.AliasMetadata = auth.Alias.Metadata
+		g.CustomMetadata = auth.Alias.CustomMetadata
 		if g.AliasMetadata == nil { // the token's metadata must not reach policy templates
 			g.AliasMetadata = map[string]string{}
 		}
@@ -78,7 +83,7 @@ const fromLogin = "from-login"
 // Renew implements engine.Renewer.
 func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engine.Grant) (*engine.Grant, error) {
 	var l login
-	if json.Unmarshal([]byte(granted.Proof), &l) != nil {
+	if err := json.Unmarshal([]byte(granted.Proof), &l); err != nil {
 		return nil, engine.Invalidf("lease is not renewable")
 	}
 
@@ -108,15 +113,19 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 		return nil, engine.Invalidf("the %s did not renew the token: log in again", b.id)
 	}
 
-	now, err := newGrant(l.Path, resp.Auth)
+	renewed, err := newGrant(l.Path, resp.Auth)
 	if err != nil {
 		return nil, err
 	}
-	unchanged := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, func(a *pluginwire.Alias, name string) bool { return a.ID == fromLogin && a.Name == name })
-	if now.Alias = l.Alias; unchanged { // the groups may be stale
-		now.Alias = ""
+
+	isFromLogin := func(a *pluginwire.Alias, name string) bool { return a.ID == fromLogin && a.Name == name }
+	groupsMayBeStale := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, isFromLogin)
+	if groupsMayBeStale {
+		renewed.Alias = ""
+	} else {
+		renewed.Alias = l.Alias
 	}
-	return now, nil
+	return renewed, nil
 }
 
 // role resolves the role of a login at path, for quotas.
@@ -127,8 +136,10 @@ func (b *backend) role(ctx context.Context, req *engine.Request, path string) st
 	}
 
 	out := newRequest(req.Mount, "resolve-role", path)
-	out.Data, out.Connection = data, connection(req)
-	if resp, err := b.send(ctx, out); err == nil && resp != nil {
+	out.Data = data
+	out.Connection = connection(req)
+	resp, err := b.send(ctx, out)
+	if err == nil && resp != nil { // otherwise, use the role in the request
 		data = resp.Data
 	}
 

@@ -38,8 +38,11 @@ func (h *Host) runRound(ctx context.Context) error {
 	}
 
 	ids, err := h.Catalog.List(ctx, h.Store)
-	if err != nil || len(ids) == 0 && len(known) == 0 { // most servers have no plugins, and may have many namespaces
+	if err != nil {
 		return err
+	}
+	if len(ids) == 0 && len(known) == 0 { // most servers have no plugins, and may have many namespaces
+		return nil
 	}
 
 	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
@@ -63,12 +66,13 @@ func (h *Host) runRound(ctx context.Context) error {
 
 // periodic sends the rollback operation, unless the last one is still running.
 func (r *mountInstance) periodic() {
-	if !r.working.CompareAndSwap(false, true) {
+	if claimed := r.working.CompareAndSwap(false, true); !claimed {
 		return
 	}
 	defer r.working.Store(false)
 
-	if path, err := r.rollback("{}"); path != "" && err != nil { // use has logged a failed start
+	path, err := r.rollback("{}")
+	if path != "" && err != nil { // withPlugin has logged a failed start
 		r.host.logger(r.id).Warn("the plugin's periodic work failed; retrying in a minute", "mount", path, "error", err)
 	}
 }
@@ -89,7 +93,8 @@ func (r *mountInstance) rollback(data string) (mountPath string, err error) {
 		}
 
 		req := newRequest(m.Mount, "rollback", "")
-		mountPath, req.Data = m.Entry.Path, data
+		req.Data = data
+		mountPath = m.Entry.Path
 		reply, err := handle(ctx, a, req)
 		if err != nil {
 			return err

@@ -30,14 +30,19 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 		}
 	}
 
-	e := mount.NewEntry(map[bool]string{true: "auth/probe/", false: "probe/"}[id.Type == catalog.Auth], id.Name, "", nil)
+	path := "probe/"
+	if id.Type == catalog.Auth {
+		path = "auth/probe/"
+	}
+	e := mount.NewEntry(path, id.Name, "", nil)
 	e.Plugin = &mount.Plugin{Backend: e.UUID}
 
 	d := Description{Type: id.Type}
 	c.Log = h.logger(catalog.ID{Type: cmp.Or(id.Type, "unknown"), Name: id.Name})
 	err := h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) (err error) {
 		var version pluginwire.Text
-		if a.Call(ctx, "/logical.PluginVersion/Version", &pluginwire.Empty{}, &version) == nil { // older plugins lack the method
+		versionErr := a.Call(ctx, "/logical.PluginVersion/Version", &pluginwire.Empty{}, &version)
+		if versionErr == nil { // older plugins lack the method
 			if v, err := catalog.ParseVersion(version.Value); err == nil && !catalog.IsBuiltinVersion(v) {
 				d.Version = v
 			}
@@ -55,9 +60,11 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 func (h *Host) CheckStarts(ctx context.Context, e mount.Entry) error {
 	id := pluginID(e)
 	c, err := h.command(ctx, id, e.Plugin.Version)
-	if err == nil {
-		err = h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) error { return checkType(ctx, a, id) })
+	if err != nil {
+		return engine.Invalidf("the %s failed to start: %v", id, err)
 	}
+
+	err = h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) error { return checkType(ctx, a, id) })
 	if err != nil {
 		return engine.Invalidf("the %s failed to start: %v", id, err)
 	}
@@ -72,8 +79,12 @@ func (h *Host) probe(
 		return errStandby
 	}
 
-	spec := pluginhost.Spec{Protocol: h.protocol(kind), Command: func(context.Context) (pluginhost.Command, error) { return c, nil }}
-	spec.Setup, spec.Cleanup = func(context.Context, *pluginhost.Attachment) error { return nil }, "/dbplugin.v5.Database/Close"
+	spec := pluginhost.Spec{
+		Protocol: h.protocol(kind),
+		Command:  func(context.Context) (pluginhost.Command, error) { return c, nil },
+		Setup:    func(context.Context, *pluginhost.Attachment) error { return nil },
+		Cleanup:  "/dbplugin.v5.Database/Close",
+	}
 	if kind != catalog.Database {
 		m := &mount.Mounted{Entry: e, Mount: h.Mounts.Describe(e)}
 		callbacks := systemView{host: h, mount: func(context.Context, place) (*mount.Mounted, error) { return m, nil }}.callbacks()

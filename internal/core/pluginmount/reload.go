@@ -22,8 +22,10 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 	checked := map[string]bool{}
 	verify := func(id catalog.ID, command func(context.Context) (pluginhost.Command, error)) error {
 		c, err := command(ctx)
-		if key := id.String() + " " + c.Version; err == nil && !checked[key] {
-			checked[key], err = true, c.Verify()
+		key := id.String() + " " + c.Version
+		if err == nil && !checked[key] {
+			checked[key] = true
+			err = c.Verify()
 		}
 		if err != nil && !errors.Is(err, errDisabled) {
 			return engine.Invalidf("nothing was reloaded, because the %s cannot start: %v", id, err)

@@ -50,7 +50,10 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 		return nil, err
 	}
 
-	out.Data, out.DisplayName, out.EntityID, out.Connection = data, validUTF8(req.Caller.DisplayName), req.Caller.EntityID, connection(req)
+	out.Data = data
+	out.DisplayName = validUTF8(req.Caller.DisplayName)
+	out.EntityID = req.Caller.EntityID
+	out.Connection = connection(req)
 	if o.RequestID != "" {
 		out.ID = o.RequestID
 	}
@@ -72,8 +75,10 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 // requestData merges body and query as the ACL's parameter check does: the last duplicate wins, and the query overrides the body.
 func requestData(body []byte, query map[string][]string) (string, error) {
 	var members map[string]json.RawMessage
-	if len(strings.TrimSpace(string(body))) > 0 && json.Unmarshal(body, &members) != nil {
-		return "", engine.Invalidf("failed to parse JSON input: the body must be an object")
+	if strings.TrimSpace(string(body)) != "" {
+		if err := json.Unmarshal(body, &members); err != nil {
+			return "", engine.Invalidf("failed to parse JSON input: the body must be an object")
+		}
 	}
 
 	data := map[string]any{}
@@ -82,7 +87,7 @@ func requestData(body []byte, query map[string][]string) (string, error) {
 	}
 	for name, values := range query {
 		switch {
-		case name == "list" || name == "help":
+		case name == "list" || name == "help": // these select the operation
 		case len(values) == 1:
 			data[name] = values[0]
 		default:
@@ -97,7 +102,8 @@ func requestData(body []byte, query map[string][]string) (string, error) {
 func connection(req *engine.Request) *pluginwire.Connection {
 	c := &pluginwire.Connection{}
 	if req.Remote.IsValid() {
-		c.RemoteAddress, c.RemotePort = req.Remote.Addr().Unmap().String(), int32(req.Remote.Port())
+		c.RemoteAddress = req.Remote.Addr().Unmap().String()
+		c.RemotePort = int32(req.Remote.Port())
 	}
 	if len(req.Peer) > 0 {
 		c.TLS = &pluginwire.TLS{HandshakeComplete: true, Peer: &pluginwire.Chain{}}

@@ -23,8 +23,13 @@ func responseFields(resp *pluginwire.Response) (data map[string]json.RawMessage)
 // replyFailure returns the HTTP status and message of a reply's error. The status is 0 if there is no error.
 func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 	data := responseFields(reply.Response)
-	if raw := data["error"]; raw != nil && string(raw) != "null" && (len(data) == 1 || len(data) == 2 && data["data"] != nil) {
-		if status = http.StatusBadRequest; json.Unmarshal(raw, &message) != nil {
+	raw := data["error"]
+	hasError := raw != nil && string(raw) != "null"
+	hasDetails := len(data) == 2 && data["data"] != nil
+	hasOtherFields := len(data) > 1 && !hasDetails
+	if hasError && !hasOtherFields {
+		status = http.StatusBadRequest
+		if err := json.Unmarshal(raw, &message); err != nil {
 			message = string(raw)
 		}
 	}
@@ -34,7 +39,8 @@ func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 		return status, message
 	}
 
-	if status = http.StatusInternalServerError; reply.Response != nil {
+	status = http.StatusInternalServerError
+	if reply.Response != nil {
 		status = http.StatusBadRequest
 	}
 	switch e.Type {
@@ -51,7 +57,12 @@ func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 			status = int(e.Status)
 		}
 	default: // the SDK's other errors have no type on the wire
-		status = cmp.Or(map[string]int{"invalid credentials": http.StatusBadRequest, "upstream rate limited": http.StatusBadGateway}[e.Text], status)
+		switch e.Text {
+		case "invalid credentials":
+			status = http.StatusBadRequest
+		case "upstream rate limited":
+			status = http.StatusBadGateway
+		}
 	}
 	return status, cmp.Or(message, e.Text)
 }
@@ -88,9 +99,10 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 			return nil, replyError(reply)
 		}
 
-		// Such as Kerberos's 401 with WWW-Authenticate.
+		// An engine.Error cannot carry this status or these headers, such as Kerberos's 401 with WWW-Authenticate.
 		body, err := json.Marshal(map[string][]string{"errors": {message}})
-		return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body, Err: replyError(reply)}}, err
+		raw := &engine.Raw{Status: status, ContentType: "application/json", Header: header, Body: body, Err: replyError(reply)}
+		return &engine.Response{Raw: raw}, err
 	}
 
 	data := responseFields(resp)
@@ -111,17 +123,20 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 
 	var err error
 	if resp.Secret != nil {
-		if out.Lease, err = newLease(path, resp); err != nil {
+		out.Lease, err = newLease(path, resp)
+		if err != nil {
 			return nil, err
 		}
 	}
 	if resp.Auth != nil {
-		if out.Grant, err = newGrant(path, resp.Auth); err != nil {
+		out.Grant, err = newGrant(path, resp.Auth)
+		if err != nil {
 			return nil, err
 		}
 	}
 
-	if out.Raw = rawResponse(resp, data, header); out.Raw != nil {
+	out.Raw = rawResponse(resp, data, header)
+	if out.Raw != nil {
 		out.Data, out.Header = nil, nil
 	}
 	return out, nil
@@ -135,7 +150,9 @@ func isMissing(op engine.Operation, resp *pluginwire.Response, data map[string]j
 	case op != engine.List || resp.Secret != nil:
 		return false
 	}
-	return string(data["keys"]) == "[]" || len(data) == 0 && len(resp.Warnings) == 0
+
+	isEmpty := len(data) == 0 && len(resp.Warnings) == 0
+	return isEmpty || string(data["keys"]) == "[]"
 }
 
 // allowedHeaders returns the plugin's headers that are in the mount's allowed_response_headers.
@@ -161,7 +178,7 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 	}
 
 	var status int
-	if json.Unmarshal(data["http_status_code"], &status) != nil || status < 200 || status > 599 {
+	if err := json.Unmarshal(data["http_status_code"], &status); err != nil || status < 200 || status > 599 {
 		return nil
 	}
 
@@ -169,7 +186,12 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 		_ = json.Unmarshal(data[name], &value) // all of them are optional
 		return value
 	}
-	for from, to := range map[string]string{"http_raw_cache_control": "Cache-Control", "http_raw_pragma": "Pragma", "http_www_authenticate": "Www-Authenticate"} {
+	headerNames := map[string]string{
+		"http_raw_cache_control": "Cache-Control",
+		"http_raw_pragma":        "Pragma",
+		"http_www_authenticate":  "Www-Authenticate",
+	}
+	for from, to := range headerNames {
 		if value := member(from); value != "" {
 			header.Set(to, value)
 		}

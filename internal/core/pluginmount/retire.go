@@ -21,13 +21,19 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 	var ns string
 	needsPlugin := func(in string, e mount.Entry) bool {
 		ns = in
-		return e.Plugin != nil && pluginID(e) == id || id.Type == catalog.Database && e.Type == "database"
+		runsPlugin := e.Plugin != nil && pluginID(e) == id
+		mayUsePlugin := id.Type == catalog.Database && e.Type == "database"
+		return runsPlugin || mayUsePlugin
 	}
 
-	for deadline := time.Now().Add(retireTimeout); ; {
+	deadline := time.Now().Add(retireTimeout)
+	for {
 		e, err := mount.FindDisabled(ctx, h.Store, needsPlugin)
-		if e == nil || err != nil {
+		if err != nil {
 			return err
+		}
+		if e == nil {
+			return nil
 		}
 
 		if time.Now().After(deadline) {
@@ -48,10 +54,12 @@ func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) 
 
 	n := tree.ByID(ns)
 	if n == nil || n.Deleting {
-		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: try again when the deletion has finished", id)
+		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: "+
+			"try again when the deletion has finished", id)
 	}
 	return engine.Invalidf("the disabled mount %s may still need the %s to revoke its leases: try again later. "+
-		"The server's log lists the leases that cannot be revoked. To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in the lease's namespace", n.Path+path, id)
+		"The server's log lists the leases that cannot be revoked. "+
+		"To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in the lease's namespace", n.Path+path, id)
 }
 
 // Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last
@@ -62,16 +70,23 @@ func (h *Host) Retire(ns string, e mount.Entry) bool {
 	}
 
 	r := h.instance(place{ns, e.UUID}, pluginID(e))
-	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
+	if r.rolledBack.Load() {
+		return true
+	}
+
+	if claimed := r.working.CompareAndSwap(false, true); claimed {
 		go func() {
 			defer r.working.Store(false)
+
 			// With "immediate", the SDK also rolls back recent WAL entries, which no request can complete any more.
 			_, err := r.rollback(`{"immediate":true}`)
 			if errors.Is(err, storage.ErrNotLeader) || h.Gate.closedError() != nil { // the active node tries again
 				return
 			}
 			if err != nil {
-				h.logger(r.id).Warn("the final rollback of a disabled mount failed: partially created secrets may remain in the plugin's external system, so check that system", "mount", e.Path, "error", err)
+				h.logger(r.id).Warn("the final rollback of a disabled mount failed: "+
+					"partially created secrets may remain in the plugin's external system, so check that system",
+					"mount", e.Path, "error", err)
 			}
 			r.rolledBack.Store(true)
 		}()

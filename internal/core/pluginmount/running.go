@@ -87,10 +87,15 @@ func (r *mountInstance) withPlugin(ctx context.Context, use func(*pluginhost.Att
 		return err
 	}
 
-	if last := r.failure.Swap(new(err.Error())); (last == nil || *last != err.Error()) && ctx.Err() == nil && !errors.Is(err, pluginhost.ErrClosed) {
-		if m, gone := r.host.currentMount(ctx, r.place); gone == nil {
-			r.host.logger(r.id).Error("the plugin is not running, so requests to its mount fail", "mount", m.Entry.Path, "namespace_id", r.ns, "error", err)
-		}
+	last := r.failure.Swap(new(err.Error()))
+	alreadyLogged := last != nil && *last == err.Error()
+	if alreadyLogged || ctx.Err() != nil || errors.Is(err, pluginhost.ErrClosed) {
+		return err
+	}
+
+	if m, lookupErr := r.host.currentMount(ctx, r.place); lookupErr == nil {
+		r.host.logger(r.id).Error("the plugin is not running, so requests to its mount fail",
+			"mount", m.Entry.Path, "namespace_id", r.ns, "error", err)
 	}
 	return err
 }
@@ -122,7 +127,8 @@ func (r *mountInstance) setup(ctx context.Context, a *pluginhost.Attachment) err
 	if err := a.Call(ctx, backendService+"SpecialPaths", &pluginwire.Empty{}, &special); err != nil {
 		return fmt.Errorf("read the plugin's special paths: %w", err)
 	}
-	if a.State = special.Paths; special.Paths == nil {
+	a.State = special.Paths
+	if special.Paths == nil {
 		a.State = &pluginwire.Paths{}
 	}
 
@@ -146,10 +152,13 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 
 	config := map[string]string{}
 	maps.Copy(config, e.Options)
-	config["plugin_name"], config["plugin_type"], config["plugin_version"] = e.Type, catalog.MountType(e.Auth()), a.Command.Version
+	config["plugin_name"] = e.Type
+	config["plugin_type"] = catalog.MountType(e.Auth())
+	config["plugin_version"] = a.Command.Version
 
 	var failure pluginwire.Text
-	if err := a.Call(ctx, backendService+"Setup", &pluginwire.SetupArgs{BrokerID: broker, Config: config, BackendUUID: e.Plugin.Backend}, &failure); err != nil {
+	args := &pluginwire.SetupArgs{BrokerID: broker, Config: config, BackendUUID: e.Plugin.Backend}
+	if err := a.Call(ctx, backendService+"Setup", args, &failure); err != nil {
 		return fmt.Errorf("the plugin's setup failed: %w", err)
 	}
 	if failure.Value != "" {
@@ -169,8 +178,11 @@ func reportedType(ctx context.Context, a *pluginhost.Attachment) (string, error)
 
 func checkType(ctx context.Context, a *pluginhost.Attachment, id catalog.ID) error {
 	kind, err := reportedType(ctx, a)
-	if err == nil && kind != "" && kind != id.Type {
-		err = fmt.Errorf("the plugin reports the type %s, but is registered as %s: register it with the right type", kind, id.Type)
+	if err != nil {
+		return err
 	}
-	return err
+	if kind != "" && kind != id.Type {
+		return fmt.Errorf("the plugin reports the type %s, but is registered as %s: register it with the right type", kind, id.Type)
+	}
+	return nil
 }

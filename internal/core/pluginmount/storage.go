@@ -28,18 +28,21 @@ type records interface {
 // storageCallbacks serves pb.Storage. OpenBao's plugins work without its paging and transactions.
 func storageCallbacks(r records) map[string]pluginhost.Callback {
 	write := func(ctx context.Context, w storage.Write) (*pluginwire.Text, error) {
-		err := checkKey(w.Key)
-		if err == nil {
-			err = r.write(ctx, w)
+		if err := checkKey(w.Key); err != nil {
+			return &pluginwire.Text{Value: errorText(err)}, nil
 		}
+		err := r.write(ctx, w)
 		return &pluginwire.Text{Value: errorText(err)}, nil
 	}
 
 	return map[string]pluginhost.Callback{
 		"/pb.Storage/Get": pluginhost.Handle(func(ctx context.Context, key *pluginwire.Text) (*pluginwire.Stored, error) {
 			e, err := r.get(ctx, key.Value)
-			if err != nil || !e.Exists() {
+			if err != nil {
 				return &pluginwire.Stored{Err: errorText(err)}, nil
+			}
+			if !e.Exists() {
+				return &pluginwire.Stored{}, nil
 			}
 			return &pluginwire.Stored{Entry: &pluginwire.Entry{Key: key.Value, Value: e.Value}}, nil
 		}),
@@ -139,12 +142,15 @@ func (s *scratchStorage) write(_ context.Context, w storage.Write) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.written += len(w.Key) + len(w.Value); s.written > storage.MaxBatch {
+	s.written += len(w.Key) + len(w.Value)
+	if s.written > storage.MaxBatch {
 		return storage.ErrTooLarge
 	}
 
-	if s.records[w.Key] = w.Value; w.Delete {
+	if w.Delete {
 		delete(s.records, w.Key)
+	} else {
+		s.records[w.Key] = w.Value
 	}
 	return nil
 }

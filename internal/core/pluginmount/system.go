@@ -1,7 +1,6 @@
 package pluginmount
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -95,8 +94,11 @@ func (s systemView) withEntity(ctx context.Context, id string, do func(*storage.
 	identities := s.host.Identities.In(s.ns)
 	return s.host.transact(ctx, s.place, func(tx *storage.Tx, _ *mount.Mounted) error {
 		e, err := identities.Entity(ctx, tx, id)
-		if err != nil || e == nil {
+		if err != nil {
 			return err
+		}
+		if e == nil {
+			return nil
 		}
 		return do(tx, identities, e)
 	})
@@ -104,7 +106,7 @@ func (s systemView) withEntity(ctx context.Context, id string, do func(*storage.
 
 func (s systemView) entity(ctx context.Context, id *pluginwire.Text) (*pluginwire.EntityReply, error) {
 	reply := &pluginwire.EntityReply{}
-	return reply, s.withEntity(ctx, id.Value, func(tx *storage.Tx, _ *identity.Store, e *identity.Entity) error {
+	err := s.withEntity(ctx, id.Value, func(tx *storage.Tx, _ *identity.Store, e *identity.Entity) error {
 		routing, err := s.host.Mounts.Routing(ctx, tx, s.ns)
 		if err != nil {
 			return err
@@ -112,22 +114,34 @@ func (s systemView) entity(ctx context.Context, id *pluginwire.Text) (*pluginwir
 
 		reply.Entity = &pluginwire.Entity{ID: e.ID, Name: e.Name, Metadata: e.Metadata, Disabled: e.Disabled, NamespaceID: s.ns}
 		for _, a := range e.Aliases {
-			kind := cmp.Or(routing.ByAccessor(a.Accessor), &mount.Mounted{}).Entry.Type
-			reply.Entity.Aliases = append(reply.Entity.Aliases,
-				&pluginwire.Alias{ID: a.ID, Name: a.Name, MountType: kind, MountAccessor: a.Accessor, Metadata: a.Metadata, CustomMetadata: a.Custom, NamespaceID: s.ns})
+			var mountType string
+			if m := routing.ByAccessor(a.Accessor); m != nil {
+				mountType = m.Entry.Type
+			}
+			reply.Entity.Aliases = append(reply.Entity.Aliases, &pluginwire.Alias{
+				ID:             a.ID,
+				Name:           a.Name,
+				MountType:      mountType,
+				MountAccessor:  a.Accessor,
+				Metadata:       a.Metadata,
+				CustomMetadata: a.Custom,
+				NamespaceID:    s.ns,
+			})
 		}
 		return nil
 	})
+	return reply, err
 }
 
 func (s systemView) groups(ctx context.Context, id *pluginwire.Text) (*pluginwire.Groups, error) {
 	reply := &pluginwire.Groups{}
-	return reply, s.withEntity(ctx, id.Value, func(tx *storage.Tx, identities *identity.Store, e *identity.Entity) error {
+	err := s.withEntity(ctx, id.Value, func(tx *storage.Tx, identities *identity.Store, e *identity.Entity) error {
 		groups, err := identities.GroupsOf(ctx, tx, e)
-		reply.Groups = nil
+		reply.Groups = nil // the transaction may be retried
 		for _, g := range groups {
 			reply.Groups = append(reply.Groups, &pluginwire.Group{ID: g.ID, Name: g.Name, Metadata: g.Metadata, NamespaceID: s.ns})
 		}
 		return err
 	})
+	return reply, err
 }

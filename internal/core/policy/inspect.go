@@ -34,9 +34,17 @@ func (a *ACL) DecidingRule(op engine.Operation, path string) *Rule {
 
 // Constrains reports whether Decide checks the parameters of op on path.
 func (a *ACL) Constrains(op engine.Operation, path string) bool {
-	c := a.find(path, op.Lists())
-	// Lists and deletes need not have the required parameters.
-	return c != nil && (len(c.Allowed)+len(c.Denied) > 0 || c.checks && !op.Lists() && op != engine.Delete) || a.limit != nil && a.limit.Constrains(op, path)
+	if c := a.find(path, op.Lists()); c != nil {
+		if len(c.Allowed) > 0 || len(c.Denied) > 0 {
+			return true
+		}
+		// Lists and deletes need not have the required parameters.
+		if c.checks && !op.Lists() && op != engine.Delete {
+			return true
+		}
+	}
+
+	return a.limit != nil && a.limit.Constrains(op, path)
 }
 
 // Allows reports whether the rule has the capability for op.
@@ -83,13 +91,17 @@ func (r *Rule) Pattern() string {
 	f, _ := r.options.fill(r.template, func([]string) (string, bool) { return marker, true })
 	segments := strings.Split(f.path, "/")
 	for i, s := range segments {
-		switch {
-		case !strings.Contains(s, marker):
-		case r.options.Slashes, i == len(segments)-1 && (strings.HasSuffix(s, "*") || r.options.Wildcards && strings.HasSuffix(s, marker)):
-			return strings.Join(append(segments[:i], "*"), "/")
-		default:
-			segments[i] = "+"
+		if !strings.Contains(s, marker) {
+			continue
 		}
+
+		valueMayAddGlob := r.options.Wildcards && strings.HasSuffix(s, marker)
+		mayEndInGlob := strings.HasSuffix(s, "*") || valueMayAddGlob
+		matchesRest := i == len(segments)-1 && mayEndInGlob
+		if r.options.Slashes || matchesRest {
+			return strings.Join(append(segments[:i], "*"), "/")
+		}
+		segments[i] = "+"
 	}
 	return strings.Join(segments, "/")
 }
@@ -105,7 +117,12 @@ func (r *Rule) Prefix() string {
 
 // Matches reports whether the rule's Pattern matches a request for op on path.
 func (r *Rule) Matches(op engine.Operation, path string) bool {
-	return strings.HasPrefix(path, r.Prefix()) && Compile(&Policy{Rules: []Rule{{Path: r.Pattern()}}}).DecidingRule(op, path) != nil
+	if !strings.HasPrefix(path, r.Prefix()) {
+		return false
+	}
+
+	acl := Compile(&Policy{Rules: []Rule{{Path: r.Pattern()}}})
+	return acl.DecidingRule(op, path) != nil
 }
 
 // Reaches reports whether the rule's Pattern matches folder, which ends in a slash, or any path below it.

@@ -38,12 +38,14 @@ func parseListFilter(text string) (ListFilter, error) {
 	}
 
 	tree := trees["filter"]
-	if len(trees) != 1 || slices.ContainsFunc(tree.Root.Nodes, func(n parse.Node) bool { return n.Type() != parse.NodeText && n.Type() != parse.NodeAction }) {
+	isUnsupported := func(n parse.Node) bool { return n.Type() != parse.NodeText && n.Type() != parse.NodeAction }
+	if len(trees) != 1 || slices.ContainsFunc(tree.Root.Nodes, isUnsupported) {
 		return ListFilter{}, errors.New("conditions, loops and nested templates are not supported")
 	}
 
 	f := ListFilter{text: text}
-	if f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions)).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
+	f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions)).Option("missingkey=error").AddParseTree("filter", tree)
+	if err != nil {
 		return ListFilter{}, err
 	}
 

@@ -4,8 +4,11 @@ import "github.com/strongroom/strongroom/engine"
 
 // Recovers reports whether the rule that decides op on path has the capability recover, and whether it constrains parameters.
 func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained bool) {
-	if a == nil || a.root {
-		return a != nil, false
+	if a == nil {
+		return false, false
+	}
+	if a.root {
+		return true, false
 	}
 
 	c := a.find(path, op.Lists())

@@ -27,7 +27,13 @@ func Salvage(name, text string) Salvaged {
 
 	places := map[string]int{}
 	for _, it := range tree.items {
-		if it.key != "name" && (it.key != "path" || s.addPaths(it, places, s.decodeRule) != nil) {
+		if it.key == "name" {
+			continue
+		}
+		if it.key != "path" {
+			return unreadable
+		}
+		if err := s.addPaths(it, places, s.decodeRule); err != nil {
 			return unreadable
 		}
 	}
@@ -49,7 +55,7 @@ func (s *Salvaged) decodeRule(entry item) (Rule, error) {
 		path = strings.TrimPrefix(entry.key, "/")
 	}
 
-	entry.key = "*"
+	entry.key = "*" // a valid path, so that only the rule's body can fail
 	r, err := decodeRule(entry)
 	if err != nil {
 		r = Rule{Line: entry.line, Capabilities: Deny}

@@ -52,7 +52,8 @@ func (s *solver) exhausted() bool { return s.steps > maxSolveSteps || len(s.solu
 
 // search extends filled, the start of the rule's path, by the remaining pieces.
 func (s *solver) search(filled string, rest []piece) {
-	if s.steps++; s.exhausted() {
+	s.steps++
+	if s.exhausted() {
 		return
 	}
 
@@ -85,14 +86,18 @@ func (s *solver) candidates(filled string, endsSegment bool) (values []string) {
 		return nil
 	}
 
-	tail, ok := strings.CutPrefix(strings.Join(s.segments[index:], "/"), filled[strings.LastIndexByte(filled, '/')+1:])
+	// tail is the part of the path after filled. A value is a prefix of tail without forbidden characters.
+	segmentStart := filled[strings.LastIndexByte(filled, '/')+1:]
+	tail, ok := strings.CutPrefix(strings.Join(s.segments[index:], "/"), segmentStart)
 	n := strings.IndexFunc(tail, s.options.forbids)
 	if n < 0 {
 		n = len(tail)
 	}
 
 	for ; ok && n > 0; n-- {
-		if n == len(tail) || tail[n] == '/' || !endsSegment && utf8.RuneStart(tail[n]) {
+		atSegmentEnd := n == len(tail) || tail[n] == '/'
+		mayEndInside := !atSegmentEnd && !endsSegment && utf8.RuneStart(tail[n])
+		if atSegmentEnd || mayEndInside {
 			values = append(values, tail[:n])
 		}
 	}

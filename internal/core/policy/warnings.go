@@ -23,9 +23,11 @@ func (p *Policy) Warnings() []string {
 
 		effect := "does not grant or restrict access to paths that would match only if that \"*\" were a wildcard"
 		if r.Capabilities&Deny != 0 {
-			effect = "does NOT deny paths that would match only if that \"*\" were a wildcard. Other rules still decide access to those paths"
+			effect = "does NOT deny paths that would match only if that \"*\" were a wildcard. " +
+				"Other rules still decide access to those paths"
 		}
-		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: "*" is a wildcard only at the end of a path. Elsewhere it matches only the character "*". This rule %s. Use "+" to match one whole segment`,
+		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: "*" is a wildcard only at the end of a path. `+
+			`Elsewhere it matches only the character "*". This rule %s. Use "+" to match one whole segment`,
 			r.Line, r.Path, effect))
 	}
 	return warnings

@@ -18,8 +18,12 @@ func (k keys) customKey(hash string) string { return CustomPrefix(k.ns) + hash }
 
 // byHash returns the record of the token with this hash, even if the token is no longer valid. It returns nil if there is none.
 func (s *Store) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
-	if t, err := s.loadRecord(ctx, tx, hash); err != nil || t != nil {
+	t, err := s.loadRecord(ctx, tx, hash)
+	if err != nil {
 		return t, err
+	}
+	if t != nil {
+		return t, nil
 	}
 	return s.byIndex(ctx, tx, hash)
 }
@@ -27,8 +31,11 @@ func (s *Store) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token
 // byIndex returns the record that the index has for this hash, or nil.
 func (s *Records) byIndex(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
 	e, err := tx.Get(ctx, s.customKey(hash))
-	if err != nil || !e.Exists() {
+	if err != nil {
 		return nil, err
+	}
+	if !e.Exists() {
+		return nil, nil
 	}
 	return s.loadRecord(ctx, tx, string(e.Value))
 }
@@ -38,7 +45,8 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 	switch {
 	case spec.Custom != "":
 		raw = spec.Custom + s.suffix
-		t.ID, t.Hash = randomBase62(43), s.hash(raw)
+		t.ID = randomBase62(43)
+		t.Hash = s.hash(raw)
 		return raw, s.releaseValue(ctx, tx, t.Hash)
 	case spec.Raw != "":
 		raw = spec.Raw + s.suffix
@@ -48,7 +56,8 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 			return "", err
 		}
 		if e.Exists() { // the imported data already has this token: one value must not have two records
-			t.ID, t.Hash = string(e.Value), t.ID
+			t.Hash = t.ID
+			t.ID = string(e.Value)
 		}
 	default:
 		raw = Prefix + randomBase62(24) + s.suffix
@@ -61,8 +70,11 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 // releaseValue fails if a valid token has this hash. It revokes an invalid one that the background cleanup has not reached yet.
 func (s *Store) releaseValue(ctx context.Context, tx *storage.Tx, hash string) error {
 	old, err := s.byHash(ctx, tx, hash)
-	if err != nil || old == nil {
+	if err != nil {
 		return err
+	}
+	if old == nil {
+		return nil
 	}
 
 	// Only root tokens create custom tokens, so all ancestors come from auth/token/, which cannot be disabled.

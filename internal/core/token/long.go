@@ -40,7 +40,8 @@ func shortForm(raw string) string {
 	}
 	defer clear(message)
 
-	if short := string(bytesField(bytesField(message, longPayloadField), longTokenField)); strings.HasPrefix(short, Prefix) {
+	payload := bytesField(message, longPayloadField)
+	if short := string(bytesField(payload, longTokenField)); strings.HasPrefix(short, Prefix) {
 		return short
 	}
 	return raw
@@ -56,8 +57,15 @@ func insideJWT(raw string) string {
 
 	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
 	defer clear(payload)
+	if err != nil {
+		return raw
+	}
+
 	var claims struct{ JTI, Type string }
-	if err != nil || json.Unmarshal(payload, &claims) != nil || claims.Type != "wrapping" || !strings.HasPrefix(claims.JTI, Prefix) {
+	if err := json.Unmarshal(payload, &claims); err != nil {
+		return raw
+	}
+	if claims.Type != "wrapping" || !strings.HasPrefix(claims.JTI, Prefix) {
 		return raw
 	}
 	return shortForm(claims.JTI)

@@ -29,7 +29,11 @@ func (s *Store) AdoptKeys(tx *storage.Tx, k OldKeys) error {
 
 // Issuer returns the UUID of the auth mount in issuers with the longest prefix of path. It falls back to auth/token/.
 func Issuer(issuers map[string]string, path string) string {
-	for end := len(path); end > 0 && strings.HasPrefix(path, "auth/"); end = strings.LastIndexByte(path[:end], '/') {
+	if !strings.HasPrefix(path, "auth/") {
+		return issuers["auth/token/"]
+	}
+
+	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
 		if uuid, ok := issuers[path[:end]+"/"]; ok {
 			return uuid
 		}
@@ -40,8 +44,12 @@ func Issuer(issuers map[string]string, path string) string {
 // openOld decrypts a batch token from another server, or returns ErrInvalid.
 func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (*Token, error) {
 	var k OldKeys
-	if found, err := storage.GetJSON(ctx, tx, s.oldKeysKey(), &k); err != nil || !found {
-		return nil, orInvalid(err)
+	found, err := storage.GetJSON(ctx, tx, s.oldKeysKey(), &k)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, ErrInvalid
 	}
 
 	t, err := k.open(strings.TrimSuffix(body, s.suffix))
@@ -49,7 +57,8 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 		return nil, err
 	}
 
-	if t.ID = s.hash(raw); t.Parent != "" {
+	t.ID = s.hash(raw)
+	if t.Parent != "" {
 		t.Parent = s.hash(t.Parent)
 	}
 	return t, nil
@@ -93,7 +102,8 @@ func (k OldKeys) open(body string) (*Token, error) {
 		case 4:
 			t.Policies = append(t.Policies, text)
 		case 5:
-			t.Path, t.Mount = text, Issuer(k.Issuers, text)
+			t.Path = text
+			t.Mount = Issuer(k.Issuers, text)
 		case 6:
 			var name, value string
 			name, value, err = f.MapEntry()
@@ -115,17 +125,15 @@ func (k OldKeys) open(body string) (*Token, error) {
 		}
 		return err
 	})
-	t.TTL = roundUpToSeconds(ttl)
-	t.Max, t.Expires = t.TTL, t.Created+t.TTL
-	if err != nil || t.TTL == 0 {
+	if err != nil {
 		return nil, ErrInvalid
 	}
-	return t, nil
-}
 
-func orInvalid(err error) error {
-	if err == nil {
-		return ErrInvalid
+	t.TTL = roundUpToSeconds(ttl)
+	if t.TTL == 0 {
+		return nil, ErrInvalid
 	}
-	return err
+	t.Max = t.TTL
+	t.Expires = t.Created + t.TTL
+	return t, nil
 }

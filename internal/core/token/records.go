@@ -82,10 +82,16 @@ func (s *Records) byIDShallow(ctx context.Context, tx *storage.Tx, id string) (*
 // Line yields t and then its ancestors. It yields ErrInvalid for an ancestor that is revoked or has expired.
 func (s *Records) Line(ctx context.Context, tx *storage.Tx, t *Token) iter.Seq2[*Token, error] {
 	return func(yield func(*Token, error) bool) {
-		err, at, id := error(nil), s, ""
-		for yield(t, err) && err == nil && t.Parent != "" {
-			at, id = at.resolveNamespacedID(t.Parent)
-			t, err = at.byIDShallow(ctx, tx, id)
+		records := s
+		var err error
+		for yield(t, err) {
+			if err != nil || t.Parent == "" {
+				return
+			}
+
+			var id string
+			records, id = records.resolveNamespacedID(t.Parent)
+			t, err = records.byIDShallow(ctx, tx, id)
 		}
 	}
 }
@@ -114,13 +120,16 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 
 		for _, accessor := range page {
 			// Use a separate transaction, so that tx does not collect a condition for every token.
-			if _, err := s.ByAccessor(ctx, storage.Begin(tx.Store()), accessor, mounts); err == ErrInvalid {
+			_, err := s.ByAccessor(ctx, storage.Begin(tx.Store()), accessor, mounts)
+			if err == ErrInvalid {
 				continue
-			} else if err != nil {
+			}
+			if err != nil {
 				return nil, err
 			}
 
-			if valid = append(valid, accessor); len(valid) == limit {
+			valid = append(valid, accessor)
+			if len(valid) == limit {
 				return valid, nil
 			}
 		}
@@ -149,8 +158,8 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 	return storage.PutJSON(tx, s.recordKey(t.ID), next)
 }
 
-// RecordLease records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores: t, a batch
-// token's parent, or "" for none. It returns ErrInvalid if the owner has just expired or been revoked.
+// RecordLease records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores:
+// t, a batch token's parent, or "" for none. It returns ErrInvalid if the owner has just expired or been revoked.
 func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns string) (owner string, err error) {
 	at, id := s, t.ID
 	if t.Type == Batch {
@@ -160,14 +169,18 @@ func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns 
 		return "", nil
 	}
 
-	have, err := at.byIDShallow(ctx, tx, id)
-	if err != nil || have.HasLeases {
-		return at.idForNamespace(ns, id), err
+	owner = at.idForNamespace(ns, id)
+	current, err := at.byIDShallow(ctx, tx, id)
+	if err != nil {
+		return owner, err
+	}
+	if current.HasLeases {
+		return owner, nil
 	}
 
-	next := *have
+	next := *current
 	next.HasLeases = true
-	return at.idForNamespace(ns, id), storage.PutJSON(tx, at.recordKey(id), next)
+	return owner, storage.PutJSON(tx, at.recordKey(id), next)
 }
 
 // Revoke revokes t, and with it its children and leases; see ByID and SweepBroken.
@@ -206,8 +219,11 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	// An earlier release does not read the index of custom tokens. After a rollback, it may have created t with the value of an
 	// older token, which byHash would now find again.
 	older, err := s.byIndex(ctx, tx, t.ID)
-	if err != nil || older == nil {
+	if err != nil {
 		return err
+	}
+	if older == nil {
+		return nil
 	}
 	return s.Revoke(ctx, tx, older)
 }
@@ -223,7 +239,8 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 		c, err := at.byIDShallow(ctx, tx, id)
 		if err == ErrInvalid {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 
@@ -242,8 +259,8 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 
 // ownKey returns t's key in its parent's index of children.
 func (s *Records) ownKey(t *Token) string {
-	over, parent := s.resolveNamespacedID(t.Parent)
-	return over.childKey(parent, s.idForNamespace(over.ns, t.ID))
+	parentRecords, parentID := s.resolveNamespacedID(t.Parent)
+	return parentRecords.childKey(parentID, s.idForNamespace(parentRecords.ns, t.ID))
 }
 
 // loadRecord returns the record of id, even if it has expired, or nil.
@@ -256,8 +273,11 @@ func (s *Records) loadRecord(ctx context.Context, tx *storage.Tx, id string) (*T
 // CreatedAt returns when the token of id was created, or the zero time if there is no such token.
 func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time.Time, error) {
 	t, err := s.loadRecord(ctx, tx, id)
-	if err != nil || t == nil {
+	if err != nil {
 		return time.Time{}, err
+	}
+	if t == nil {
+		return time.Time{}, nil
 	}
 	return time.Unix(t.Created, -t.CreatedEarly), nil
 }
@@ -266,9 +286,11 @@ func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time
 // gone.
 func (s *Records) RevokeByID(ctx context.Context, tx *storage.Tx, path, id, mount string) (bool, error) {
 	t, err := s.loadRecord(ctx, tx, id)
-	switch {
-	case err != nil:
+	if err != nil {
 		return false, err
+	}
+
+	switch {
 	case t == nil:
 		tx.Delete(s.leases.TokenKey(path, id))
 		return true, nil

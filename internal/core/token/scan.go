@@ -11,12 +11,18 @@ import (
 func VisitValid(ctx context.Context, store storage.Store, records *Records, mounts Mounts, visit func(*Token) error) error {
 	return storage.Begin(store).View(records.recordKey("")).Visit(ctx, func(_ string, value []byte) error {
 		t, err := decode(value)
-		if err != nil || t.Wraps || t.expiredAt(time.Now()) {
+		if err != nil {
 			return err
 		}
-		if _, err := records.checkAncestry(ctx, storage.Begin(store), t, mounts); err == ErrInvalid {
+		if t.Wraps || t.expiredAt(time.Now()) {
 			return nil
-		} else if err != nil {
+		}
+
+		_, err = records.checkAncestry(ctx, storage.Begin(store), t, mounts)
+		if err == ErrInvalid {
+			return nil
+		}
+		if err != nil {
 			return err
 		}
 		return visit(t)

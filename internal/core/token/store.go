@@ -108,10 +108,13 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 
 	var t *Token
 	var err error
-	if body, ok := strings.CutPrefix(canonical(raw), BatchPrefix); !ok {
+	if body, isBatch := strings.CutPrefix(canonical(raw), BatchPrefix); isBatch {
+		t, err = s.openBatch(raw, body)
+		if err == ErrInvalid {
+			t, err = s.openOld(ctx, tx, raw, body)
+		}
+	} else {
 		t, err = s.byHash(ctx, tx, s.hash(raw))
-	} else if t, err = s.openBatch(raw, body); err == ErrInvalid {
-		t, err = s.openOld(ctx, tx, raw, body)
 	}
 	if err != nil {
 		return nil, err

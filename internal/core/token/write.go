@@ -25,13 +25,16 @@ func (s *Records) registerParent(ctx context.Context, tx *storage.Tx, parent *To
 		if err != nil {
 			return err
 		}
-		if depth++; depth > maxDepth {
-			return engine.Invalidf("a token can have at most %d ancestors, because every request checks all of them: create an orphan (no_parent) instead", maxDepth)
+		depth++
+		if depth > maxDepth {
+			return engine.Invalidf("a token can have at most %d ancestors, because every request checks all of them: "+
+				"create an orphan (no_parent) instead", maxDepth)
 		}
 	}
 
 	if parent.MaxUses > 0 {
-		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: " +
+			"use a token without num_uses")
 	}
 	if parent.HasChildren || kind == Batch { // batch tokens are not stored, so there is nothing to clean up
 		return nil
@@ -81,7 +84,8 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 		ttl = min(ttl, secondsToDuration(t.ExplicitMaxTTL)-age)
 	}
 	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
-		return nil, nil, engine.Invalidf("the token is older than the maximum TTL that applies to it, so it cannot be renewed: log in again before the token expires")
+		return nil, nil, engine.Invalidf("the token is older than the maximum TTL that applies to it, so it cannot be renewed: " +
+			"log in again before the token expires")
 	}
 
 	var warnings []string

@@ -68,9 +68,10 @@ func New(ctx context.Context, c Config) (*Reader, error) {
 
 	if path := r.env("AWS_CA_BUNDLE"); path != "" {
 		pem, err := usertext.ReadPEM(path)
-		if err == nil {
-			r.roots, err = usertext.CertPool(string(pem), usertext.Servers)
+		if err != nil {
+			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}
+		r.roots, err = usertext.CertPool(string(pem), usertext.Servers)
 		if err != nil {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}
@@ -116,20 +117,29 @@ func (r *Reader) findRegion(ctx context.Context) string {
 
 // Retrieve returns the credentials of the first source that is configured. If that one fails, no other is tried: a pod whose
 // own identity is broken must not act as its node. The error may quote a response, so pass its text to Redact.
-func (r *Reader) Retrieve(ctx context.Context) (found aws.Credentials, _ error) {
+func (r *Reader) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	provider, err := r.findProvider(ctx)
-	if err == nil {
-		found, err = provider.Retrieve(ctx)
-	}
-	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // it quotes the output
-		err = errors.New("its credential_process failed")
-	}
-	if err == nil && !found.HasKeys() {
-		err = ErrNoKeys
+	if err != nil {
+		return aws.Credentials{}, withoutProcessOutput(err)
 	}
 
+	found, err := provider.Retrieve(ctx)
 	r.secrets = append(r.secrets, found.SessionToken, found.SecretAccessKey)
-	return found, err
+	if err != nil {
+		return found, withoutProcessOutput(err)
+	}
+	if !found.HasKeys() {
+		return found, ErrNoKeys
+	}
+	return found, nil
+}
+
+// withoutProcessOutput replaces the error of a credential_process, because it quotes the output.
+func withoutProcessOutput(err error) error {
+	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok {
+		return errors.New("its credential_process failed")
+	}
+	return err
 }
 
 // Redact removes the keys and tokens that r has read from untrusted text.

@@ -42,7 +42,8 @@ func (r *Reader) metadataClient() *imds.Client {
 	}
 
 	// Config.Getenv cannot override the process's setting for the default address.
-	if r.isTrue("AWS_EC2_METADATA_DISABLED") || options.Endpoint == "" && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
+	defaultDisabled := options.Endpoint == "" && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")
+	if r.isTrue("AWS_EC2_METADATA_DISABLED") || defaultDisabled {
 		options.ClientEnableState = imds.ClientDisabled
 	}
 	if strings.EqualFold(r.env("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6") {
@@ -85,7 +86,9 @@ func (r *Reader) HTTPClient(proxy func(*http.Request) (*url.URL, error)) *http.C
 
 // configureTransport uses one connection for each request, so a limit on the connection bounds the response.
 func (r *Reader) configureTransport(t *http.Transport) {
-	t.DisableKeepAlives, t.DisableCompression, t.ForceAttemptHTTP2 = true, true, false
+	t.DisableKeepAlives = true
+	t.DisableCompression = true
+	t.ForceAttemptHTTP2 = false
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: r.roots}
 	t.TLSHandshakeTimeout = r.config.Timeout
 

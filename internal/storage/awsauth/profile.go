@@ -34,18 +34,26 @@ func (r *Reader) sharedFiles() (credentialFiles, configFiles []string) {
 		keys, settings = "", ""
 	}
 
-	return []string{cmp.Or(r.config.CredentialsFile, r.env("AWS_SHARED_CREDENTIALS_FILE"), keys)}, []string{cmp.Or(r.env("AWS_CONFIG_FILE"), settings)}
+	keys = cmp.Or(r.config.CredentialsFile, r.env("AWS_SHARED_CREDENTIALS_FILE"), keys)
+	settings = cmp.Or(r.env("AWS_CONFIG_FILE"), settings)
+	return []string{keys}, []string{settings}
 }
 
 // profileProvider returns nil if the profile has no credentials, and the configuration does not ask for any.
 func (r *Reader) profileProvider(ctx context.Context) (aws.CredentialsProvider, error) {
 	r.Source = fmt.Sprintf("the profile %q", r.profileName())
 	p := cmp.Or(r.profile, &config.SharedConfig{})
+	hasOtherSource := cmp.Or(p.SSOSessionName, p.SSOStartURL, p.RoleARN, p.CredentialProcess, p.LoginSession) != ""
+
 	if r.config.Bucket {
-		if provider, err := r.bucketProfile(ctx); provider != nil || err != nil {
-			return provider, err
+		provider, err := r.bucketProfile(ctx)
+		if err != nil {
+			return nil, err
 		}
-	} else if p.Credentials.HasKeys() || cmp.Or(p.SSOSessionName, p.SSOStartURL, p.RoleARN, p.CredentialProcess, p.LoginSession) != "" {
+		if provider != nil {
+			return provider, nil
+		}
+	} else if p.Credentials.HasKeys() || hasOtherSource {
 		return r.sharedProfile(ctx)
 	}
 
@@ -152,11 +160,12 @@ func (r *Reader) readProfile(ctx context.Context) error {
 // sharedProfile leaves the profile to the SDK: it may hold keys, assume a role, or run a credential_process.
 func (r *Reader) sharedProfile(ctx context.Context) (aws.CredentialsProvider, error) {
 	credentialFiles, configFiles := r.sharedFiles()
-	httpClient := awshttp.NewBuildableClient().WithTimeout(r.config.Timeout).WithTransportOptions(r.configureTransport, func(t *http.Transport) {
+	trustSystemRoots := func(t *http.Transport) {
 		if r.roots == nil { // the SDK adds AWS_CA_BUNDLE to this pool, and would otherwise trust only the bucket's CA
 			t.TLSClientConfig.RootCAs, _ = x509.SystemCertPool()
 		}
-	})
+	}
+	httpClient := awshttp.NewBuildableClient().WithTimeout(r.config.Timeout).WithTransportOptions(r.configureTransport, trustSystemRoots)
 
 	loaded, err := config.LoadDefaultConfig(ctx,
 		config.WithSharedConfigProfile(r.profileName()),

@@ -30,7 +30,10 @@ func (r *Reader) envCredentials() (aws.Credentials, bool) {
 		SecretAccessKey: r.env("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
 		SessionToken:    r.env("AWS_SESSION_TOKEN"),
 	}
-	return key, key.HasKeys() || r.config.Bucket && key.AccessKeyID+key.SecretAccessKey != ""
+	if r.config.Bucket {
+		return key, key.AccessKeyID != "" || key.SecretAccessKey != ""
+	}
+	return key, key.HasKeys()
 }
 
 // findProvider defines the order of the sources.
@@ -41,30 +44,45 @@ func (r *Reader) findProvider(ctx context.Context) (provider aws.CredentialsProv
 	case c.WebIdentityTokenFile != "":
 		return r.webIdentity(c.WebIdentityTokenFile)
 	case c.Key.AccessKeyID != "":
-		if provider, r.Source = static(c.Key), "the configuration"; !c.Bucket && c.Key.AccessKeyID == variables.AccessKeyID { // the server copies variables into the stanza
+		provider, r.Source = static(c.Key), "the configuration"
+		if !c.Bucket && c.Key.AccessKeyID == variables.AccessKeyID { // the server copies variables into the stanza
 			r.Source = SourceVariables
 		}
 	case hasVariables && !c.SharedVariables:
 		provider, r.Source = static(variables), SourceVariables
 	default:
 		provider, err = r.profileProvider(ctx)
+		if err != nil {
+			return provider, err
+		}
 	}
-	switch tokenFile := r.env("AWS_WEB_IDENTITY_TOKEN_FILE"); {
-	case provider != nil || err != nil:
-	case tokenFile != "" || !c.Bucket && r.env("AWS_ROLE_ARN") != "":
-		return r.webIdentity(tokenFile)
-	case r.env(containerPath, containerURI) != "" || !c.Bucket && r.env(containerTokenFile) != "":
-		provider, err = r.containerIdentity()
-	case hasVariables:
-		provider, r.Source = static(variables), SourceVariables
-	default:
-		provider, r.Source = ec2rolecreds.New(func(o *ec2rolecreds.Options) { o.Client = r.metadata }), SourceInstance
+
+	if provider == nil {
+		tokenFile := r.env("AWS_WEB_IDENTITY_TOKEN_FILE")
+		sealHasRole := !c.Bucket && r.env("AWS_ROLE_ARN") != ""
+		sealHasContainerToken := !c.Bucket && r.env(containerTokenFile) != ""
+		switch {
+		case tokenFile != "" || sealHasRole:
+			return r.webIdentity(tokenFile)
+		case r.env(containerPath, containerURI) != "" || sealHasContainerToken:
+			provider, err = r.containerIdentity()
+			if err != nil {
+				return provider, err
+			}
+		case hasVariables:
+			provider, r.Source = static(variables), SourceVariables
+		default:
+			provider = ec2rolecreds.New(func(o *ec2rolecreds.Options) { o.Client = r.metadata })
+			r.Source = SourceInstance
+		}
 	}
-	if err != nil || c.RoleARN == "" {
-		return provider, err
+	if c.RoleARN == "" {
+		return provider, nil
 	}
+
 	r.Source = "role_arn, assumed with " + r.Source
-	return stscreds.NewAssumeRoleProvider(r.stsClient(provider), c.RoleARN, func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = r.sessionName() }), nil
+	setSessionName := func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = r.sessionName() }
+	return stscreds.NewAssumeRoleProvider(r.stsClient(provider), c.RoleARN, setSessionName), nil
 }
 
 func (r *Reader) sessionName() string {
@@ -102,10 +120,15 @@ func (r *Reader) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 	case role == "" && r.stsEndpoint() == "":
 		return nil, errors.New("a web identity token file is configured, but neither role_arn nor AWS_ROLE_ARN is set")
 	case tokenFile == "":
-		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. To assume a role without a web identity token, unset AWS_ROLE_ARN and set role_arn")
+		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. " +
+			"To assume a role without a web identity token, unset AWS_ROLE_ARN and set role_arn")
 	}
 
 	token, err := r.readToken(tokenFile)
+	if err != nil {
+		return nil, err
+	}
+
 	// The SDK's own provider panics at a response without credentials.
 	return aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		out, err := r.stsClient(nil).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
@@ -113,8 +136,11 @@ func (r *Reader) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 			RoleSessionName:  new(r.sessionName()),
 			WebIdentityToken: &token,
 		})
-		if err != nil || out.Credentials == nil {
+		if err != nil {
 			return aws.Credentials{}, err
+		}
+		if out.Credentials == nil {
+			return aws.Credentials{}, nil // Retrieve reports the missing keys
 		}
 
 		c := out.Credentials
@@ -124,7 +150,7 @@ func (r *Reader) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 			SessionToken:    aws.ToString(c.SessionToken),
 			Expires:         aws.ToTime(c.Expiration),
 		}, nil
-	}), err
+	}), nil
 }
 
 func (r *Reader) readToken(path string) (string, error) {
@@ -143,7 +169,8 @@ const (
 // containerIdentity uses the EKS Pod Identity or ECS agent.
 func (r *Reader) containerIdentity() (_ aws.CredentialsProvider, err error) {
 	r.Source = "the pod's or container's identity"
-	address, token := r.env(containerURI), r.env("AWS_CONTAINER_AUTHORIZATION_TOKEN")
+	address := r.env(containerURI)
+	token := r.env("AWS_CONTAINER_AUTHORIZATION_TOKEN")
 	if path := r.env(containerPath); path != "" {
 		address = "http://169.254.170.2" + path
 	}
@@ -154,11 +181,16 @@ func (r *Reader) containerIdentity() (_ aws.CredentialsProvider, err error) {
 	r.secrets = append(r.secrets, token)
 	if path := r.env(containerTokenFile); path != "" {
 		token, err = r.readToken(path)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	return endpointcreds.New(address, func(o *endpointcreds.Options) {
-		o.HTTPClient, o.Retryer, o.AuthorizationToken = r.HTTPClient(nil), NewRetryer(), token
-	}), err
+		o.HTTPClient = r.HTTPClient(nil)
+		o.Retryer = NewRetryer()
+		o.AuthorizationToken = token
+	}), nil
 }
 
 // isContainerEndpoint reports whether the pod's token can go to address without crossing a network in clear text.
@@ -169,5 +201,6 @@ func isContainerEndpoint(address string) bool {
 	}
 
 	ip, _ := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "https" || u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip == netip.MustParseAddr("fd00:ec2::23")
+	isLocal := u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip == netip.MustParseAddr("fd00:ec2::23")
+	return u.Scheme == "https" || isLocal
 }

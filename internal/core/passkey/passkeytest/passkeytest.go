@@ -33,7 +33,8 @@ func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 	t.Helper()
 
 	var err error
-	if d.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+	d.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
 		t.Fatal(err)
 	}
 	d.id = []byte(rand.Text())
@@ -78,7 +79,8 @@ func (d *Device) Use(t testing.TB, options map[string]any) string {
 		d.Count++
 	}
 
-	data, client := d.authenticatorData(options["rpId"].(string), 0), d.clientData(t, "webauthn.get", options)
+	data := d.authenticatorData(options["rpId"].(string), 0)
+	client := d.clientData(t, "webauthn.get", options)
 	sum := sha256.Sum256(client)
 	signed := sha256.Sum256(append(data[:len(data):len(data)], sum[:]...))
 	signature, err := ecdsa.SignASN1(rand.Reader, d.key, signed[:])

@@ -55,7 +55,8 @@ var regionName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)+$`)
 func New(c Config) (*Seal, error) {
 	switch {
 	case c.KeyID == "":
-		return nil, errors.New("kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required: set it to the ID, ARN or alias of a symmetric KMS key")
+		return nil, errors.New("kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required: " +
+			"set it to the ID, ARN or alias of a symmetric KMS key")
 	case (c.AccessKey == "") != (len(c.SecretKey) == 0):
 		return nil, errors.New("access_key and secret_key must be set together: set both, or remove both to use the pod's identity")
 	case c.Region != "" && !regionName.MatchString(c.Region):
@@ -64,7 +65,8 @@ func New(c Config) (*Seal, error) {
 
 	if region := KeyRegion(c.KeyID); region != "" {
 		if c.Region != "" && c.Region != region {
-			return nil, fmt.Errorf("kms_key_id refers to a key in %s, but region is set to %s: for a multi-Region key, set kms_key_id to the replica in %[2]s", region, c.Region)
+			return nil, fmt.Errorf("kms_key_id refers to a key in %s, but region is set to %s: "+
+				"for a multi-Region key, set kms_key_id to the replica in %[2]s", region, c.Region)
 		}
 		c.Region = region
 	}
@@ -104,7 +106,7 @@ func (e envelope) checksum() []byte {
 }
 
 func parseEnvelope(wrapped []byte) (e envelope, err error) {
-	if json.Unmarshal(wrapped, &e) != nil || subtle.ConstantTimeCompare(e.Sum, e.checksum()) != 1 {
+	if err := json.Unmarshal(wrapped, &e); err != nil || subtle.ConstantTimeCompare(e.Sum, e.checksum()) != 1 {
 		return e, fmt.Errorf("seal: awskms: the stored key is damaged, or another type of seal wrapped it: %w", secret.ErrOpen)
 	}
 	return e, nil
@@ -116,10 +118,10 @@ func (s *Seal) call(ctx context.Context, use func(context.Context, *client) erro
 	defer cancel()
 
 	c, err := s.connect(ctx)
-	if err == nil {
-		err = use(ctx, c)
-	}
 	if err != nil {
+		return fmt.Errorf("seal: awskms: %w", err)
+	}
+	if err := use(ctx, c); err != nil {
 		return fmt.Errorf("seal: awskms: %w", err)
 	}
 	return nil
@@ -131,21 +133,26 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error)
 	defer dataKey.Zero()
 
 	var e envelope
-	if e.Box, err = secret.Seal(dataKey, key, boxAAD); err != nil {
+	e.Box, err = secret.Seal(dataKey, key, boxAAD)
+	if err != nil {
 		return nil, err
 	}
 
 	err = s.call(ctx, func(ctx context.Context, c *client) (err error) {
-		if e.KeyARN, e.DataKey, err = c.encrypt(ctx, dataKey); err != nil {
+		e.KeyARN, e.DataKey, err = c.encrypt(ctx, dataKey)
+		if err != nil {
 			return err
 		}
 
 		again, err := c.decrypt(ctx, e.DataKey)
 		defer clear(again)
-		if err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
+		if err != nil {
+			return err
+		}
+		if subtle.ConstantTimeCompare(again, dataKey) != 1 {
 			return errWrongDataKey
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -199,8 +206,11 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (stale bool, err error
 			current, err = c.resolveKey(ctx)
 			return err
 		})
+		if err != nil {
+			return false, err
+		}
 	}
-	return err == nil && !sameKey(current, e.KeyARN), err
+	return !sameKey(current, e.KeyARN), nil
 }
 
 // sameKey compares key IDs or ARNs without their region, because the replicas of a multi-Region key share an ID.
@@ -222,7 +232,10 @@ func (c *client) encrypt(ctx context.Context, plain []byte) (keyARN string, ciph
 		return "", nil, c.kmsError("Encrypt", err)
 	}
 
-	if keyARN = aws.ToString(out.KeyId); len(keyARN) > maxKeyName || !keyName.MatchString(keyARN) || len(out.CiphertextBlob) == 0 || len(out.CiphertextBlob) > maxCiphertext {
+	keyARN = aws.ToString(out.KeyId)
+	validARN := len(keyARN) <= maxKeyName && keyName.MatchString(keyARN)
+	validSize := len(out.CiphertextBlob) > 0 && len(out.CiphertextBlob) <= maxCiphertext
+	if !validARN || !validSize {
 		return "", nil, fmt.Errorf("kms:Encrypt returned no valid ciphertext. Check the endpoint: %w", seal.ErrBadResponse)
 	}
 	return keyARN, out.CiphertextBlob, nil
@@ -249,7 +262,8 @@ func (c *client) decrypt(ctx context.Context, ciphertext []byte) ([]byte, error)
 // decryptStored decrypts what the key keyARN encrypted earlier.
 func (s *Seal) decryptStored(ctx context.Context, keyARN string, ciphertext []byte) (plain []byte, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client) (err error) {
-		if plain, err = c.decrypt(ctx, ciphertext); err != nil {
+		plain, err = c.decrypt(ctx, ciphertext)
+		if err != nil {
 			return c.explainDecrypt(ctx, keyARN, err)
 		}
 		return nil
@@ -266,7 +280,8 @@ func (c *client) explainDecrypt(ctx context.Context, keyARN string, failure erro
 	current, err := c.resolveKey(ctx)
 	switch {
 	case err == nil && keyARN != "" && !sameKey(current, keyARN):
-		return fmt.Errorf("the data is encrypted with the key %s, but kms_key_id now refers to %s. The old key must stay enabled and accessible in this region "+
+		return fmt.Errorf("the data is encrypted with the key %s, but kms_key_id now refers to %s. "+
+			"The old key must stay enabled and accessible in this region "+
 			"until the data is rewrapped (%v): %w", sanitize(keyARN), current, failure, secret.ErrOpen)
 	case errors.Is(err, seal.ErrNoKey) && errors.Is(failure, seal.ErrRefused):
 		return err

@@ -54,7 +54,8 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 	}
 
 	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
+	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isHTTP || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
 		return nil, errors.New("must be a URL such as https://kms.eu-west-1.amazonaws.com, without credentials or a query")
 	}
 	return u, nil
