@@ -24,6 +24,7 @@ func (c Config) UnsealKeyOf(held Key) (Key, error) {
 	if c.Type == Shamir {
 		return bytes.Clone(held), nil
 	}
+
 	for _, p := range c.Copies {
 		if p.Type == Shamir {
 			return held.OpenCopy(p)
@@ -52,6 +53,7 @@ func (c Config) Describe() string {
 			names = append(names, "and more")
 			break
 		}
+
 		name := fmt.Sprintf("%.64q", cmp.Or(p.Name, p.Type))
 		if p.Name != "" && p.Name != p.Type {
 			name += " (" + strings.Trim(fmt.Sprintf("%.64q", p.Type), `"`) + ")"

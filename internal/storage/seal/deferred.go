@@ -35,9 +35,11 @@ func NewDeferred(kind string, open func() (Auto, error)) *Deferred {
 func (d *Deferred) Get() (Auto, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.closed { // a call that races with a reload must not start a process that nobody would stop
 		return nil, fmt.Errorf("%w: a configuration reload has replaced the seal; try again", ErrUnreachable)
 	}
+
 	if d.auto == nil {
 		auto, err := d.open()
 		if err != nil {
@@ -102,6 +104,7 @@ func (d *Deferred) Renew(ctx context.Context, report func(error)) {
 func (d *Deferred) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.closed = true
 	if c, ok := d.auto.(io.Closer); ok {
 		return c.Close()

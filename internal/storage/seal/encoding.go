@@ -25,12 +25,14 @@ func (c *Config) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &stored); err != nil {
 		return err
 	}
+
 	if stored.Type == Multi {
 		if err := json.Unmarshal(stored.Sealed, &stored.Copies); err != nil {
 			return fmt.Errorf("the list of seals is damaged: %w", err)
 		}
 		stored.Sealed = nil
 	}
+
 	*c = Config(stored)
 	return nil
 }

@@ -89,6 +89,7 @@ func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 	if !slices.ContainsFunc(seals, func(n Named) bool { return !n.PerNode }) {
 		return Sealing{}, ErrOnlyPerNode
 	}
+
 	s := Sealing{Config: Config{Type: Multi, Shares: r.Shares, Threshold: r.Threshold}, UnsealKey: Key(secret.NewKey())}
 	for _, n := range seals {
 		if err := s.add(ctx, n, r); err != nil {
@@ -96,12 +97,14 @@ func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 			return Sealing{}, &Error{Name: n.Name, Err: err}
 		}
 	}
+
 	if len(seals) == 1 {
 		s.Config.Type, s.Config.Sealed, s.Config.Copies, s.Enrollment = seals[0].Type, s.Config.Copies[0].Sealed, nil, Enrollment{}
 	}
 	if s.Config.Type == Shamir {
 		s.Config.Sealed, s.UnsealKey = nil, bytes.Clone(r.Held)
 	}
+
 	var err error
 	if s.Config.Wrapped, err = s.UnsealKey.Wrap(ctx, r.RootKey); err != nil {
 		s.Zero()
@@ -113,6 +116,7 @@ func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 // add wraps the unseal key for one seal.
 func (s *Sealing) add(ctx context.Context, n Named, r EnrollRequest) (err error) {
 	p, e := Copy{Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}, Enrolled{Name: n.Name, Type: n.Type, Key: n.Key}
+
 	switch {
 	case n.Auto == nil && len(r.Held) != secret.KeySize:
 		err = errors.New("the key shares are missing")
@@ -126,6 +130,7 @@ func (s *Sealing) add(ctx context.Context, n Named, r EnrollRequest) (err error)
 	default:
 		p.Sealed, err = WrapChecked(ctx, n.Auto, s.UnsealKey)
 	}
+
 	s.Config.Copies, s.Enrollment.Seals = append(s.Config.Copies, p), append(s.Enrollment.Seals, e)
 	return err
 }

@@ -68,10 +68,12 @@ func WrapChecked(ctx context.Context, s Seal, key []byte) ([]byte, error) {
 	if err := CheckNextStart(ctx, s); err != nil {
 		return nil, err
 	}
+
 	wrapped, err := s.Wrap(ctx, key)
 	if err != nil {
 		return nil, err
 	}
+
 	got, err := s.Unwrap(ctx, wrapped)
 	defer clear(got)
 	switch {

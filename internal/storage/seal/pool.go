@@ -33,8 +33,10 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 	if threshold < 2 || len(share) != secret.KeySize+1 {
 		return nil
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if i := slices.IndexFunc(p.kept, func(g given) bool { return subtle.ConstantTimeCompare(g.share, share) == 1 }); i >= 0 {
 		clear(p.kept[i].share)
 		p.kept = slices.Delete(p.kept, i, i+1)
@@ -43,6 +45,7 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 	for len(p.kept) > poolSize(threshold) {
 		p.evictOldest()
 	}
+
 	set := make([][]byte, 1, threshold)
 	set[0] = p.kept[len(p.kept)-1].share
 	return p.complete(set, len(p.kept)-2, threshold, right)
@@ -58,6 +61,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 		clear(key)
 		return nil
 	}
+
 	for i := last; i >= threshold-len(set)-1; i-- {
 		next := p.kept[i].share
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
@@ -78,12 +82,14 @@ func (p *Pool) evictOldest() {
 		count[g.source] += 2
 	}
 	count[newest]--
+
 	most := newest
 	for _, g := range p.kept {
 		if count[g.source] > count[most] {
 			most = g.source
 		}
 	}
+
 	i := slices.IndexFunc(p.kept, func(g given) bool { return g.source == most })
 	clear(p.kept[i].share)
 	p.kept = slices.Delete(p.kept, i, i+1)
@@ -100,6 +106,7 @@ func (p *Pool) Reset() { p.discardShares(func(given) bool { return true }) }
 func (p *Pool) discardShares(which func(given) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, g := range p.kept {
 		if which(g) {
 			clear(g.share)

@@ -27,6 +27,7 @@ func newTransitError(status int, body []byte, secrets ...string) *transitError {
 		Errors []string `json:"errors"`
 	}
 	_ = json.Unmarshal(body, &failed) // a proxy's page has no message
+
 	text := strings.Join(failed.Errors, "; ")
 	for _, s := range secrets {
 		if s != "" {
@@ -84,6 +85,7 @@ func decryptError(err error) error {
 func transportError(err error) error {
 	network, _ := errors.AsType[net.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+
 	kind, remedy := ErrUnreachable, "check that the address setting is correct and the transit server is running"
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), network != nil && network.Timeout():

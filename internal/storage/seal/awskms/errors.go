@@ -26,6 +26,7 @@ func classify(err error) (cause string, class error) {
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.Response != nil && response.Response.Response != nil {
 		status = response.HTTPStatusCode()
 	}
+
 	api, isAPI := errors.AsType[smithy.APIError](err)
 	netErr, isNet := errors.AsType[net.Error](err)
 	_, malformed := errors.AsType[*smithy.DeserializationError](err)
@@ -46,6 +47,7 @@ func classify(err error) (cause string, class error) {
 	case status != 0 || malformed || errors.Is(err, awsauth.ErrNoKeys):
 		return "the response is not an AWS response", seal.ErrBadResponse
 	}
+
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op != "dial" { // without the local port
 			return op.Err.Error(), seal.ErrUnreachable
@@ -77,12 +79,14 @@ func (c *client) kmsError(operation string, err error) error {
 	switch class {
 	case seal.ErrRefused:
 		source := strings.Replace(c.auth.Source, awsauth.SourceVariables, "AWS_ACCESS_KEY_ID, which is also used for snapshot buckets", 1)
-		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right", source, operation)
+		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right",
+			source, operation)
 	case seal.ErrNoKey:
 		remedy = "Check kms_key_id and the region. Enable the key if it is disabled, and cancel its deletion if one is scheduled. The key must be a symmetric encryption key"
 	case secret.ErrOpen:
 		remedy = "Check that the KMS key that encrypted this data is in this region and AWS account"
 	}
+
 	return fmt.Errorf("kms:%s in %s failed (%s). %s: %w", operation, c.auth.Region, c.redact(cause), remedy, class)
 }
 
@@ -91,6 +95,7 @@ func (c *client) credentialsError(err error) error {
 	if class == seal.ErrNoKey || class == secret.ErrOpen {
 		class = seal.ErrRefused
 	}
+
 	if c.auth.Source == awsauth.SourceInstance && class != context.Canceled {
 		ignored := ""
 		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && BucketOwnsVariables(os.Getenv, c.config.Endpoint) {
@@ -99,6 +104,7 @@ func (c *client) credentialsError(err error) error {
 		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service returned none (%s). "+
 			"%sGive the pod an IAM role, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
 	}
+
 	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source of credentials; the seal does not fall back to another source: %w", c.auth.Source, c.redact(cause), class)
 }
 
@@ -112,6 +118,7 @@ var secretLike = regexp.MustCompile(`eyJ[\w.-]+|[A-Za-z0-9+/=]{40,}`)
 func sanitize(text string) string {
 	text = secretLike.ReplaceAllString(text, "[redacted]")
 	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+
 	const limit = 400
 	if len(text) > limit {
 		text = strings.ToValidUTF8(text[:limit], "") + "..."

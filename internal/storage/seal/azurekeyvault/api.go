@@ -53,6 +53,7 @@ func (s *Seal) wrapKey(ctx context.Context, dataKey []byte) (ciphertext []byte, 
 	if err := s.call(ctx, "", "wrapkey", request{Algorithm: wrapAlgorithm, Value: dataKey}, &out); err != nil {
 		return nil, "", err
 	}
+
 	// The host is not compared: behind an endpoint, the vault still uses its own name.
 	key, version := path.Split(out.KeyID)
 	if len(out.Value) == 0 || !restkms.ValidVersion(version) || !strings.HasSuffix(strings.ToLower(key), "/keys/"+strings.ToLower(s.key)+"/") {
@@ -66,6 +67,7 @@ func (s *Seal) unwrapKey(ctx context.Context, version string, ciphertext []byte)
 	if err := s.call(ctx, version, "unwrapkey", request{Algorithm: wrapAlgorithm, Value: ciphertext}, &out); err != nil {
 		return nil, err
 	}
+
 	if len(out.Value) != secret.KeySize {
 		clear(out.Value)
 		return nil, s.wrapError("unwrapkey", restkms.BadResponse(s.vault, "a data key of the wrong size"))
@@ -85,6 +87,7 @@ func (s *Seal) verify(ctx context.Context, version string, message, signature []
 		return s.wrapError("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
 			"If the copy was stored before you added that setting, remove the setting. If the copy was stored later, the data may be forged", secret.ErrOpen))
 	}
+
 	var out struct {
 		Valid *bool `json:"value"`
 	}
@@ -120,7 +123,8 @@ func explain(e *restkms.StatusError, operation string) error {
 	case e.Status == http.StatusUnauthorized:
 		return e.Explain(seal.ErrRefused, "Check that tenant_id is the key vault's tenant, and that the seal's \"resource\" setting is the key vault's DNS suffix")
 	case e.Status == http.StatusForbidden:
-		return e.Explain(seal.ErrRefused, "Check that the server's identity has permission for "+operation+", and that the key permits this operation. Also check the key vault's firewall")
+		return e.Explain(seal.ErrRefused, "Check that the server's identity has permission for "+operation+
+			", and that the key permits this operation. Also check the key vault's firewall")
 	case e.Status == http.StatusBadRequest && e.Code == "BadParameter" && (operation == "unwrapkey" || operation == "verify"):
 		return e.Explain(secret.ErrOpen, "Configure the seal to use the key that wrapped this data")
 	case e.Status == http.StatusBadRequest && e.Code != "":

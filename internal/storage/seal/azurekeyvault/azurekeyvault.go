@@ -32,10 +32,12 @@ func New(c Config) (*Seal, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	vault, err := c.vaultURL(resource)
 	if err != nil {
 		return nil, err
 	}
+
 	identity, err := c.Credentials.identity(resource, authority)
 	if err != nil {
 		return nil, err
@@ -51,12 +53,14 @@ func (s *Seal) keyURL() string { return s.vault + "/keys/" + s.key }
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
 	ciphertext, version, err := s.wrapKey(ctx, dataKey)
 	if err != nil {
 		return nil, err
 	}
+
 	e := &restkms.Envelope{Key: s.keyURL(), Version: version, DataKey: ciphertext}
 	if err := e.Seal(Type, dataKey, key); err != nil {
 		return nil, err
@@ -66,6 +70,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
+
 	again, err := s.open(ctx, e)
 	defer clear(again)
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, key) != 1 {
@@ -74,6 +79,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return e.Marshal(Type)
 }
 
@@ -81,10 +87,12 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
 		return nil, s.wrapError("unwrapkey", err)
 	}
+
 	key, err := s.open(ctx, e)
 	if errors.Is(err, errNotFound) && !strings.EqualFold(e.Key, s.keyURL()) {
 		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure the seal to use that key", secret.ErrOpen, e.Key))
@@ -99,13 +107,16 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 		}
 	} else if len(e.Signature) > 0 {
 		// Otherwise the next rotation would drop the signature without anybody's consent.
-		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true in the seal stanza", secret.ErrOpen))
+		return nil, s.wrapError("unwrapkey",
+			fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true in the seal stanza", secret.ErrOpen))
 	}
+
 	dataKey, err := s.unwrapKey(ctx, e.Version, e.DataKey)
 	if err != nil {
 		return nil, err
 	}
 	defer dataKey.Zero()
+
 	key, err := e.Open(Type, s.vault, dataKey)
 	return key, s.wrapError("unwrapkey", err)
 }
@@ -114,10 +125,12 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
 		return false, s.wrapError("unwrapkey", err)
 	}
+
 	_, current, err := s.wrapKey(ctx, make([]byte, secret.KeySize))
 	return err == nil && current != e.Version, err
 }
@@ -126,13 +139,16 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	if len(b.WrappedKey) == 0 || !restkms.ValidVersion(b.KeyID) {
 		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the data has no wrapped key, or no valid key version", secret.ErrOpen))
 	}
+
 	var ciphertext base64URL
 	if ciphertext.UnmarshalText(b.WrappedKey) != nil {
 		ciphertext = b.WrappedKey
 	}
+
 	dataKey, err := s.unwrapKey(ctx, b.KeyID, ciphertext)
 	if errors.Is(err, errNotFound) {
 		err = fmt.Errorf("%w. The data needs version %s of the key", err, b.KeyID)

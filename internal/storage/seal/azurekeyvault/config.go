@@ -36,10 +36,12 @@ func (c Config) cloud() (resource, authority string, err error) {
 	default:
 		return "", "", errors.New("environment must be AzurePublicCloud, AzureUSGovernmentCloud or AzureChinaCloud. For any other cloud, set resource and AZURE_AUTHORITY_HOST instead")
 	}
+
 	resource = strings.ToLower(cmp.Or(c.Resource, resource))
 	if !regexp.MustCompile(`^[0-9a-z-]+(\.[0-9a-z-]+)+$`).MatchString(resource) {
 		return "", "", errors.New("resource must be a DNS suffix without https://, such as managedhsm.azure.net")
 	}
+
 	if authority, err = restkms.ParseEndpoint(cmp.Or(c.Credentials.AuthorityHost, authority)); err != nil {
 		return "", "", fmt.Errorf("AZURE_AUTHORITY_HOST: %w", err)
 	}
@@ -59,6 +61,7 @@ func (c Config) vaultURL(resource string) (string, error) {
 			return "", fmt.Errorf("%s must be the short name, not a URL", p.name)
 		}
 	}
+
 	address, err := restkms.ParseEndpoint(cmp.Or(c.Endpoint, "https://"+c.VaultName+"."+resource))
 	if err != nil {
 		return "", fmt.Errorf("endpoint: %w", err)
@@ -76,6 +79,7 @@ func (c Config) KeyName() string {
 	if err != nil {
 		return ""
 	}
+
 	name := vault + "/keys/" + strings.ToLower(c.Key)
 	if c.Signed {
 		name += " (signed)"

@@ -48,6 +48,7 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 		c.ClientSecret = secret.Bytes(getenv("AZURE_CLIENT_SECRET"))
 	}
 	c.TenantID, c.ClientID = cmp.Or(c.TenantID, getenv("AZURE_TENANT_ID")), cmp.Or(c.ClientID, getenv("AZURE_CLIENT_ID"))
+
 	if c.CertificatePath == "" {
 		c.CertificatePath = getenv("AZURE_CLIENT_CERTIFICATE_PATH")
 	}
@@ -56,10 +57,12 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	}
 	chain := getenv("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN")
 	c.SendChain = chain == "1" || strings.EqualFold(chain, "true")
+
 	c.TokenFile, c.AuthorityHost = getenv("AZURE_FEDERATED_TOKEN_FILE"), getenv("AZURE_AUTHORITY_HOST")
 	if c.Method != "" && c.Method != "default" || len(c.ClientSecret) > 0 {
 		return c, nil // as in Vault, the variables below apply only to the default order
 	}
+
 	switch strings.ToLower(getenv("AZURE_TOKEN_CREDENTIALS")) {
 	case "", "prod":
 	case "environmentcredential":
@@ -71,6 +74,7 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	default:
 		return c, errors.New("AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential; the server does not run commands, such as the Azure CLI, to get credentials")
 	}
+
 	if getenv("AZURE_USERNAME") != "" && c.Method == "" && c.method() == managedIdentity {
 		return c, errors.New("AZURE_USERNAME is not supported: use a client secret, a certificate, workload identity or a managed identity")
 	}
@@ -99,34 +103,48 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 	var missing string
 	switch method := c.method(); method {
 	case clientSecret:
-		id = restkms.Identity{Name: "the client secret", Remedy: "Check tenant_id, client_id and client_secret. Also check that the client secret has not expired"}
+		id = restkms.Identity{
+			Name:   "the client secret",
+			Remedy: "Check tenant_id, client_id and client_secret. Also check that the client secret has not expired",
+		}
 		if len(c.ClientSecret) == 0 {
 			missing = "client_secret or AZURE_CLIENT_SECRET"
 		}
 	case certificate:
-		id = restkms.Identity{Name: "the client certificate", Remedy: "Check the certificate file. The certificate must be registered for client_id and must not have expired"}
+		id = restkms.Identity{
+			Name:   "the client certificate",
+			Remedy: "Check the certificate file. The certificate must be registered for client_id and must not have expired",
+		}
 		if c.CertificatePath == "" {
 			missing = "cert_path or AZURE_CLIENT_CERTIFICATE_PATH"
 		}
 	case workloadIdentity:
-		id = restkms.Identity{Name: "workload identity", Remedy: "Check AZURE_FEDERATED_TOKEN_FILE. Also check the federated credential's issuer, subject and audience"}
+		id = restkms.Identity{
+			Name:   "workload identity",
+			Remedy: "Check AZURE_FEDERATED_TOKEN_FILE. Also check the federated credential's issuer, subject and audience",
+		}
 		if c.TokenFile == "" {
 			missing = "AZURE_FEDERATED_TOKEN_FILE, which is set in pods that have the label azure.workload.identity/use"
 		}
 	case managedIdentity:
-		id = restkms.Identity{Name: "a managed identity", Remedy: "Assign the managed identity to this machine. If the identity is user-assigned, set client_id"}
+		id = restkms.Identity{
+			Name:   "a managed identity",
+			Remedy: "Assign the managed identity to this machine. If the identity is user-assigned, set client_id",
+		}
 		if c.Method != managedIdentity {
 			id.Name += ", because no other credentials are set"
 		}
 	default:
 		return id, errors.New("auth_method must be client_secret, certificate, workload_identity, managed_identity, environment or default")
 	}
+
 	if missing == "" && c.method() != managedIdentity && (c.TenantID == "" || c.ClientID == "") {
 		missing = "tenant_id and client_id, or AZURE_TENANT_ID and AZURE_CLIENT_ID"
 	}
 	if missing != "" {
 		return id, fmt.Errorf("logging in with %s needs %s", id.Name, missing)
 	}
+
 	id.Fetch = func(ctx context.Context, client *http.Client) (restkms.Token, error) {
 		credential, err := c.newCredential(azcore.ClientOptions{
 			Cloud:     cloud.Configuration{ActiveDirectoryAuthorityHost: authority},
@@ -136,6 +154,7 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 		if err != nil {
 			return restkms.Token{}, err
 		}
+
 		token, err := credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{"https://" + resource + "/.default"}})
 		return restkms.Token{Value: token.Token, Expiry: token.ExpiresOn}, err
 	}
@@ -166,6 +185,7 @@ func (c Credentials) newCredential(options azcore.ClientOptions) (azcore.TokenCr
 		return azidentity.NewClientAssertionCredential(c.TenantID, c.ClientID, assertion,
 			&azidentity.ClientAssertionCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true})
 	}
+
 	managed := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: options}
 	if c.ResourceID != "" {
 		managed.ID = azidentity.ResourceID(c.ResourceID)
@@ -181,14 +201,21 @@ func (c Credentials) certificateCredential(options azcore.ClientOptions) (azcore
 		return nil, err
 	}
 	defer clear(content)
+
 	password := c.CertificatePassword
 	if text, err := usertext.Decode(content); err == nil && strings.Contains(text, "-----BEGIN") {
 		content, password = usertext.PEM(text), nil
 	}
+
 	chain, key, err := azidentity.ParseCertificates(content, password)
 	if err != nil {
-		return nil, fmt.Errorf("%s must contain a certificate and its RSA key, in unencrypted PEM or in PKCS #12: %w", c.CertificatePath, err)
+		return nil, fmt.Errorf("%s must contain a certificate and its RSA key, in unencrypted PEM or in PKCS #12: %w",
+			c.CertificatePath, err)
 	}
 	return azidentity.NewClientCertificateCredential(c.TenantID, c.ClientID, chain, key,
-		&azidentity.ClientCertificateCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true, SendCertificateChain: c.SendChain})
+		&azidentity.ClientCertificateCredentialOptions{
+			ClientOptions:            options,
+			DisableInstanceDiscovery: true,
+			SendCertificateChain:     c.SendChain,
+		})
 }

@@ -38,13 +38,20 @@ func checksum(b []byte) string { return strconv.FormatUint(uint64(restkms.CRC32C
 // encrypt uses the key's primary version.
 func (s *Seal) encrypt(ctx context.Context, plaintext []byte) (ciphertext []byte, version string, err error) {
 	aad := restkms.Purpose(Type)
-	out, err := s.call(ctx, "encrypt", request{Plaintext: plaintext, PlaintextCRC32C: checksum(plaintext), AAD: aad, AADCRC32C: checksum(aad)})
+	out, err := s.call(ctx, "encrypt", request{
+		Plaintext:       plaintext,
+		PlaintextCRC32C: checksum(plaintext),
+		AAD:             aad,
+		AADCRC32C:       checksum(aad),
+	})
 	if err != nil {
 		return nil, "", err
 	}
+
 	// The response may name the project by its ID or by its number.
 	_, inProject, _ := strings.Cut(s.name, "/locations/")
 	_, version, _ = strings.Cut(out.Name, "/locations/"+inProject+"/cryptoKeyVersions/")
+
 	switch {
 	case !out.VerifiedPlaintext || !out.VerifiedAAD:
 		err = restkms.BadResponse(s.endpoint, "no confirmation that it verified the request's checksums")
@@ -61,10 +68,12 @@ func (s *Seal) decrypt(ctx context.Context, ciphertext, aad []byte) (secret.Byte
 	if len(aad) > 0 {
 		in.AAD, in.AADCRC32C = aad, checksum(aad)
 	}
+
 	out, err := s.call(ctx, "decrypt", in)
 	if err != nil {
 		return nil, err
 	}
+
 	if len(out.Plaintext) == 0 || out.PlaintextCRC32C.String() != checksum(out.Plaintext) {
 		clear(out.Plaintext)
 		return nil, s.wrapError("decrypt", restkms.BadResponse(s.endpoint, "a plaintext that does not match its checksum"))
@@ -83,7 +92,8 @@ func (s *Seal) call(ctx context.Context, method string, in request) (out respons
 func explain(e *restkms.StatusError) error {
 	switch {
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check that this machine's clock is correct, and that the service account and its key are enabled")
+		return e.Explain(seal.ErrRefused,
+			"Check that this machine's clock is correct, and that the service account and its key are enabled")
 	case e.Status == http.StatusForbidden:
 		return e.Explain(seal.ErrRefused, "Grant roles/cloudkms.cryptoKeyEncrypterDecrypter on the key to the server's identity")
 	case e.Code == "NOT_FOUND":
@@ -91,7 +101,8 @@ func explain(e *restkms.StatusError) error {
 	case e.Code == "FAILED_PRECONDITION" && strings.Contains(e.Message, "is not enabled"):
 		return e.Explain(seal.ErrNoKey, "Enable that key version. If it is scheduled for destruction, restore it first")
 	case e.Code == "FAILED_PRECONDITION":
-		return e.Explain(seal.ErrRefused, "Check that the project has billing enabled. The key must be a symmetric encryption key and must have a primary version")
+		return e.Explain(seal.ErrRefused,
+			"Check that the project has billing enabled. The key must be a symmetric encryption key and must have a primary version")
 	case e.Code == "INVALID_ARGUMENT" && strings.HasPrefix(e.Message, "Decryption failed"):
 		return e.Explain(secret.ErrOpen, "Configure the seal to use the key that encrypted this data")
 	}

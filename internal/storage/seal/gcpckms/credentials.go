@@ -25,6 +25,7 @@ const scope = "https://www.googleapis.com/auth/cloud-platform"
 // WithEnvironment fills in what Google's libraries take from the environment, in the order of Application Default Credentials.
 func (c Config) WithEnvironment(getenv func(string) string) Config {
 	c.Universe, c.QuotaProject = getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), getenv("GOOGLE_CLOUD_QUOTA_PROJECT")
+
 	c.Credentials = cmp.Or(c.Credentials, getenv("GOOGLE_APPLICATION_CREDENTIALS"))
 	if home := getenv("HOME"); c.Credentials == "" && home != "" {
 		path := filepath.Join(home, ".config", "gcloud", "application_default_credentials.json")
@@ -44,6 +45,7 @@ func (c Config) identity() restkms.Identity {
 			Fetch:  c.tokenFromMetadata,
 		}
 	}
+
 	return restkms.Identity{
 		Name:   "the configured credentials",
 		Remedy: "Check the credentials file. For workload identity federation, also check the projected token's audience and the workload identity pool's provider",
@@ -57,6 +59,7 @@ func (c Config) tokenFromMetadata(ctx context.Context, client *http.Client) (res
 	if err != nil {
 		return restkms.Token{}, err
 	}
+
 	var token oauth2.Token
 	if err := json.Unmarshal([]byte(body), &token); err != nil {
 		return restkms.Token{}, err
@@ -71,6 +74,7 @@ func (c Config) tokenFromCredentials(ctx context.Context, client *http.Client) (
 		return restkms.Token{}, err
 	}
 	defer clear(content)
+
 	var source oauth2.TokenSource
 	if file.Type == google.ServiceAccount {
 		// A self-signed JWT needs no token endpoint, and works in every universe.
@@ -84,6 +88,7 @@ func (c Config) tokenFromCredentials(ctx context.Context, client *http.Client) (
 		}
 		source = credentials.TokenSource
 	}
+
 	token, err := source.Token()
 	if err != nil {
 		return restkms.Token{}, err
@@ -120,13 +125,16 @@ func (c Config) readCredentials() (content []byte, file credentialsFile, err err
 			return nil, file, err
 		}
 	}
+
 	text, err := usertext.Decode(content)
 	clear(content)
 	if content = []byte(text); err != nil || json.Unmarshal(content, &file) != nil {
 		return nil, file, errors.New("the credentials are not a JSON file from Google Cloud")
 	}
+
 	if universe := cmp.Or(file.Universe, defaultUniverse); universe != c.universe() {
-		return nil, file, fmt.Errorf("the credentials are for the universe domain %.100q: set GOOGLE_CLOUD_UNIVERSE_DOMAIN to that domain", universe)
+		return nil, file, fmt.Errorf("the credentials are for the universe domain %.100q: set GOOGLE_CLOUD_UNIVERSE_DOMAIN to that domain",
+			universe)
 	}
 	return content, file, file.check()
 }
@@ -141,8 +149,10 @@ func (f *credentialsFile) check() error {
 		case f.Web != nil || f.Installed != nil:
 			return errors.New("these are OAuth client credentials, which need a browser: use a service account or workload identity federation")
 		}
+
 		switch f.Type {
-		case google.ServiceAccount, google.ExternalAccount, google.ImpersonatedServiceAccount, google.AuthorizedUser, google.ExternalAccountAuthorizedUser:
+		case google.ServiceAccount, google.ExternalAccount, google.ImpersonatedServiceAccount,
+			google.AuthorizedUser, google.ExternalAccountAuthorizedUser:
 		default:
 			return fmt.Errorf("credentials of type %.40q are not supported", f.Type)
 		}

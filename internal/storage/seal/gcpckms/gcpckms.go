@@ -74,6 +74,7 @@ func New(c Config) (*Seal, error) {
 			return nil, fmt.Errorf("%s must be the short name, without slashes or spaces", p.name)
 		}
 	}
+
 	endpoint, err := c.endpoint()
 	if err != nil && c.Endpoint == "" {
 		return nil, errors.New("GOOGLE_CLOUD_UNIVERSE_DOMAIN must be a domain name, such as googleapis.com")
@@ -89,12 +90,14 @@ func (s *Seal) Type() string { return Type }
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
 	ciphertext, version, err := s.encrypt(ctx, dataKey)
 	if err != nil {
 		return nil, err
 	}
+
 	again, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
 	defer again.Zero()
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
@@ -103,6 +106,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	e := restkms.Envelope{Key: s.name, Version: version, DataKey: ciphertext}
 	if err := e.Seal(Type, dataKey, key); err != nil {
 		return nil, err
@@ -114,10 +118,12 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
 		return nil, s.wrapError("decrypt", err)
 	}
+
 	dataKey, err := s.decrypt(ctx, e.DataKey, restkms.Purpose(Type))
 	if err != nil && e.Key != s.name {
 		return nil, fmt.Errorf("%w. The stored copy of the unseal key was wrapped with the KMS key %.300q", err, e.Key)
@@ -125,6 +131,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer dataKey.Zero()
+
 	key, err := e.Open(Type, s.endpoint, dataKey)
 	return key, s.wrapError("decrypt", err)
 }
@@ -133,10 +140,12 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	e, err := restkms.ParseEnvelope(Type, wrapped)
 	if err != nil {
 		return false, s.wrapError("decrypt", err)
 	}
+
 	_, primary, err := s.encrypt(ctx, make([]byte, secret.KeySize))
 	return err == nil && primary != e.Version, err
 }
@@ -145,10 +154,12 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, restkms.Timeout)
 	defer cancel()
+
 	ciphertext := b.WrappedKey
 	if len(ciphertext) == 0 {
 		ciphertext = b.Ciphertext
 	}
+
 	plaintext, err := s.decrypt(ctx, ciphertext, nil)
 	if errors.Is(err, secret.ErrOpen) && b.KeyID != "" {
 		err = fmt.Errorf("%w. The stored metadata says that the data was encrypted with the key %.300q", err, b.KeyID)

@@ -59,6 +59,7 @@ func Parse(p map[string]string) (Config, error) {
 	case c.PIN == "":
 		return c, errors.New("pin is missing: set it to the user PIN, file://PATH or env://NAME")
 	}
+
 	if p["slot"] != "" {
 		slot, err := parseNumber(p["slot"])
 		if err != nil {
@@ -66,15 +67,19 @@ func Parse(p map[string]string) (Config, error) {
 		}
 		c.Slot = &slot
 	}
+
 	if c.Key, err = ConfiguredKey(p); err != nil {
 		return c, err
 	}
+
 	if c.Mechanism, err = parseMechanism(p["mechanism"]); err != nil {
 		return c, err
 	}
+
 	if c.OAEPHash, err = parseHash(cmp.Or(p["rsa_oaep_hash"], "sha256")); err != nil {
 		return c, err
 	}
+
 	if c.EncryptOnToken, err = strconv.ParseBool(cmp.Or(p["disable_software_encryption"], "false")); err != nil {
 		return c, errors.New("disable_software_encryption must be true or false")
 	}
@@ -145,6 +150,7 @@ func ParseKeyName(s string) (KeyName, bool) {
 	if i < 0 {
 		return KeyName{}, false
 	}
+
 	id, err := parseID(s[i+1:])
 	k := KeyName{s[:i], id}
 	return k, err == nil && k != KeyName{}

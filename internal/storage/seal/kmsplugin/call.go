@@ -66,6 +66,7 @@ func (s *Seal) call(ctx context.Context, op operation) ([]byte, error) {
 	if ctx.Err() != nil {
 		return nil, s.interrupted(ctx.Err())
 	}
+
 	limited, cancel := context.WithTimeout(context.Background(), s.config.Timeout)
 	select {
 	case s.busy <- struct{}{}:
@@ -76,6 +77,7 @@ func (s *Seal) call(ctx context.Context, op operation) ([]byte, error) {
 		cancel()
 		return nil, s.interrupted(limited.Err())
 	}
+
 	var result []byte
 	done := make(chan error, 1)
 	go func() {
@@ -85,6 +87,7 @@ func (s *Seal) call(ctx context.Context, op operation) ([]byte, error) {
 		<-s.busy
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		return result, err
@@ -118,11 +121,13 @@ func (s *Seal) attempt(ctx context.Context, op operation) (result []byte, err er
 	if ctx.Err() != nil {
 		return nil, s.interrupted(ctx.Err())
 	}
+
 	if s.instance == nil {
 		if err := s.start(ctx); err != nil {
 			return nil, err
 		}
 	}
+
 	if result, err = op(ctx, s.instance); err != nil {
 		return nil, s.toSealError(ctx, err)
 	}
@@ -137,16 +142,23 @@ func (s *Seal) start(ctx context.Context) error {
 	if err, rejected := s.config.Rejected.errors.Load(params["pin"]); rejected {
 		return err.(error)
 	}
+
 	command, err := s.config.Command()
 	if err != nil {
 		return fmt.Errorf("seal: %s: %w: %w", s.Type(), seal.ErrSettings, err)
 	}
+
 	in := &instance{pin: params["pin"], secrets: secretValues(params, s.config.Public, command)}
 	s.instance = in
-	protocol := pluginhost.Protocol{CookieKey: "OPENBAO_KMS_PLUGIN", CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328", Versions: []int{1}}
+	protocol := pluginhost.Protocol{
+		CookieKey:   "OPENBAO_KMS_PLUGIN",
+		CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328",
+		Versions:    []int{1},
+	}
 	if in.process, err = pluginhost.Start(ctx, command, protocol); err != nil {
 		return s.toSealError(ctx, err)
 	}
+
 	in.client = pb.NewWrapperClient(in.process.Conn)
 	configured, err := in.client.SetConfig(ctx, &pb.SetConfigRequest{Options: &wrapping.RPCOptions{WithConfigMap: params}}, limitResponse())
 	if err == nil {
@@ -171,6 +183,7 @@ func (s *Seal) toSealError(ctx context.Context, cause error) error {
 			}
 		}
 	}
+
 	err := fmt.Errorf("seal: %s: %w: %s", s.Type(), kind, redact(message, in.secrets))
 	switch {
 	case slices.ContainsFunc(wrongPINCodes(), mentionedIn(cause)):
@@ -191,6 +204,7 @@ func (in *instance) decrypt(ctx context.Context, blob *wrapping.BlobInfo) ([]byt
 func (in *instance) finalize() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
+
 	_, _ = in.client.Finalize(ctx, &pb.FinalizeRequest{WrapperId: in.id}, limitResponse())
 	in.process.Kill()
 }

@@ -40,10 +40,12 @@ func classify(err error) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		return seal.ErrTimeout
 	}
+
 	st, fromPlugin := status.FromError(err)
 	if !fromPlugin {
 		return seal.ErrUnreachable
 	}
+
 	switch st.Code() {
 	case codes.DeadlineExceeded:
 		return seal.ErrTimeout
@@ -98,6 +100,7 @@ func secretValues(params map[string]string, public []string, c pluginhost.Comman
 			}
 		}
 	}
+
 	for name, value := range params {
 		if !slices.Contains(public, name) {
 			add(value)
@@ -112,6 +115,7 @@ func secretValues(params map[string]string, public []string, c pluginhost.Comman
 	if pin := params["pin"]; pin != "" {
 		values = append(values, pin)
 	}
+
 	slices.SortFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	return values
 }
@@ -123,6 +127,7 @@ func redact(message string, secrets []string) string {
 		pairs = append(pairs, s, "[redacted]")
 	}
 	message = strings.NewReplacer(pairs...).Replace(message)
+
 	if len(message) > maxMessage {
 		message = message[:maxMessage] + "…"
 	}

@@ -88,6 +88,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	var e envelope
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
+
 	sent := bytes.Clone(dataKey) // the call may outlive this function
 	blob, err := s.call(ctx, func(ctx context.Context, in *instance) ([]byte, error) {
 		encrypted, err := in.client.Encrypt(ctx, &pb.EncryptRequest{WrapperId: in.id, Plaintext: sent}, limitResponse())
@@ -97,6 +98,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		if proto.Size(encrypted.Ciphertext) == 0 {
 			return nil, errGarbage
 		}
+
 		back, err := in.decrypt(ctx, encrypted.Ciphertext)
 		defer clear(back)
 		if err != nil && classify(err) != secret.ErrOpen {
@@ -105,12 +107,14 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		if subtle.ConstantTimeCompare(back, sent) != 1 {
 			return nil, errGarbage
 		}
+
 		clear(sent)
 		return proto.Marshal(encrypted.Ciphertext)
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	e.Blob = blob
 	if e.Box, err = secret.Seal(dataKey, key, e.aad()); err != nil {
 		return nil, err
@@ -124,12 +128,14 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("seal: %s: %w", s.Type(), err)
 	}
+
 	return s.call(ctx, func(ctx context.Context, in *instance) ([]byte, error) {
 		dataKey, err := in.decrypt(ctx, blob)
 		if err != nil {
 			return nil, err
 		}
 		defer clear(dataKey)
+
 		key, err := secret.Open(dataKey, e.Box, e.aad())
 		if err != nil {
 			return nil, errGarbage
@@ -144,6 +150,7 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	if err != nil || s.config.NeverStale {
 		return false, err
 	}
+
 	// The protocol's KeyId call is not used: some plugins format it differently from the ID in their ciphertexts.
 	current, err := s.call(ctx, func(ctx context.Context, in *instance) ([]byte, error) {
 		probe, err := in.client.Encrypt(ctx, &pb.EncryptRequest{WrapperId: in.id, Plaintext: make([]byte, secret.KeySize)}, limitResponse())
@@ -158,6 +165,7 @@ func (s *Seal) Close() error {
 	s.closed.Store(true)
 	s.busy <- struct{}{}
 	defer func() { <-s.busy }()
+
 	if s.instance != nil {
 		s.instance.finalize()
 		s.instance = nil

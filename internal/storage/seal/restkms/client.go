@@ -54,6 +54,7 @@ func (c *Client) Post(ctx context.Context, url string, in, out any) error {
 		return err
 	}
 	defer clear(body)
+
 	if token := c.token.Load(); token != nil && time.Until(token.Expiry) > refreshMargin {
 		var status *StatusError
 		if err := c.post(ctx, url, token, body, out); !errors.As(err, &status) || status.Status != http.StatusUnauthorized {
@@ -61,6 +62,7 @@ func (c *Client) Post(ctx context.Context, url string, in, out any) error {
 		}
 		c.token.Store(nil) // revoked, or the clock was corrected after a power cut
 	}
+
 	token, err := c.fetchToken(ctx)
 	if err != nil {
 		return fmt.Errorf("log in with %s: %w", c.identity.Name, err)
@@ -81,11 +83,13 @@ func (c *Client) post(ctx context.Context, url string, token *Token, body []byte
 	req.Header.Set("Authorization", "Bearer "+token.Value)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "strongroom")
+
 	resp, response, err := exchange(c.transport, req)
 	if err != nil {
 		return err
 	}
 	defer clear(response)
+
 	if resp.StatusCode != http.StatusOK {
 		return parseStatus(req.URL.Host, resp.StatusCode, response)
 	}
@@ -102,6 +106,7 @@ func (c *Client) fetchToken(ctx context.Context) (*Token, error) {
 	if err == nil && token.Value != "" && !strings.ContainsFunc(token.Value, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return &token, nil
 	}
+
 	last := observer.last.Load()
 	switch {
 	case last == nil && ctx.Err() != nil:

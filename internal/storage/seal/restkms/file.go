@@ -16,6 +16,7 @@ func ReadFile(path string) ([]byte, error) {
 	if len(path) > 200 {
 		name = "the file"
 	}
+
 	content, err := readLimited(path)
 	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
 		err = pathErr.Err
@@ -32,6 +33,7 @@ func readLimited(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+
 	content, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	switch {
 	case err != nil:

@@ -32,6 +32,7 @@ func parseStatus(host string, status int, body []byte) *StatusError {
 			InnerError      struct{ Code string }
 		}
 	}
+
 	e := &StatusError{Host: host, Status: status}
 	if json.Unmarshal(body, &oauth) == nil {
 		e.Code, e.Message = oauth.Error, oauth.Description
@@ -39,6 +40,7 @@ func parseStatus(host string, status int, body []byte) *StatusError {
 		code, _ := api.Error.Code.(string)
 		e.Code, e.Message = cmp.Or(api.Error.InnerError.Code, api.Error.Status, code), api.Error.Message
 	}
+
 	e.Code, e.Message = oneLine(e.Code, 64), oneLine(e.Message, 500)
 	return e
 }

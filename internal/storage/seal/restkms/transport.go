@@ -66,6 +66,7 @@ func exchange(transport http.RoundTripper, req *http.Request) (*http.Response, [
 		return nil, nil, networkError(req.Context(), host, err)
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	switch {
 	case err != nil:
@@ -75,6 +76,7 @@ func exchange(transport http.RoundTripper, req *http.Request) (*http.Response, [
 	case resp.StatusCode >= 300 && resp.StatusCode < 400:
 		return nil, nil, BadResponse(host, "a redirect, which the seal does not follow")
 	}
+
 	resp.Body = io.NopCloser(bytes.NewReader(body))
 	return resp, body, nil
 }

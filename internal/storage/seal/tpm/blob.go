@@ -29,6 +29,7 @@ func (b *blob) encode() ([]byte, error) {
 		out.AddUint8(p.index)
 		out.AddBytes(p.value[:])
 	}
+
 	body, err := out.Bytes()
 	sum := sha256.Sum256(body)
 	return append(body, sum[:]...), err
@@ -43,16 +44,19 @@ func decodeBlob(data []byte) (*blob, error) {
 	if sum := sha256.Sum256(in); !bytes.HasSuffix(data, sum[:]) {
 		return nil, damaged
 	}
+
 	var version uint8
 	if !in.ReadUint8(&version) || version != blobVersion {
 		return nil, damaged
 	}
+
 	var b blob
 	for _, field := range []*[]byte{&b.primary, &b.public, &b.private} {
 		if !in.ReadUint16LengthPrefixed((*cryptobyte.String)(field)) || len(*field) == 0 || len(*field) > maxResponse/4 {
 			return nil, damaged
 		}
 	}
+
 	for !in.Empty() {
 		var p pcr
 		if !in.ReadUint8(&p.index) || !in.CopyBytes(p.value[:]) || p.index >= pcrCount || len(b.pcrs) > 0 && p.index <= b.pcrs[len(b.pcrs)-1].index {

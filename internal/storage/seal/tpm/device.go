@@ -41,6 +41,7 @@ func parseDevice(path string) (device, error) {
 	if !filepath.IsAbs(path) {
 		return device{}, fmt.Errorf("device: %q is not an absolute path: use %s, or the path of swtpm's Unix socket", path, DefaultDevice)
 	}
+
 	path = filepath.Clean(path)
 	match := devicePath.FindStringSubmatch(path)
 	return device{path: path, socket: match == nil, managed: match != nil && match[1] != ""}, nil
@@ -65,6 +66,7 @@ func (d device) open(ctx context.Context, timeout time.Duration) (*conn, error) 
 		_ = socket.SetDeadline(time.Now().Add(2 * timeout)) // fails only on a closed socket
 		return &conn{ctx: ctx, file: socket}, nil
 	}
+
 	// os.OpenFile would set O_NONBLOCK, with which the driver reports a response that is not ready as the end of the file.
 	fd, err := syscall.Open(d.path, syscall.O_RDWR|syscall.O_CLOEXEC|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -87,11 +89,13 @@ func (c *conn) Send(command []byte) ([]byte, error) {
 		if err := errors.Join(c.broken, c.ctx.Err()); err != nil {
 			return nil, err
 		}
+
 		response, err := c.exchange(command)
 		if err != nil {
 			c.broken = err
 			return nil, err
 		}
+
 		switch tpm2.TPMRC(binary.BigEndian.Uint32(response[6:])) {
 		case tpm2.TPMRCRetry, tpm2.TPMRCYielded, tpm2.TPMRCTesting, tpm2.TPMRCCanceled, tpm2.TPMRCNVRate, tpm2.TPMRCNVUnavailable:
 		default:
@@ -106,11 +110,13 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 	if _, err := c.file.Write(command); err != nil {
 		return nil, ioError(err)
 	}
+
 	response := make([]byte, maxResponse)
 	n, err := io.ReadAtLeast(c.file, response, headerSize)
 	if err != nil {
 		return nil, ioError(err)
 	}
+
 	tag, size := tpm2.TPMST(binary.BigEndian.Uint16(response)), int64(binary.BigEndian.Uint32(response[2:]))
 	switch {
 	case tag == tagTPM12:
@@ -118,6 +124,7 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 	case tag != tpm2.TPMSTNoSessions && tag != tpm2.TPMSTSessions, size < int64(n), size > maxResponse:
 		return nil, failure(seal.ErrBadResponse, "the device did not send a TPM 2.0 response: check the seal's \"device\" setting")
 	}
+
 	if _, err := io.ReadFull(c.file, response[n:size]); err != nil {
 		return nil, ioError(err)
 	}
@@ -130,8 +137,13 @@ func (c *conn) flushAll() error {
 	if c.managed {
 		return nil
 	}
+
 	for _, kind := range []tpm2.TPMHT{tpm2.TPMHTTransient, tpm2.TPMHTHMACSession} { // the latter lists policy sessions too
-		response, err := tpm2.GetCapability{Capability: tpm2.TPMCapHandles, Property: uint32(kind) << 24, PropertyCount: maxHandles}.Execute(c)
+		response, err := tpm2.GetCapability{
+			Capability:    tpm2.TPMCapHandles,
+			Property:      uint32(kind) << 24,
+			PropertyCount: maxHandles,
+		}.Execute(c)
 		if err != nil {
 			return fmt.Errorf("list handles: %w", err)
 		}
@@ -139,6 +151,7 @@ func (c *conn) flushAll() error {
 		if err != nil {
 			return fmt.Errorf("list handles: %w", err)
 		}
+
 		for _, handle := range list.Handle {
 			if _, err := (tpm2.FlushContext{FlushHandle: handle}).Execute(c); err != nil {
 				return fmt.Errorf("flush a handle: %w", err)
@@ -151,6 +164,7 @@ func (c *conn) flushAll() error {
 // close flushes the call's handles, even if the caller has given up. If that fails, the next call flushes them.
 func (c *conn) close() {
 	defer c.file.Close()
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), time.Second)
 	defer cancel()
 	c.ctx = ctx

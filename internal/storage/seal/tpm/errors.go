@@ -42,6 +42,7 @@ func (s *Seal) explain(err error) error {
 	default:
 		err = failure(seal.ErrBadResponse, "the TPM's response is invalid (%v): if this persists, the TPM or its connection is faulty", err)
 	}
+
 	return fmt.Errorf("TPM %s: %w", s.device.path, err)
 }
 

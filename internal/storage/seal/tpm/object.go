@@ -23,21 +23,33 @@ func (c *conn) seal(key []byte, list []uint8) (*blob, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	parent, err := c.loadPrimary(nil)
 	if err != nil {
 		return nil, err
 	}
+
 	// The object has no password to guess. Without noDA, the TPM would count each power cut as a wrong password.
 	template := tpm2.TPMTPublic{
-		Type: tpm2.TPMAlgKeyedHash, NameAlg: tpm2.TPMAlgSHA256,
-		ObjectAttributes: tpm2.TPMAObject{FixedTPM: true, FixedParent: true, NoDA: true, AdminWithPolicy: true, UserWithAuth: len(pcrs) == 0},
+		Type:    tpm2.TPMAlgKeyedHash,
+		NameAlg: tpm2.TPMAlgSHA256,
+		ObjectAttributes: tpm2.TPMAObject{
+			FixedTPM:        true,
+			FixedParent:     true,
+			NoDA:            true,
+			AdminWithPolicy: true,
+			UserWithAuth:    len(pcrs) == 0,
+		},
 	}
 	if len(pcrs) > 0 {
 		template.AuthPolicy.Buffer = policyDigest(pcrs)
 	}
+
 	sensitive := &tpm2.TPMSSensitiveCreate{Data: tpm2.NewTPMUSensitiveCreate(&tpm2.TPM2BSensitiveData{Buffer: key})}
 	response, err := tpm2.Create{
-		ParentHandle: parent.asParent(), InSensitive: tpm2.TPM2BSensitiveCreate{Sensitive: sensitive}, InPublic: tpm2.New2B(template),
+		ParentHandle: parent.asParent(),
+		InSensitive:  tpm2.TPM2BSensitiveCreate{Sensitive: sensitive},
+		InPublic:     tpm2.New2B(template),
 	}.Execute(c)
 	if err != nil {
 		return nil, fmt.Errorf("seal the key: %w", err)
@@ -51,14 +63,18 @@ func (c *conn) unseal(b *blob) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	object, err := tpm2.Load{
-		ParentHandle: parent.asParent(), InPrivate: tpm2.TPM2BPrivate{Buffer: b.private}, InPublic: tpm2.BytesAs2B[tpm2.TPMTPublic](b.public),
+		ParentHandle: parent.asParent(),
+		InPrivate:    tpm2.TPM2BPrivate{Buffer: b.private},
+		InPublic:     tpm2.BytesAs2B[tpm2.TPMTPublic](b.public),
 	}.Execute(c)
 	if errors.Is(err, tpm2.TPMRCIntegrity) {
 		return nil, failure(secret.ErrOpen, "the TPM reports that the sealed key was altered: %s", resealRemedy)
 	} else if err != nil {
 		return nil, fmt.Errorf("load the sealed key: %w", err)
 	}
+
 	for {
 		response, err := tpm2.Unseal{
 			ItemHandle: tpm2.AuthHandle{Handle: object.ObjectHandle, Name: object.Name, Auth: unsealSession(parent, b.pcrs)},
@@ -82,8 +98,13 @@ func unsealSession(parent *primary, pcrs []pcr) tpm2.Session {
 	if len(pcrs) == 0 {
 		return tpm2.HMAC(tpm2.TPMAlgSHA256, nonceSize, options...)
 	}
+
 	return tpm2.Policy(tpm2.TPMAlgSHA256, nonceSize, func(t transport.TPM, session tpm2.TPMISHPolicy, _ tpm2.TPM2BNonce) error {
-		_, err := tpm2.PolicyPCR{PolicySession: session, PcrDigest: tpm2.TPM2BDigest{Buffer: valuesDigest(pcrs)}, Pcrs: selection(indexes(pcrs)...)}.Execute(t)
+		_, err := tpm2.PolicyPCR{
+			PolicySession: session,
+			PcrDigest:     tpm2.TPM2BDigest{Buffer: valuesDigest(pcrs)},
+			Pcrs:          selection(indexes(pcrs)...),
+		}.Execute(t)
 		return err
 	}, options...)
 }

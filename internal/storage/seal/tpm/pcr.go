@@ -31,6 +31,7 @@ func parsePCRs(list string) ([]uint8, error) {
 	if list == "" {
 		return nil, nil
 	}
+
 	var pcrs []uint8
 	for field := range strings.SplitSeq(list, ",") {
 		index, err := strconv.ParseUint(strings.TrimSpace(field), 10, 8)
@@ -42,6 +43,7 @@ func parsePCRs(list string) ([]uint8, error) {
 		}
 		pcrs = append(pcrs, uint8(index))
 	}
+
 	slices.Sort(pcrs)
 	return slices.Compact(pcrs), nil
 }
@@ -91,6 +93,7 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 	if err != nil {
 		return pcr{}, fmt.Errorf("read PCR %d: %w", index, err)
 	}
+
 	digests := response.PCRValues.Digests
 	if len(digests) == 0 {
 		return pcr{}, failure(seal.ErrRefused, "the TPM has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove the pcrs setting", index)
@@ -108,6 +111,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if p == (pcr{index: index}) || bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size)) {
 			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so this PCR provides no protection: enable measured boot, or remove the PCR from the pcrs setting", index)
 		}
@@ -137,8 +141,10 @@ func (c *conn) changedPCRsError(sealed []pcr) error {
 			changed = append(changed, want.index)
 		}
 	}
+
 	if len(changed) == 0 {
-		return fmt.Errorf("the TPM refuses to unseal the key, although it reports that PCR %s has not changed since the key was sealed", formatPCRs(indexes(sealed)))
+		return fmt.Errorf("the TPM refuses to unseal the key, although it reports that PCR %s has not changed since the key was sealed",
+			formatPCRs(indexes(sealed)))
 	}
 	return unapprovedBootError(changed)
 }

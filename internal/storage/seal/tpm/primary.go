@@ -25,6 +25,7 @@ type primary struct {
 // so it falls back to the persistent key. If pinned is not nil, it accepts only the key with that name.
 func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	accepted := func(p *primary) bool { return p != nil && (pinned == nil || bytes.Equal(p.name.Buffer, pinned)) }
+
 	derived, err := c.derivePrimary()
 	if err != nil && !errors.Is(err, tpm2.TPMRCBadAuth) {
 		return nil, fmt.Errorf("create the primary key: %w", err)
@@ -32,6 +33,7 @@ func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	if accepted(derived) {
 		return derived, nil
 	}
+
 	persistent, err := c.readPersistentPrimary()
 	switch {
 	case err != nil:
@@ -60,10 +62,12 @@ func (c *conn) readPersistentPrimary() (*primary, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	p, err := newPrimary(srkHandle, response.OutPublic)
 	if err != nil {
 		return nil, err
 	}
+
 	// Without noDA, the TPM counts each power cut as a wrong password, and locks the key after a few.
 	if a := p.public.ObjectAttributes; !a.NoDA || !a.FixedTPM || !a.Restricted || !a.Decrypt || !a.UserWithAuth {
 		return nil, nil

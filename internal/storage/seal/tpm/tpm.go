@@ -84,6 +84,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return s.call(ctx, nil, func(c *conn, _ []byte) ([]byte, error) {
 		key, err := c.unseal(b)
 		if err == nil {
@@ -109,11 +110,13 @@ type operation func(c *conn, key []byte) ([]byte, error)
 func (s *Seal) call(ctx context.Context, key []byte, op operation) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
+
 	select {
 	case s.busy <- struct{}{}:
 	case <-ctx.Done():
 		return nil, s.explain(ctx.Err())
 	}
+
 	type result struct {
 		out []byte
 		err error
@@ -130,6 +133,7 @@ func (s *Seal) call(ctx context.Context, key []byte, op operation) ([]byte, erro
 			clear(out)
 		}
 	}()
+
 	select {
 	case r := <-done:
 		if r.err != nil {
@@ -149,11 +153,13 @@ func (s *Seal) run(ctx context.Context, key []byte, op operation) (out []byte, e
 			out, err = nil, errors.New("it cannot be parsed")
 		}
 	}()
+
 	c, err := s.device.open(ctx, s.timeout)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
+
 	// A process that was killed during a call leaves its handles loaded, and a TPM may have room for only three.
 	if err := c.flushAll(); err != nil {
 		return nil, err
