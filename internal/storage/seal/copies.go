@@ -37,7 +37,8 @@ func (c Config) UnsealKeyOf(held Key) (Key, error) {
 // the names of the seals' keys, and the copies that only members can decrypt.
 func (c Config) ForInvitation() Config {
 	c = c.Clone()
-	c.Wrapped, c.Copies = nil, slices.DeleteFunc(c.Copies, func(p Copy) bool { return p.PerNode })
+	c.Wrapped = nil
+	c.Copies = slices.DeleteFunc(c.Copies, func(p Copy) bool { return p.PerNode })
 	for i := range c.Copies {
 		c.Copies[i].Key = ""
 	}

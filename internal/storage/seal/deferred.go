@@ -83,10 +83,10 @@ func (d *Deferred) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 // Check implements Checker.
 func (d *Deferred) Check(ctx context.Context) error {
 	auto, err := d.Get()
-	if c, ok := auto.(Checker); ok {
-		return c.Check(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	return CheckNextStart(ctx, auto)
 }
 
 // Renew waits until the seal is created, and then renews its credentials.

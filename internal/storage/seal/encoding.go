@@ -13,7 +13,8 @@ type storedConfig Config
 func (c Config) MarshalJSON() ([]byte, error) {
 	if c.Type == Multi {
 		var err error
-		if c.Sealed, err = json.Marshal(c.Copies); err != nil {
+		c.Sealed, err = json.Marshal(c.Copies)
+		if err != nil {
 			return nil, err
 		}
 	}

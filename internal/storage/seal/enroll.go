@@ -59,7 +59,8 @@ func Enabled(seals []Named) []Named {
 }
 
 // ErrOnlyPerNode means that none of the seals could unseal the data on another machine.
-var ErrOnlyPerNode = errors.New("a TPM cannot be the only type of seal, because it cannot unseal the data if the volume moves or the hardware fails: add seal \"shamir\" or another seal")
+var ErrOnlyPerNode = errors.New("a TPM cannot be the only type of seal, " +
+	"because it cannot unseal the data if the volume moves or the hardware fails: add seal \"shamir\" or another seal")
 
 // Sealing is the result of Enroll. The caller stores it in one batch, and then calls Zero.
 type Sealing struct {
@@ -99,14 +100,19 @@ func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 	}
 
 	if len(seals) == 1 {
-		s.Config.Type, s.Config.Sealed, s.Config.Copies, s.Enrollment = seals[0].Type, s.Config.Copies[0].Sealed, nil, Enrollment{}
+		s.Config.Type = seals[0].Type
+		s.Config.Sealed = s.Config.Copies[0].Sealed
+		s.Config.Copies = nil
+		s.Enrollment = Enrollment{}
 	}
 	if s.Config.Type == Shamir {
-		s.Config.Sealed, s.UnsealKey = nil, bytes.Clone(r.Held)
+		s.Config.Sealed = nil
+		s.UnsealKey = bytes.Clone(r.Held)
 	}
 
 	var err error
-	if s.Config.Wrapped, err = s.UnsealKey.Wrap(ctx, r.RootKey); err != nil {
+	s.Config.Wrapped, err = s.UnsealKey.Wrap(ctx, r.RootKey)
+	if err != nil {
 		s.Zero()
 		return Sealing{}, err
 	}
@@ -115,7 +121,8 @@ func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 
 // add wraps the unseal key for one seal.
 func (s *Sealing) add(ctx context.Context, n Named, r EnrollRequest) (err error) {
-	p, e := Copy{Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}, Enrolled{Name: n.Name, Type: n.Type, Key: n.Key}
+	p := Copy{Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}
+	e := Enrolled{Name: n.Name, Type: n.Type, Key: n.Key}
 
 	switch {
 	case n.Auto == nil && len(r.Held) != secret.KeySize:
@@ -124,13 +131,21 @@ func (s *Sealing) add(ctx context.Context, n Named, r EnrollRequest) (err error)
 		p.Sealed, err = secret.Seal(secret.Bytes(r.Held), s.UnsealKey, copyAAD)
 	case n.PerNode:
 		e.NodeKey = r.Previous.nodeKey(n)
-		if _, err = WrapChecked(ctx, n.Auto, secret.NewKey()); err == nil {
-			p.Sealed, err = secret.Seal(e.NodeKey, s.UnsealKey, copyAAD)
-		}
+		p.Sealed, err = s.wrapWithNodeKey(ctx, n.Auto, e.NodeKey)
 	default:
 		p.Sealed, err = WrapChecked(ctx, n.Auto, s.UnsealKey)
 	}
 
-	s.Config.Copies, s.Enrollment.Seals = append(s.Config.Copies, p), append(s.Enrollment.Seals, e)
+	// Append even after an error, so that Zero clears the node key.
+	s.Config.Copies = append(s.Config.Copies, p)
+	s.Enrollment.Seals = append(s.Enrollment.Seals, e)
 	return err
+}
+
+// wrapWithNodeKey tests a per-node seal with a random key, and then wraps the unseal key with nodeKey.
+func (s *Sealing) wrapWithNodeKey(ctx context.Context, auto Auto, nodeKey []byte) ([]byte, error) {
+	if _, err := WrapChecked(ctx, auto, secret.NewKey()); err != nil {
+		return nil, err
+	}
+	return secret.Seal(nodeKey, s.UnsealKey, copyAAD)
 }

@@ -19,7 +19,8 @@ var (
 )
 
 // errDamaged is for a stored copy that is not in its seal's format.
-var errDamaged = fmt.Errorf("seal: the stored copy of the unseal key is damaged; unseal with another seal, or restore a snapshot: %w", secret.ErrOpen)
+var errDamaged = fmt.Errorf("seal: the stored copy of the unseal key is damaged; "+
+	"unseal with another seal, or restore a snapshot: %w", secret.ErrOpen)
 
 // Checker is a seal that can work now and still fail at the next start, for example because it keeps its key in memory.
 type Checker interface {

@@ -44,7 +44,9 @@ func (c Config) SharesUnseal() bool {
 
 // Clone returns a deep copy.
 func (c Config) Clone() Config {
-	c.Wrapped, c.Sealed, c.Copies = bytes.Clone(c.Wrapped), bytes.Clone(c.Sealed), slices.Clone(c.Copies)
+	c.Wrapped = bytes.Clone(c.Wrapped)
+	c.Sealed = bytes.Clone(c.Sealed)
+	c.Copies = slices.Clone(c.Copies)
 	for i := range c.Copies {
 		c.Copies[i].Sealed = bytes.Clone(c.Copies[i].Sealed)
 	}
@@ -76,10 +78,12 @@ func WrapChecked(ctx context.Context, s Seal, key []byte) ([]byte, error) {
 
 	got, err := s.Unwrap(ctx, wrapped)
 	defer clear(got)
-	switch {
-	case errors.Is(err, secret.ErrOpen), err == nil && subtle.ConstantTimeCompare(got, key) != 1:
-		return nil, fmt.Errorf("%w: the seal cannot decrypt data that it has just encrypted; check the seal's address and key", ErrBadResponse)
-	case err != nil:
+	mismatch := err == nil && subtle.ConstantTimeCompare(got, key) != 1
+	if mismatch || errors.Is(err, secret.ErrOpen) {
+		return nil, fmt.Errorf("%w: the seal cannot decrypt data that it has just encrypted; check the seal's address and key",
+			ErrBadResponse)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return wrapped, nil

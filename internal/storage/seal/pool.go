@@ -37,7 +37,9 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if i := slices.IndexFunc(p.kept, func(g given) bool { return subtle.ConstantTimeCompare(g.share, share) == 1 }); i >= 0 {
+	// A share that is submitted again becomes the newest.
+	isDuplicate := func(g given) bool { return subtle.ConstantTimeCompare(g.share, share) == 1 }
+	if i := slices.IndexFunc(p.kept, isDuplicate); i >= 0 {
 		clear(p.kept[i].share)
 		p.kept = slices.Delete(p.kept, i, i+1)
 	}
@@ -62,7 +64,8 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 		return nil
 	}
 
-	for i := last; i >= threshold-len(set)-1; i-- {
+	needed := threshold - len(set)
+	for i := last; i >= needed-1; i-- {
 		next := p.kept[i].share
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
 			continue // same x-coordinate, so one of them is wrong
@@ -76,6 +79,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 
 // evictOldest evicts the oldest share of the source that has the most. It never evicts the newest share, whose source is spared in a tie.
 func (p *Pool) evictOldest() {
+	// Each share counts twice, so that subtracting one only breaks a tie.
 	newest := p.kept[len(p.kept)-1].source
 	count := map[string]int{}
 	for _, g := range p.kept {
@@ -118,11 +122,14 @@ func (p *Pool) discardShares(which func(given) bool) {
 // poolSize returns the most shares for which trying every set with the newest one costs at most maxWork.
 // That is 64 for a threshold of 3, and 17 for a threshold of 5.
 func poolSize(threshold int) int {
-	sets := maxWork / (threshold * (15*threshold + secret.KeySize))
-	size, n := threshold, 1 // n is size-1 choose threshold-1
+	workPerSet := threshold * (15*threshold + secret.KeySize)
+	maxSets := maxWork / workPerSet
+
+	size := threshold
+	sets := 1 // size-1 choose threshold-1
 	for size < maxPool {
-		n = n * size / (size - threshold + 1)
-		if n > sets {
+		sets = sets * size / (size - threshold + 1)
+		if sets > maxSets {
 			break
 		}
 		size++

@@ -49,7 +49,8 @@ func (e *transitError) explain() error {
 	kind, remedy := ErrRefused, "check that key_name is correct and that the key's type supports encryption"
 	switch {
 	case e.status == http.StatusForbidden, e.status == http.StatusUnauthorized:
-		remedy = "the transit server rejected the token; check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
+		remedy = "the transit server rejected the token; " +
+			"check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
 	case e.status == http.StatusServiceUnavailable:
 		kind, remedy = ErrUnreachable, "the transit server is sealed or not ready; unseal it"
 	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed, e.status >= 470:
@@ -59,7 +60,8 @@ func (e *transitError) explain() error {
 	case e.status == http.StatusNotFound:
 		kind, remedy = ErrNoKey, "no transit engine is mounted at mount_path; check mount_path and namespace"
 	case strings.Contains(e.text, "key not found"):
-		kind, remedy = ErrNoKey, "the transit engine has no key with the configured name; correct key_name, or restore the key from its backup"
+		kind, remedy = ErrNoKey, "the transit engine has no key with the configured name; "+
+			"correct key_name, or restore the key from its backup"
 	}
 	return fmt.Errorf("%w: %s (%w)", kind, remedy, e)
 }
@@ -76,19 +78,23 @@ func decryptError(err error) error {
 	case errors.Is(err, ErrNoKey):
 		return fmt.Errorf("%w%.0w", err, secret.ErrOpen)
 	case strings.Contains(response.text, "too old"):
-		return fmt.Errorf("%.0wthe transit key was rotated, and the version that sealed this data is below the key's min_decryption_version; lower that setting (%w)", secret.ErrOpen, response)
+		return fmt.Errorf("%.0wthe transit key was rotated, "+
+			"and the version that sealed this data is below the key's min_decryption_version; "+
+			"lower that setting (%w)", secret.ErrOpen, response)
 	}
-	return fmt.Errorf("%.0wthe transit key was replaced, or a different key sealed this data; check key_name, or restore the key from its backup (%w)", secret.ErrOpen, response)
+	return fmt.Errorf("%.0wthe transit key was replaced, or a different key sealed this data; "+
+		"check key_name, or restore the key from its backup (%w)", secret.ErrOpen, response)
 }
 
 // transportError explains a request that got no complete response.
 func transportError(err error) error {
-	network, _ := errors.AsType[net.Error](err)
+	network, isNetwork := errors.AsType[net.Error](err)
+	networkTimeout := isNetwork && network.Timeout()
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 
 	kind, remedy := ErrUnreachable, "check that the address setting is correct and the transit server is running"
 	switch {
-	case errors.Is(err, context.DeadlineExceeded), network != nil && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), networkTimeout:
 		kind, remedy = ErrTimeout, "check the transit server's load and the network path to that server"
 	case untrusted:
 		remedy = "the transit server's certificate is not trusted; check tls_ca_cert and tls_server_name"

@@ -15,7 +15,8 @@ type Instance struct {
 }
 
 // ErrOwnCluster means that a transit seal's address leads to the cluster that it is meant to unseal.
-var ErrOwnCluster = errors.New("the transit seal's address leads to this cluster itself, which cannot decrypt anything while it is sealed: use another cluster or another type of seal")
+var ErrOwnCluster = errors.New("the transit seal's address leads to this cluster itself, " +
+	"which cannot decrypt anything while it is sealed: use another cluster or another type of seal")
 
 // MemberCheck reports whether an Instance is a member of this node's cluster.
 type MemberCheck func(context.Context, Instance) bool

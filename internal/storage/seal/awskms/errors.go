@@ -30,10 +30,11 @@ func classify(err error) (cause string, class error) {
 	api, isAPI := errors.AsType[smithy.APIError](err)
 	netErr, isNet := errors.AsType[net.Error](err)
 	_, malformed := errors.AsType[*smithy.DeserializationError](err)
+	netTimeout := isNet && netErr.Timeout()
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "the call was canceled", context.Canceled
-	case errors.Is(err, context.DeadlineExceeded) || isNet && netErr.Timeout():
+	case errors.Is(err, context.DeadlineExceeded) || netTimeout:
 		return "the request timed out", seal.ErrTimeout
 	case errors.Is(err, awsauth.ErrTooLarge):
 		return awsauth.ErrTooLarge.Error(), seal.ErrBadResponse
@@ -82,7 +83,8 @@ func (c *client) kmsError(operation string, err error) error {
 		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right",
 			source, operation)
 	case seal.ErrNoKey:
-		remedy = "Check kms_key_id and the region. Enable the key if it is disabled, and cancel its deletion if one is scheduled. The key must be a symmetric encryption key"
+		remedy = "Check kms_key_id and the region. Enable the key if it is disabled, and cancel its deletion if one is scheduled. " +
+			"The key must be a symmetric encryption key"
 	case secret.ErrOpen:
 		remedy = "Check that the KMS key that encrypted this data is in this region and AWS account"
 	}
@@ -99,13 +101,15 @@ func (c *client) credentialsError(err error) error {
 	if c.auth.Source == awsauth.SourceInstance && class != context.Canceled {
 		ignored := ""
 		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && BucketOwnsVariables(os.Getenv, c.config.Endpoint) {
-			ignored = "AWS_ACCESS_KEY_ID is ignored, because AWS_ENDPOINT_URL or a similar variable points to a storage service outside AWS. "
+			ignored = "AWS_ACCESS_KEY_ID is ignored, " +
+				"because AWS_ENDPOINT_URL or a similar variable points to a storage service outside AWS. "
 		}
 		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service returned none (%s). "+
 			"%sGive the pod an IAM role, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
 	}
 
-	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source of credentials; the seal does not fall back to another source: %w", c.auth.Source, c.redact(cause), class)
+	return fmt.Errorf("cannot get AWS credentials from %s (%s). "+
+		"Fix that source of credentials; the seal does not fall back to another source: %w", c.auth.Source, c.redact(cause), class)
 }
 
 // redact removes the current credentials from untrusted text.

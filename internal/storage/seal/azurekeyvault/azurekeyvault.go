@@ -66,15 +66,17 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		return nil, err
 	}
 	if s.signed {
-		if e.Signature, err = s.sign(ctx, version, e.Signed(Type)); err != nil {
+		e.Signature, err = s.sign(ctx, version, e.Signed(Type))
+		if err != nil {
 			return nil, err
 		}
 	}
 
 	again, err := s.open(ctx, e)
 	defer clear(again)
-	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, key) != 1 {
-		err = s.wrapError("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
+	mismatch := err == nil && subtle.ConstantTimeCompare(again, key) != 1
+	if mismatch || errors.Is(err, secret.ErrOpen) {
+		return nil, s.wrapError("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -95,7 +97,8 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 	key, err := s.open(ctx, e)
 	if errors.Is(err, errNotFound) && !strings.EqualFold(e.Key, s.keyURL()) {
-		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure the seal to use that key", secret.ErrOpen, e.Key))
+		return nil, s.wrapError("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. "+
+			"Configure the seal to use that key", secret.ErrOpen, e.Key))
 	}
 	return key, err
 }
@@ -132,7 +135,10 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	}
 
 	_, current, err := s.wrapKey(ctx, make([]byte, secret.KeySize))
-	return err == nil && current != e.Version, err
+	if err != nil {
+		return false, err
+	}
+	return current != e.Version, nil
 }
 
 // UnwrapForeign accepts the wrapped key as base64, from older versions of Vault, or as raw bytes.
@@ -145,7 +151,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	}
 
 	var ciphertext base64URL
-	if ciphertext.UnmarshalText(b.WrappedKey) != nil {
+	if err := ciphertext.UnmarshalText(b.WrappedKey); err != nil {
 		ciphertext = b.WrappedKey
 	}
 

@@ -34,7 +34,8 @@ func (c Config) cloud() (resource, authority string, err error) {
 	case "AZURECHINACLOUD":
 		resource, authority = "vault.azure.cn", "https://login.chinacloudapi.cn"
 	default:
-		return "", "", errors.New("environment must be AzurePublicCloud, AzureUSGovernmentCloud or AzureChinaCloud. For any other cloud, set resource and AZURE_AUTHORITY_HOST instead")
+		return "", "", errors.New("environment must be AzurePublicCloud, AzureUSGovernmentCloud or AzureChinaCloud. " +
+			"For any other cloud, set resource and AZURE_AUTHORITY_HOST instead")
 	}
 
 	resource = strings.ToLower(cmp.Or(c.Resource, resource))
@@ -42,7 +43,8 @@ func (c Config) cloud() (resource, authority string, err error) {
 		return "", "", errors.New("resource must be a DNS suffix without https://, such as managedhsm.azure.net")
 	}
 
-	if authority, err = restkms.ParseEndpoint(cmp.Or(c.Credentials.AuthorityHost, authority)); err != nil {
+	authority, err = restkms.ParseEndpoint(cmp.Or(c.Credentials.AuthorityHost, authority))
+	if err != nil {
 		return "", "", fmt.Errorf("AZURE_AUTHORITY_HOST: %w", err)
 	}
 	return resource, authority, nil

@@ -44,10 +44,13 @@ const (
 // WithEnvironment fills in unset fields from the variables that Azure's libraries read and the workload identity webhook sets.
 func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, error) {
 	// The secret in the environment belongs to the client ID in the environment.
-	if id := getenv("AZURE_CLIENT_ID"); len(c.ClientSecret) == 0 && (id == "" || c.ClientID == "" || id == c.ClientID) {
+	envClientID := getenv("AZURE_CLIENT_ID")
+	isSameClient := envClientID == "" || c.ClientID == "" || envClientID == c.ClientID
+	if len(c.ClientSecret) == 0 && isSameClient {
 		c.ClientSecret = secret.Bytes(getenv("AZURE_CLIENT_SECRET"))
 	}
-	c.TenantID, c.ClientID = cmp.Or(c.TenantID, getenv("AZURE_TENANT_ID")), cmp.Or(c.ClientID, getenv("AZURE_CLIENT_ID"))
+	c.TenantID = cmp.Or(c.TenantID, getenv("AZURE_TENANT_ID"))
+	c.ClientID = cmp.Or(c.ClientID, envClientID)
 
 	if c.CertificatePath == "" {
 		c.CertificatePath = getenv("AZURE_CLIENT_CERTIFICATE_PATH")
@@ -58,8 +61,11 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	chain := getenv("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN")
 	c.SendChain = chain == "1" || strings.EqualFold(chain, "true")
 
-	c.TokenFile, c.AuthorityHost = getenv("AZURE_FEDERATED_TOKEN_FILE"), getenv("AZURE_AUTHORITY_HOST")
-	if c.Method != "" && c.Method != "default" || len(c.ClientSecret) > 0 {
+	c.TokenFile = getenv("AZURE_FEDERATED_TOKEN_FILE")
+	c.AuthorityHost = getenv("AZURE_AUTHORITY_HOST")
+
+	hasExplicitMethod := c.Method != "" && c.Method != "default"
+	if hasExplicitMethod || len(c.ClientSecret) > 0 {
 		return c, nil // as in Vault, the variables below apply only to the default order
 	}
 
@@ -72,7 +78,9 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	case "managedidentitycredential":
 		c.Method = managedIdentity
 	default:
-		return c, errors.New("AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential; the server does not run commands, such as the Azure CLI, to get credentials")
+		return c, errors.New(
+			"AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential; " +
+				"the server does not run commands, such as the Azure CLI, to get credentials")
 	}
 
 	if getenv("AZURE_USERNAME") != "" && c.Method == "" && c.method() == managedIdentity {
@@ -101,7 +109,8 @@ func (c Credentials) method() string {
 func (c Credentials) identity(resource, authority string) (restkms.Identity, error) {
 	var id restkms.Identity
 	var missing string
-	switch method := c.method(); method {
+	method := c.method()
+	switch method {
 	case clientSecret:
 		id = restkms.Identity{
 			Name:   "the client secret",
@@ -138,7 +147,8 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 		return id, errors.New("auth_method must be client_secret, certificate, workload_identity, managed_identity, environment or default")
 	}
 
-	if missing == "" && c.method() != managedIdentity && (c.TenantID == "" || c.ClientID == "") {
+	hasIDs := c.TenantID != "" && c.ClientID != ""
+	if missing == "" && method != managedIdentity && !hasIDs {
 		missing = "tenant_id and client_id, or AZURE_TENANT_ID and AZURE_CLIENT_ID"
 	}
 	if missing != "" {
@@ -168,7 +178,8 @@ func (c Credentials) newCredential(options azcore.ClientOptions) (azcore.TokenCr
 	case clientSecret:
 		if c.ReloadSecret != nil {
 			var err error
-			if c.ClientSecret, err = c.ReloadSecret(); err != nil {
+			c.ClientSecret, err = c.ReloadSecret()
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -204,7 +215,8 @@ func (c Credentials) certificateCredential(options azcore.ClientOptions) (azcore
 
 	password := c.CertificatePassword
 	if text, err := usertext.Decode(content); err == nil && strings.Contains(text, "-----BEGIN") {
-		content, password = usertext.PEM(text), nil
+		content = usertext.PEM(text)
+		password = nil
 	}
 
 	chain, key, err := azidentity.ParseCertificates(content, password)

@@ -83,7 +83,7 @@ func (s *Seal) decrypt(ctx context.Context, ciphertext, aad []byte) (secret.Byte
 
 func (s *Seal) call(ctx context.Context, method string, in request) (out response, err error) {
 	err = s.client.Post(ctx, s.endpoint+"/v1/"+s.name+":"+method, in, &out)
-	if status := (*restkms.StatusError)(nil); errors.As(err, &status) {
+	if status, ok := errors.AsType[*restkms.StatusError](err); ok {
 		err = explain(status)
 	}
 	return out, s.wrapError(method, err)

@@ -24,7 +24,8 @@ const scope = "https://www.googleapis.com/auth/cloud-platform"
 
 // WithEnvironment fills in what Google's libraries take from the environment, in the order of Application Default Credentials.
 func (c Config) WithEnvironment(getenv func(string) string) Config {
-	c.Universe, c.QuotaProject = getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), getenv("GOOGLE_CLOUD_QUOTA_PROJECT")
+	c.Universe = getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN")
+	c.QuotaProject = getenv("GOOGLE_CLOUD_QUOTA_PROJECT")
 
 	c.Credentials = cmp.Or(c.Credentials, getenv("GOOGLE_APPLICATION_CREDENTIALS"))
 	if home := getenv("HOME"); c.Credentials == "" && home != "" {
@@ -40,16 +41,18 @@ func (c Config) WithEnvironment(getenv func(string) string) Config {
 func (c Config) identity() restkms.Identity {
 	if c.Credentials == "" {
 		return restkms.Identity{
-			Name:   "the metadata server (used because neither the seal's \"credentials\" setting nor GOOGLE_APPLICATION_CREDENTIALS is set)",
+			Name: "the metadata server " +
+				"(used because neither the seal's \"credentials\" setting nor GOOGLE_APPLICATION_CREDENTIALS is set)",
 			Remedy: "Attach a service account to the machine, or set up Workload Identity for the pod",
 			Fetch:  c.tokenFromMetadata,
 		}
 	}
 
 	return restkms.Identity{
-		Name:   "the configured credentials",
-		Remedy: "Check the credentials file. For workload identity federation, also check the projected token's audience and the workload identity pool's provider",
-		Fetch:  c.tokenFromCredentials,
+		Name: "the configured credentials",
+		Remedy: "Check the credentials file. " +
+			"For workload identity federation, also check the projected token's audience and the workload identity pool's provider",
+		Fetch: c.tokenFromCredentials,
 	}
 }
 
@@ -78,7 +81,8 @@ func (c Config) tokenFromCredentials(ctx context.Context, client *http.Client) (
 	var source oauth2.TokenSource
 	if file.Type == google.ServiceAccount {
 		// A self-signed JWT needs no token endpoint, and works in every universe.
-		if source, err = google.JWTAccessTokenSourceWithScope(content, scope); err != nil {
+		source, err = google.JWTAccessTokenSourceWithScope(content, scope)
+		if err != nil {
 			return restkms.Token{}, errors.New("private_key in the credentials is not an RSA key in PEM")
 		}
 	} else {
@@ -121,14 +125,19 @@ type credentialsFile struct {
 func (c Config) readCredentials() (content []byte, file credentialsFile, err error) {
 	content = []byte(c.Credentials)
 	if !strings.HasPrefix(strings.TrimLeft(c.Credentials, "\ufeff \t\r\n"), "{") {
-		if content, err = restkms.ReadFile(c.Credentials); err != nil {
+		content, err = restkms.ReadFile(c.Credentials)
+		if err != nil {
 			return nil, file, err
 		}
 	}
 
 	text, err := usertext.Decode(content)
 	clear(content)
-	if content = []byte(text); err != nil || json.Unmarshal(content, &file) != nil {
+	content = []byte(text)
+	if err == nil {
+		err = json.Unmarshal(content, &file)
+	}
+	if err != nil {
 		return nil, file, errors.New("the credentials are not a JSON file from Google Cloud")
 	}
 
@@ -140,14 +149,16 @@ func (c Config) readCredentials() (content []byte, file credentialsFile, err err
 }
 
 func (f *credentialsFile) check() error {
-	for depth := 0; f != nil; f, depth = f.Impersonator, depth+1 {
+	for depth := 0; f != nil; depth++ {
 		switch {
 		case depth > 4:
 			return errors.New("source_credentials is nested too deeply")
 		case f.Source.Executable != nil:
-			return errors.New("the server does not run commands to get credentials: replace credential_source.executable with a file or URL")
+			return errors.New("the server does not run commands to get credentials: " +
+				"replace credential_source.executable with a file or URL")
 		case f.Web != nil || f.Installed != nil:
-			return errors.New("these are OAuth client credentials, which need a browser: use a service account or workload identity federation")
+			return errors.New("these are OAuth client credentials, which need a browser: " +
+				"use a service account or workload identity federation")
 		}
 
 		switch f.Type {
@@ -156,6 +167,7 @@ func (f *credentialsFile) check() error {
 		default:
 			return fmt.Errorf("credentials of type %.40q are not supported", f.Type)
 		}
+		f = f.Impersonator
 	}
 	return nil
 }

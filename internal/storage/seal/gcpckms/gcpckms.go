@@ -78,7 +78,8 @@ func New(c Config) (*Seal, error) {
 	endpoint, err := c.endpoint()
 	if err != nil && c.Endpoint == "" {
 		return nil, errors.New("GOOGLE_CLOUD_UNIVERSE_DOMAIN must be a domain name, such as googleapis.com")
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, fmt.Errorf("endpoint: %w", err)
 	}
 	return &Seal{c.resourceName(), endpoint, restkms.NewClient(c.Transport, c.identity())}, nil
@@ -100,8 +101,9 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 
 	again, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
 	defer again.Zero()
-	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
-		err = s.wrapError("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
+	mismatch := err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1
+	if mismatch || errors.Is(err, secret.ErrOpen) {
+		return nil, s.wrapError("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -127,7 +129,8 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	dataKey, err := s.decrypt(ctx, e.DataKey, restkms.Purpose(Type))
 	if err != nil && e.Key != s.name {
 		return nil, fmt.Errorf("%w. The stored copy of the unseal key was wrapped with the KMS key %.300q", err, e.Key)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	defer dataKey.Zero()
@@ -147,7 +150,10 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	}
 
 	_, primary, err := s.encrypt(ctx, make([]byte, secret.KeySize))
-	return err == nil && primary != e.Version, err
+	if err != nil {
+		return false, err
+	}
+	return primary != e.Version, nil
 }
 
 // UnwrapForeign also reads Vault's oldest format, in which Cloud KMS encrypted the value without a data key.

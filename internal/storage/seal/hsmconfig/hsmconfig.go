@@ -23,7 +23,13 @@ const (
 
 // KeyType names the type of key that m needs.
 func (m Mechanism) KeyType() string {
-	return cmp.Or(map[Mechanism]string{AESGCM: "AES", RSAOAEP: "RSA"}[m], "AES or RSA")
+	switch m {
+	case AESGCM:
+		return "AES"
+	case RSAOAEP:
+		return "RSA"
+	}
+	return "AES or RSA"
 }
 
 // Config selects a token and a key on it.
@@ -44,13 +50,15 @@ func (c Config) String() string { return "the key with " + c.Key.Describe() }
 
 // MatchesToken reports whether a token matches every selector that is set.
 func (c Config) MatchesToken(slot uint64, label, serial string) bool {
-	return (c.Slot == nil || *c.Slot == slot) && (c.TokenLabel == "" || c.TokenLabel == label) && (c.Serial == "" || c.Serial == serial)
+	slotMatches := c.Slot == nil || *c.Slot == slot
+	labelMatches := c.TokenLabel == "" || c.TokenLabel == label
+	serialMatches := c.Serial == "" || c.Serial == serial
+	return slotMatches && labelMatches && serialMatches
 }
 
 // Parse reads the parameters of a seal stanza. Its errors quote no value.
 func Parse(p map[string]string) (Config, error) {
 	c := Config{Library: p["lib"], TokenLabel: p["token_label"], Serial: p["serial"], PIN: p["pin"]}
-	var err error
 	switch {
 	case c.Library == "":
 		return c, errors.New("lib is missing: set it to the path of the HSM's PKCS#11 library")
@@ -68,19 +76,24 @@ func Parse(p map[string]string) (Config, error) {
 		c.Slot = &slot
 	}
 
-	if c.Key, err = ConfiguredKey(p); err != nil {
+	var err error
+	c.Key, err = ConfiguredKey(p)
+	if err != nil {
 		return c, err
 	}
 
-	if c.Mechanism, err = parseMechanism(p["mechanism"]); err != nil {
+	c.Mechanism, err = parseMechanism(p["mechanism"])
+	if err != nil {
 		return c, err
 	}
 
-	if c.OAEPHash, err = parseHash(cmp.Or(p["rsa_oaep_hash"], "sha256")); err != nil {
+	c.OAEPHash, err = parseHash(cmp.Or(p["rsa_oaep_hash"], "sha256"))
+	if err != nil {
 		return c, err
 	}
 
-	if c.EncryptOnToken, err = strconv.ParseBool(cmp.Or(p["disable_software_encryption"], "false")); err != nil {
+	c.EncryptOnToken, err = strconv.ParseBool(cmp.Or(p["disable_software_encryption"], "false"))
+	if err != nil {
 		return c, errors.New("disable_software_encryption must be true or false")
 	}
 	return c, nil
@@ -127,10 +140,10 @@ type KeyName struct{ Label, ID string }
 // ConfiguredKey reads key_label and key_id.
 func ConfiguredKey(p map[string]string) (KeyName, error) {
 	id, err := parseID(p["key_id"])
-	switch {
-	case err != nil:
+	if err != nil {
 		return KeyName{}, errors.New("key_id must be an even number of hexadecimal digits, such as \"0x01\"")
-	case p["key_label"] == "" && id == "":
+	}
+	if p["key_label"] == "" && id == "" {
 		return KeyName{}, errors.New("no key is specified: set key_label or key_id")
 	}
 	return KeyName{p["key_label"], id}, nil

@@ -55,7 +55,8 @@ func (s *Seal) Check(ctx context.Context) error {
 	}
 
 	if isChanged {
-		return fmt.Errorf("seal: %s: %w: the PIN file has changed, but the old PIN still works: correct the file before this node restarts", s.Type(), seal.ErrSettings)
+		return fmt.Errorf("seal: %s: %w: the PIN file has changed, but the old PIN still works: "+
+			"correct the file before this node restarts", s.Type(), seal.ErrSettings)
 	}
 	return nil
 }
@@ -100,14 +101,16 @@ func (s *Seal) interrupted(cause error) error {
 	if errors.Is(cause, context.Canceled) {
 		return fmt.Errorf("seal: %s: %w: %w", s.Type(), seal.ErrUnreachable, cause)
 	}
-	return fmt.Errorf("seal: %s: %w: the plugin did not respond in time; check the device or service that the plugin uses (%w)", s.Type(), seal.ErrTimeout, cause)
+	return fmt.Errorf("seal: %s: %w: the plugin did not respond in time; "+
+		"check the device or service that the plugin uses (%w)", s.Type(), seal.ErrTimeout, cause)
 }
 
 // callLocked retries once on a new process if a reused one fails: it may have crashed or lost its session while idle.
 func (s *Seal) callLocked(ctx context.Context, op operation) ([]byte, error) {
 	reused := s.instance != nil
 	result, err := s.attempt(ctx, op)
-	if err != nil && reused && s.instance == nil && ctx.Err() == nil {
+	wasKilled := reused && s.instance == nil
+	if err != nil && wasKilled && ctx.Err() == nil {
 		return s.attempt(ctx, op)
 	}
 	return result, err
@@ -128,7 +131,8 @@ func (s *Seal) attempt(ctx context.Context, op operation) (result []byte, err er
 		}
 	}
 
-	if result, err = op(ctx, s.instance); err != nil {
+	result, err = op(ctx, s.instance)
+	if err != nil {
 		return nil, s.toSealError(ctx, err)
 	}
 	return result, nil
@@ -155,17 +159,19 @@ func (s *Seal) start(ctx context.Context) error {
 		CookieValue: "39704a18-7da7-4bda-9a2d-f7c488d70328",
 		Versions:    []int{1},
 	}
-	if in.process, err = pluginhost.Start(ctx, command, protocol); err != nil {
+	in.process, err = pluginhost.Start(ctx, command, protocol)
+	if err != nil {
 		return s.toSealError(ctx, err)
 	}
 
 	in.client = pb.NewWrapperClient(in.process.Conn)
 	configured, err := in.client.SetConfig(ctx, &pb.SetConfigRequest{Options: &wrapping.RPCOptions{WithConfigMap: params}}, limitResponse())
-	if err == nil {
-		in.id = configured.WrapperId
-		_, err = in.client.Init(ctx, &pb.InitRequest{WrapperId: in.id}, limitResponse())
-	}
 	if err != nil {
+		return s.toSealError(ctx, err)
+	}
+
+	in.id = configured.WrapperId
+	if _, err := in.client.Init(ctx, &pb.InitRequest{WrapperId: in.id}, limitResponse()); err != nil {
 		return s.toSealError(ctx, err)
 	}
 	return nil
@@ -173,7 +179,9 @@ func (s *Seal) start(ctx context.Context) error {
 
 // toSealError converts a plugin error to a seal error. It kills the plugin, unless only the ciphertext was at fault.
 func (s *Seal) toSealError(ctx context.Context, cause error) error {
-	in, kind, message := s.instance, classify(cause), describeError(cause)
+	in := s.instance
+	kind := classify(cause)
+	message := describeError(cause)
 	if kind != secret.ErrOpen {
 		s.instance = nil
 		if in.process != nil {
@@ -187,7 +195,8 @@ func (s *Seal) toSealError(ctx context.Context, cause error) error {
 	err := fmt.Errorf("seal: %s: %w: %s", s.Type(), kind, redact(message, in.secrets))
 	switch {
 	case slices.ContainsFunc(wrongPINCodes(), mentionedIn(cause)):
-		err = fmt.Errorf("%w. To avoid locking the HSM token, the server does not try this PIN again: correct the PIN, or restart the server to retry the same PIN", err)
+		err = fmt.Errorf("%w. To avoid locking the HSM token, the server does not try this PIN again: "+
+			"correct the PIN, or restart the server to retry the same PIN", err)
 		s.config.Rejected.errors.Store(in.pin, err)
 	case kind == seal.ErrTimeout && ctx.Err() != nil:
 		return s.interrupted(ctx.Err())

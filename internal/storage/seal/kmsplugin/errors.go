@@ -95,7 +95,8 @@ func secretValues(params map[string]string, public []string, c pluginhost.Comman
 	add := func(value string) {
 		for line := range strings.Lines(value) {
 			// Shorter values are flags and numbers. Replacing them would garble the message.
-			if line = strings.TrimSpace(line); len(line) >= 6 {
+			line = strings.TrimSpace(line)
+			if len(line) >= 6 {
 				values = append(values, line, strings.Trim(strconv.Quote(line), `"`))
 			}
 		}
@@ -131,5 +132,7 @@ func redact(message string, secrets []string) string {
 	if len(message) > maxMessage {
 		message = message[:maxMessage] + "…"
 	}
-	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(message, ""), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+
+	words := strings.FieldsFunc(strings.ToValidUTF8(message, ""), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	return strings.Join(words, " ")
 }

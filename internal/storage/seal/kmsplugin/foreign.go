@@ -14,7 +14,8 @@ import (
 // UnwrapForeign rejects envelope encryption, because the protocol has no call that returns a data key.
 func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	if len(b.WrappedKey) > 0 {
-		return nil, fmt.Errorf("seal: %s: %w: the old cluster used envelope encryption, and a plugin cannot return the data key; first migrate the old cluster to a Shamir seal", s.Type(), seal.ErrSettings)
+		return nil, fmt.Errorf("seal: %s: %w: the old cluster used envelope encryption, and a plugin cannot return the data key; "+
+			"first migrate the old cluster to a Shamir seal", s.Type(), seal.ErrSettings)
 	}
 
 	blob := new(wrapping.BlobInfo)

@@ -74,18 +74,29 @@ func (e envelope) aad() []byte {
 	return append([]byte("strongroom unseal key v1 plugin "), e.Blob...)
 }
 
+var errDamaged = fmt.Errorf("the wrapped key is damaged, or was not written by a seal plugin: %w", secret.ErrOpen)
+
 func parseEnvelope(wrapped []byte) (envelope, *wrapping.BlobInfo, error) {
 	var e envelope
+	if len(wrapped) > 4*maxResponse {
+		return e, nil, errDamaged
+	}
+	if err := json.Unmarshal(wrapped, &e); err != nil {
+		return e, nil, errDamaged
+	}
+	if len(e.Blob) == 0 || e.Checksum != e.checksum() {
+		return e, nil, errDamaged
+	}
+
 	blob := new(wrapping.BlobInfo)
-	if len(wrapped) > 4*maxResponse || json.Unmarshal(wrapped, &e) != nil || len(e.Blob) == 0 || e.Checksum != e.checksum() || proto.Unmarshal(e.Blob, blob) != nil {
-		return e, nil, fmt.Errorf("the wrapped key is damaged, or was not written by a seal plugin: %w", secret.ErrOpen)
+	if err := proto.Unmarshal(e.Blob, blob); err != nil {
+		return e, nil, errDamaged
 	}
 	return e, blob, nil
 }
 
 // Wrap also decrypts the result, because a key may allow encryption but not decryption.
 func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
-	var e envelope
 	dataKey := secret.NewKey()
 	defer dataKey.Zero()
 
@@ -115,8 +126,9 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	e.Blob = blob
-	if e.Box, err = secret.Seal(dataKey, key, e.aad()); err != nil {
+	e := envelope{Blob: blob}
+	e.Box, err = secret.Seal(dataKey, key, e.aad())
+	if err != nil {
 		return nil, err
 	}
 	e.Checksum = e.checksum()
@@ -147,8 +159,11 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 // Stale reports whether the plugin now encrypts with another key ID.
 func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 	_, blob, err := parseEnvelope(wrapped)
-	if err != nil || s.config.NeverStale {
+	if err != nil {
 		return false, err
+	}
+	if s.config.NeverStale {
+		return false, nil
 	}
 
 	// The protocol's KeyId call is not used: some plugins format it differently from the ID in their ciphertexts.
@@ -156,7 +171,10 @@ func (s *Seal) Stale(ctx context.Context, wrapped []byte) (bool, error) {
 		probe, err := in.client.Encrypt(ctx, &pb.EncryptRequest{WrapperId: in.id, Plaintext: make([]byte, secret.KeySize)}, limitResponse())
 		return []byte(probe.GetCiphertext().GetKeyInfo().GetKeyId()), err
 	})
-	return err == nil && string(current) != blob.GetKeyInfo().GetKeyId(), err
+	if err != nil {
+		return false, err
+	}
+	return string(current) != blob.GetKeyInfo().GetKeyId(), nil
 }
 
 // Close stops the plugin, and fails later calls. It waits for the call in flight, because interrupting a login

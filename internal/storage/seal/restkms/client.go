@@ -56,8 +56,8 @@ func (c *Client) Post(ctx context.Context, url string, in, out any) error {
 	defer clear(body)
 
 	if token := c.token.Load(); token != nil && time.Until(token.Expiry) > refreshMargin {
-		var status *StatusError
-		if err := c.post(ctx, url, token, body, out); !errors.As(err, &status) || status.Status != http.StatusUnauthorized {
+		err := c.post(ctx, url, token, body, out)
+		if status, ok := errors.AsType[*StatusError](err); !ok || status.Status != http.StatusUnauthorized {
 			return err
 		}
 		c.token.Store(nil) // revoked, or the clock was corrected after a power cut
@@ -93,7 +93,7 @@ func (c *Client) post(ctx context.Context, url string, token *Token, body []byte
 	if resp.StatusCode != http.StatusOK {
 		return parseStatus(req.URL.Host, resp.StatusCode, response)
 	}
-	if json.Unmarshal(response, out) != nil {
+	if err := json.Unmarshal(response, out); err != nil {
 		return BadResponse(req.URL.Host, "a body that is not the expected JSON")
 	}
 	return nil
@@ -103,7 +103,8 @@ func (c *Client) post(ctx context.Context, url string, token *Token, body []byte
 func (c *Client) fetchToken(ctx context.Context) (*Token, error) {
 	observer := &loginTransport{ctx: ctx, next: c.transport}
 	token, err := c.identity.Fetch(ctx, &http.Client{Transport: observer})
-	if err == nil && token.Value != "" && !strings.ContainsFunc(token.Value, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	isWellFormed := token.Value != "" && !strings.ContainsFunc(token.Value, func(r rune) bool { return r <= ' ' || r > '~' })
+	if err == nil && isWellFormed {
 		return &token, nil
 	}
 

@@ -33,11 +33,20 @@ func CRC32C(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Ca
 // Purpose is the associated data that binds a ciphertext to its use.
 func Purpose(sealType string) []byte { return []byte("strongroom unseal key v1 " + sealType) }
 
+var errDamaged = fmt.Errorf("the stored copy of the unseal key is damaged, or comes from a seal of another type: %w", secret.ErrOpen)
+
 // ParseEnvelope decodes what Marshal returned. Anything else is secret.ErrOpen.
 func ParseEnvelope(sealType string, stored []byte) (*Envelope, error) {
+	if len(stored) > maxEnvelope {
+		return nil, errDamaged
+	}
+
 	e := new(Envelope)
-	if len(stored) > maxEnvelope || json.Unmarshal(stored, e) != nil || e.Checksum != e.checksum(sealType) || !ValidVersion(e.Version) {
-		return nil, fmt.Errorf("the stored copy of the unseal key is damaged, or comes from a seal of another type: %w", secret.ErrOpen)
+	if err := json.Unmarshal(stored, e); err != nil {
+		return nil, errDamaged
+	}
+	if e.Checksum != e.checksum(sealType) || !ValidVersion(e.Version) {
+		return nil, errDamaged
 	}
 	return e, nil
 }

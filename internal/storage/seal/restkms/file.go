@@ -18,7 +18,7 @@ func ReadFile(path string) ([]byte, error) {
 	}
 
 	content, err := readLimited(path)
-	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
 	if err != nil {
@@ -35,9 +35,11 @@ func readLimited(path string) ([]byte, error) {
 	defer f.Close()
 
 	content, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	switch {
 	case len(content) == 0:
 		return nil, errors.New("it is empty")
 	case len(content) > maxFile:

@@ -34,20 +34,24 @@ func parseStatus(host string, status int, body []byte) *StatusError {
 	}
 
 	e := &StatusError{Host: host, Status: status}
-	if json.Unmarshal(body, &oauth) == nil {
-		e.Code, e.Message = oauth.Error, oauth.Description
-	} else if json.Unmarshal(body, &api) == nil {
+	if err := json.Unmarshal(body, &oauth); err == nil {
+		e.Code = oauth.Error
+		e.Message = oauth.Description
+	} else if err := json.Unmarshal(body, &api); err == nil {
 		code, _ := api.Error.Code.(string)
-		e.Code, e.Message = cmp.Or(api.Error.InnerError.Code, api.Error.Status, code), api.Error.Message
+		e.Code = cmp.Or(api.Error.InnerError.Code, api.Error.Status, code)
+		e.Message = api.Error.Message
 	}
 
-	e.Code, e.Message = oneLine(e.Code, 64), oneLine(e.Message, 500)
+	e.Code = oneLine(e.Code, 64)
+	e.Message = oneLine(e.Message, 500)
 	return e
 }
 
 // oneLine returns at most limit printable characters of s.
 func oneLine(s string, limit int) string {
-	runes := []rune(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
+	words := strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	runes := []rune(strings.Join(words, " "))
 	return string(runes[:min(limit, len(runes))])
 }
 

@@ -52,7 +52,8 @@ func proxyForHTTPS(proxy func(*http.Request) (*url.URL, error)) func(*http.Reque
 // ParseEndpoint checks an address that will receive credentials, and returns it without a trailing slash.
 func ParseEndpoint(address string) (string, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(address, "?#") {
+	isHTTPS := err == nil && u.Scheme == "https" && u.Hostname() != ""
+	if !isHTTPS || u.User != nil || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(address, "?#") {
 		return "", errors.New("must be an address of the form https://HOST or https://HOST:PORT")
 	}
 	return "https://" + strings.ToLower(u.Host), nil
@@ -68,9 +69,11 @@ func exchange(transport http.RoundTripper, req *http.Request) (*http.Response, [
 	defer resp.Body.Close()
 
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, nil, networkError(req.Context(), host, err)
+	}
+
+	switch {
 	case len(body) > maxResponse:
 		return nil, nil, BadResponse(host, "more than 1 MiB")
 	case resp.StatusCode >= 300 && resp.StatusCode < 400:
@@ -87,7 +90,8 @@ func networkError(ctx context.Context, host string, err error) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w: no response from %s (%w). Check the network and the status of the service", seal.ErrTimeout, host, ctx.Err())
 	case errors.As(err, &certificate):
-		return fmt.Errorf("%w: the certificate of %s is not trusted (%v). Check this machine's clock and its trusted CA certificates (or SSL_CERT_FILE)", seal.ErrUnreachable, host, certificate.Err)
+		return fmt.Errorf("%w: the certificate of %s is not trusted (%v). "+
+			"Check this machine's clock and its trusted CA certificates (or SSL_CERT_FILE)", seal.ErrUnreachable, host, certificate.Err)
 	}
 	return fmt.Errorf("%w: the connection to %s failed (%w). Check DNS, the firewall and HTTPS_PROXY", seal.ErrUnreachable, host, err)
 }

@@ -7,8 +7,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-const approveRemedy = `unseal this node with key shares, which approves the new values. If it is unsealed and you have the shares, first run "vault operator seal" on it. ` +
-	`If nobody has key shares, but a seal other than shamir or tpm is enrolled and healthy, rename this node's node-keys.json, and restart it. ` +
+const approveRemedy = `unseal this node with key shares, which approves the new values. ` +
+	`If it is unsealed and you have the shares, first run "vault operator seal" on it. ` +
+	`If nobody has key shares, but a seal other than shamir or tpm is enrolled and healthy, ` +
+	`rename this node's node-keys.json, and restart it. ` +
 	`That accepts the current values. If the node stays sealed, rename the file back`
 
 // Bindings remembers the PCR values of a node's keys, by seal name. Unlike a Seal, it outlives a configuration reload.
@@ -71,5 +73,6 @@ func changedPCRs(earlier, now []pcr) (changed []uint8) {
 }
 
 func unapprovedBootError(changed []uint8) error {
-	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), approveRemedy)
+	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: "+
+		"if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), approveRemedy)
 }

@@ -52,14 +52,19 @@ func decodeBlob(data []byte) (*blob, error) {
 
 	var b blob
 	for _, field := range []*[]byte{&b.primary, &b.public, &b.private} {
-		if !in.ReadUint16LengthPrefixed((*cryptobyte.String)(field)) || len(*field) == 0 || len(*field) > maxResponse/4 {
+		ok := in.ReadUint16LengthPrefixed((*cryptobyte.String)(field))
+		if !ok || len(*field) == 0 || len(*field) > maxResponse/4 {
 			return nil, damaged
 		}
 	}
 
 	for !in.Empty() {
 		var p pcr
-		if !in.ReadUint8(&p.index) || !in.CopyBytes(p.value[:]) || p.index >= pcrCount || len(b.pcrs) > 0 && p.index <= b.pcrs[len(b.pcrs)-1].index {
+		if !in.ReadUint8(&p.index) || !in.CopyBytes(p.value[:]) {
+			return nil, damaged
+		}
+		isAscending := len(b.pcrs) == 0 || p.index > b.pcrs[len(b.pcrs)-1].index
+		if p.index >= pcrCount || !isAscending {
 			return nil, damaged
 		}
 		b.pcrs = append(b.pcrs, p)

@@ -50,14 +50,20 @@ func parseDevice(path string) (device, error) {
 // open connects to the TPM. It checks the file's type first, so that it never writes to another kind of file.
 func (d device) open(ctx context.Context, timeout time.Duration) (*conn, error) {
 	info, err := os.Stat(d.path)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, d.openError(err)
+	}
+
+	switch {
 	case d.socket && info.Mode()&fs.ModeSocket == 0:
-		return nil, failure(seal.ErrUnreachable, "the path is not a Unix socket: set device to /dev/tpmrmN, /dev/tpmN or the socket of swtpm")
+		return nil, failure(seal.ErrUnreachable, "the path is not a Unix socket: "+
+			"set device to /dev/tpmrmN, /dev/tpmN or the socket of swtpm")
 	case !d.socket && info.Mode()&fs.ModeCharDevice == 0:
-		return nil, failure(seal.ErrUnreachable, "the path is not a character device: check that the machine has a TPM 2.0; in a container, also check that the host's TPM device is passed in")
-	case d.socket:
+		return nil, failure(seal.ErrUnreachable, "the path is not a character device: check that the machine has a TPM 2.0; "+
+			"in a container, also check that the host's TPM device is passed in")
+	}
+
+	if d.socket {
 		socket, err := new(net.Dialer).DialContext(ctx, "unix", d.path)
 		if err != nil {
 			return nil, d.openError(err)
@@ -98,10 +104,10 @@ func (c *conn) Send(command []byte) ([]byte, error) {
 
 		switch tpm2.TPMRC(binary.BigEndian.Uint32(response[6:])) {
 		case tpm2.TPMRCRetry, tpm2.TPMRCYielded, tpm2.TPMRCTesting, tpm2.TPMRCCanceled, tpm2.TPMRCNVRate, tpm2.TPMRCNVUnavailable:
+			timing.Sleep(c.ctx, pause)
 		default:
 			return response, nil
 		}
-		timing.Sleep(c.ctx, pause)
 	}
 }
 
@@ -117,11 +123,14 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 		return nil, ioError(err)
 	}
 
-	tag, size := tpm2.TPMST(binary.BigEndian.Uint16(response)), int64(binary.BigEndian.Uint32(response[2:]))
+	tag := tpm2.TPMST(binary.BigEndian.Uint16(response))
+	size := int64(binary.BigEndian.Uint32(response[2:]))
+	isTPM20 := tag == tpm2.TPMSTNoSessions || tag == tpm2.TPMSTSessions
 	switch {
 	case tag == tagTPM12:
-		return nil, failure(seal.ErrBadResponse, "the device is a TPM 1.2, but this seal needs a TPM 2.0: switch the TPM to 2.0 in the firmware's settings, or use another seal")
-	case tag != tpm2.TPMSTNoSessions && tag != tpm2.TPMSTSessions, size < int64(n), size > maxResponse:
+		return nil, failure(seal.ErrBadResponse, "the device is a TPM 1.2, but this seal needs a TPM 2.0: "+
+			"switch the TPM to 2.0 in the firmware's settings, or use another seal")
+	case !isTPM20 || size < int64(n) || size > maxResponse:
 		return nil, failure(seal.ErrBadResponse, "the device did not send a TPM 2.0 response: check the seal's \"device\" setting")
 	}
 

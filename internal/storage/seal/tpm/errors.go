@@ -36,7 +36,8 @@ func (s *Seal) explain(err error) error {
 	case errors.Is(err, context.Canceled):
 		err = failure(errors.Join(seal.ErrTimeout, err), "the call was cancelled")
 	case errors.Is(err, context.DeadlineExceeded):
-		err = failure(errors.Join(seal.ErrTimeout, err), "the TPM did not respond in time: check the kernel log or swtpm; also check whether another process keeps the TPM busy")
+		err = failure(errors.Join(seal.ErrTimeout, err), "the TPM did not respond in time: "+
+			"check the kernel log or swtpm; also check whether another process keeps the TPM busy")
 	case errors.As(err, &code):
 		err = explainCode(code, err)
 	default:
@@ -49,9 +50,11 @@ func (s *Seal) explain(err error) error {
 func explainCode(code tpm2.TPMRC, err error) error {
 	switch {
 	case code == tpm2.TPMRCInitialize, code == tpm2.TPMRCFailure, code == tpm2.TPMRCReboot, code == tpm2.TPMRCUpgrade:
-		return failure(seal.ErrUnreachable, "the TPM is not started, or has failed (%v): restart the machine, or run swtpm with --flags not-need-init,startup-clear", err)
+		return failure(seal.ErrUnreachable, "the TPM is not started, or has failed (%v): "+
+			"restart the machine, or run swtpm with --flags not-need-init,startup-clear", err)
 	case errors.Is(code, tpm2.TPMRCHierarchy), code == tpm2.TPMRCDisabled:
-		return failure(seal.ErrRefused, "the TPM's storage hierarchy is disabled (%v): enable that hierarchy in the firmware's settings", err)
+		return failure(seal.ErrRefused, "the TPM's storage hierarchy is disabled (%v): "+
+			"enable that hierarchy in the firmware's settings", err)
 	case code.IsWarning():
 		return failure(seal.ErrUnreachable, "the TPM cannot run the command now (%v): if this persists, restart the machine", err)
 	}
@@ -66,19 +69,25 @@ func ioError(err error) error {
 }
 
 func (d device) openError(err error) error {
+	noListener := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.Is(err, fs.ErrPermission) && d.socket:
-		return failure(seal.ErrRefused, "user %d is not allowed to connect to the socket: set uid, gid or mode in swtpm's --server option", os.Getuid())
+		return failure(seal.ErrRefused, "user %d is not allowed to connect to the socket: "+
+			"set uid, gid or mode in swtpm's --server option", os.Getuid())
 	case errors.Is(err, syscall.EPERM):
-		return failure(seal.ErrRefused, "the device cgroup denies access: a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
+		return failure(seal.ErrRefused, "the device cgroup denies access: "+
+			"a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
 	case errors.Is(err, fs.ErrPermission):
-		return failure(seal.ErrRefused, "user %d is not allowed to open the device: add the user to the device's group (usually tss), or add that group's ID to the pod's supplementalGroups", os.Getuid())
-	case d.socket && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)):
+		return failure(seal.ErrRefused, "user %d is not allowed to open the device: "+
+			"add the user to the device's group (usually tss), or add that group's ID to the pod's supplementalGroups", os.Getuid())
+	case d.socket && noListener:
 		return failure(seal.ErrUnreachable, "no process listens on this socket: start swtpm, or set device to %s", DefaultDevice)
 	case errors.Is(err, fs.ErrNotExist):
-		return failure(seal.ErrUnreachable, "the device does not exist: enable the TPM 2.0 in the firmware or the VM (TPM 1.2 is not supported). Then pass the device into the container or the systemd unit, as docs/operations/auto-unseal.md shows")
+		return failure(seal.ErrUnreachable, "the device does not exist: "+
+			"enable the TPM 2.0 in the firmware or the VM (TPM 1.2 is not supported). "+
+			"Then pass the device into the container or the systemd unit, as docs/operations/auto-unseal.md shows")
 	case errors.Is(err, syscall.EBUSY):
 		return failure(seal.ErrUnreachable, "another process has the device open: use %s, which several processes can share", DefaultDevice)
 	}

@@ -71,7 +71,8 @@ func (c *conn) unseal(b *blob) ([]byte, error) {
 	}.Execute(c)
 	if errors.Is(err, tpm2.TPMRCIntegrity) {
 		return nil, failure(secret.ErrOpen, "the TPM reports that the sealed key was altered: %s", resealRemedy)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, fmt.Errorf("load the sealed key: %w", err)
 	}
 
@@ -79,12 +80,16 @@ func (c *conn) unseal(b *blob) ([]byte, error) {
 		response, err := tpm2.Unseal{
 			ItemHandle: tpm2.AuthHandle{Handle: object.ObjectHandle, Name: object.Name, Auth: unsealSession(parent, b.pcrs)},
 		}.Execute(c)
-		switch {
-		case err == nil:
+		if err == nil {
 			return response.OutData.Buffer, nil
+		}
+
+		policyFailed := errors.Is(err, tpm2.TPMRCValue) || errors.Is(err, tpm2.TPMRCPolicyFail)
+		switch {
 		case errors.Is(err, tpm2.TPMRCPCRChanged):
 			// Some PCR, maybe not one of ours, was extended between the policy and the command. IMA does that all the time.
-		case len(b.pcrs) > 0 && (errors.Is(err, tpm2.TPMRCValue) || errors.Is(err, tpm2.TPMRCPolicyFail)):
+			continue
+		case len(b.pcrs) > 0 && policyFailed:
 			return nil, c.changedPCRsError(b.pcrs)
 		default:
 			return nil, fmt.Errorf("unseal the key: %w", err)

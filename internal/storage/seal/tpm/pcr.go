@@ -84,7 +84,9 @@ func valuesDigest(pcrs []pcr) []byte {
 // because a TPM silently drops the PCRs that it lacks from a selection.
 func policyDigest(pcrs []pcr) []byte {
 	command := binary.BigEndian.AppendUint32(nil, uint32(tpm2.TPMCCPolicyPCR))
-	digest := sha256.Sum256(slices.Concat(make([]byte, sha256.Size), command, tpm2.Marshal(selection(indexes(pcrs)...)), valuesDigest(pcrs)))
+	initial := make([]byte, sha256.Size)
+	selected := tpm2.Marshal(selection(indexes(pcrs)...))
+	digest := sha256.Sum256(slices.Concat(initial, command, selected, valuesDigest(pcrs)))
 	return digest[:]
 }
 
@@ -96,7 +98,8 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 
 	digests := response.PCRValues.Digests
 	if len(digests) == 0 {
-		return pcr{}, failure(seal.ErrRefused, "the TPM has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove the pcrs setting", index)
+		return pcr{}, failure(seal.ErrRefused, "the TPM has no PCR %d in its SHA-256 bank: "+
+			"enable that bank in the firmware's settings, or remove the pcrs setting", index)
 	}
 	if len(digests) != 1 || len(digests[0].Buffer) != sha256.Size {
 		return pcr{}, fmt.Errorf("the TPM did not return exactly one SHA-256 digest for PCR %d", index)
@@ -112,8 +115,11 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 			return nil, err
 		}
 
-		if p == (pcr{index: index}) || bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size)) {
-			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so this PCR provides no protection: enable measured boot, or remove the PCR from the pcrs setting", index)
+		allZeros := p.value == [sha256.Size]byte{}
+		allOnes := bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size))
+		if allZeros || allOnes {
+			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so this PCR provides no protection: "+
+				"enable measured boot, or remove the PCR from the pcrs setting", index)
 		}
 		pcrs = append(pcrs, p)
 	}
@@ -124,7 +130,9 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 // so a key sealed to it would pass every health check, and then fail after a power cut.
 func checkStable(earlier, now []pcr) error {
 	if changed := changedPCRs(earlier, now); len(changed) > 0 {
-		return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the server does not seal the key to the new value: find out what extends this PCR. If the PCR changes routinely, remove it from the pcrs setting", changed[0])
+		return failure(seal.ErrRefused, "PCR %d changed while the server was running, "+
+			"so the server does not seal the key to the new value: "+
+			"find out what extends this PCR. If the PCR changes routinely, remove it from the pcrs setting", changed[0])
 	}
 	return nil
 }

@@ -24,7 +24,12 @@ type primary struct {
 // loadPrimary derives the standard ECC storage root key from the TPM's seed. That fails if the TPM has an owner password,
 // so it falls back to the persistent key. If pinned is not nil, it accepts only the key with that name.
 func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
-	accepted := func(p *primary) bool { return p != nil && (pinned == nil || bytes.Equal(p.name.Buffer, pinned)) }
+	accepted := func(p *primary) bool {
+		if p == nil {
+			return false
+		}
+		return pinned == nil || bytes.Equal(p.name.Buffer, pinned)
+	}
 
 	derived, err := c.derivePrimary()
 	if err != nil && !errors.Is(err, tpm2.TPMRCBadAuth) {
@@ -35,15 +40,20 @@ func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	}
 
 	persistent, err := c.readPersistentPrimary()
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("read the storage root key: %w", err)
-	case accepted(persistent):
-		return persistent, nil
-	case derived == nil && persistent == nil:
-		return nil, failure(seal.ErrRefused, "the TPM has an owner password, so the seal needs a storage root key at handle %#x with the noDA attribute: create that key as docs/operations/auto-unseal.md shows, or remove the password", uint32(srkHandle))
 	}
-	return nil, failure(secret.ErrOpen, "this is not the TPM that sealed the key: if the TPM was cleared or replaced, or the data moved to another machine, %s", resealRemedy)
+	if accepted(persistent) {
+		return persistent, nil
+	}
+
+	if derived == nil && persistent == nil {
+		return nil, failure(seal.ErrRefused, "the TPM has an owner password, "+
+			"so the seal needs a storage root key at handle %#x with the noDA attribute: "+
+			"create that key as docs/operations/auto-unseal.md shows, or remove the password", uint32(srkHandle))
+	}
+	return nil, failure(secret.ErrOpen, "this is not the TPM that sealed the key: "+
+		"if the TPM was cleared or replaced, or the data moved to another machine, %s", resealRemedy)
 }
 
 func (c *conn) derivePrimary() (*primary, error) {
@@ -59,7 +69,8 @@ func (c *conn) readPersistentPrimary() (*primary, error) {
 	response, err := tpm2.ReadPublic{ObjectHandle: srkHandle}.Execute(c)
 	if errors.Is(err, tpm2.TPMRCHandle) {
 		return nil, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 

@@ -87,10 +87,11 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 
 	return s.call(ctx, nil, func(c *conn, _ []byte) ([]byte, error) {
 		key, err := c.unseal(b)
-		if err == nil {
-			s.opened = b.pcrs
+		if err != nil {
+			return nil, err
 		}
-		return key, err
+		s.opened = b.pcrs
+		return key, nil
 	})
 }
 
