@@ -80,7 +80,8 @@ func (c *client) kmsError(operation string, err error) error {
 	switch class {
 	case seal.ErrRefused:
 		source := strings.Replace(c.auth.Source, awsauth.SourceVariables, "AWS_ACCESS_KEY_ID, which is also used for snapshot buckets", 1)
-		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right",
+		remedy = fmt.Sprintf(
+			"Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right",
 			source, operation)
 	case seal.ErrNoKey:
 		remedy = "Check kms_key_id and the region. Enable the key if it is disabled, and cancel its deletion if one is scheduled. " +
