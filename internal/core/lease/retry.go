@@ -132,9 +132,13 @@ func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err erro
 		err = attempt(ctx, store, Item{ID: id}, func(ctx context.Context, tx *storage.Tx, _ Item) error {
 			book := Open(Namespace(id))
 			l, _, err := book.Get(ctx, tx, id)
+			if err != nil {
+				return err
+			}
+
 			postponed = l != nil && l.Due > time.Now().Add(rotation.MaxBackoff).Unix()
 			if !postponed {
-				return err
+				return nil
 			}
 			return book.put(tx, l, time.Now().Unix())
 		})

@@ -122,6 +122,8 @@ type credentialsFile struct {
 	Installed *struct{} `json:"installed"`
 }
 
+var errNotJSON = errors.New("the credentials are not a JSON file from Google Cloud")
+
 func (c Config) readCredentials() (content []byte, file credentialsFile, err error) {
 	content = []byte(c.Credentials)
 	if !strings.HasPrefix(strings.TrimLeft(c.Credentials, "\ufeff \t\r\n"), "{") {
@@ -133,12 +135,13 @@ func (c Config) readCredentials() (content []byte, file credentialsFile, err err
 
 	text, err := usertext.Decode(content)
 	clear(content)
-	content = []byte(text)
-	if err == nil {
-		err = json.Unmarshal(content, &file)
-	}
 	if err != nil {
-		return nil, file, errors.New("the credentials are not a JSON file from Google Cloud")
+		return nil, file, errNotJSON
+	}
+
+	content = []byte(text)
+	if err := json.Unmarshal(content, &file); err != nil {
+		return nil, file, errNotJSON
 	}
 
 	if universe := cmp.Or(file.Universe, defaultUniverse); universe != c.universe() {
