@@ -87,10 +87,10 @@ func (s *Store) leaveGroup(ctx context.Context, tx *storage.Tx, id, group string
 // Sweep removes deleted groups from their members' records, one bounded batch per transaction. It returns the number of memberships
 // removed.
 func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
-	tidied := 0
+	removed := 0
 	for key, err := range store.Keys(ctx, gone, "") {
 		if err != nil {
-			return tidied, err
+			return removed, err
 		}
 
 		group, ns, ok := strings.Cut(strings.TrimPrefix(key, gone), ".")
@@ -106,12 +106,12 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 				return err
 			})
 			if err != nil {
-				return tidied, fmt.Errorf("identity: remove the members of a deleted group: %w", err)
+				return removed, fmt.Errorf("identity: remove the members of a deleted group: %w", err)
 			}
-			tidied += n
+			removed += n
 		}
 	}
-	return tidied, nil
+	return removed, nil
 }
 
 func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n int, more bool, err error) {

@@ -27,9 +27,9 @@ type given struct {
 	source string
 }
 
-// Find adds a copy of share from source, and returns a key that right accepts and share helps to form, or nil.
+// Find adds a copy of share from source, and returns a key that isValid accepts and share helps to form, or nil.
 // It leaves that key's shares in the pool, for Reset to drop.
-func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) bool) Key {
+func (p *Pool) Find(share []byte, source string, threshold int, isValid func(Key) bool) Key {
 	if threshold < 2 || len(share) != secret.KeySize+1 {
 		return nil
 	}
@@ -50,14 +50,14 @@ func (p *Pool) Find(share []byte, source string, threshold int, right func(Key) 
 
 	set := make([][]byte, 1, threshold)
 	set[0] = p.kept[len(p.kept)-1].share
-	return p.complete(set, len(p.kept)-2, threshold, right)
+	return p.complete(set, len(p.kept)-2, threshold, isValid)
 }
 
-// complete extends set with shares from p.kept[:last+1], newest first, until threshold of them form a key that right accepts.
-func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool) Key {
+// complete extends set with shares from p.kept[:last+1], newest first, until threshold of them form a key that isValid accepts.
+func (p *Pool) complete(set [][]byte, last, threshold int, isValid func(Key) bool) Key {
 	if len(set) == threshold {
 		key, err := Combine(set)
-		if err == nil && right(Key(key)) {
+		if err == nil && isValid(Key(key)) {
 			return Key(key)
 		}
 		clear(key)
@@ -70,7 +70,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, right func(Key) bool)
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
 			continue // same x-coordinate, so one of them is wrong
 		}
-		if key := p.complete(append(set, next), i-1, threshold, right); key != nil {
+		if key := p.complete(append(set, next), i-1, threshold, isValid); key != nil {
 			return key
 		}
 	}
