@@ -8,30 +8,25 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Requests records clients' requests to revoke the leases of one namespace.
-type Requests struct{ book *Book }
-
-func OpenRequests(ns string) Requests { return Requests{Open(ns)} }
-
 // ExpireAndRetry expires l now, for a caller that will revoke it. The sweeper takes over after at most delay. A lease that has already
 // expired keeps its schedule.
-func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
+func (b *Book) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
 	now := time.Now()
 	if l.Over(now) {
 		return nil
 	}
 
 	l.expire(now)
-	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
+	return b.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
 
-// Requeue is like Book.Expire, but clears the last error. Any error in the record then comes from a later attempt.
-func (r Requests) Requeue(tx *storage.Tx, l *Lease) error {
+// Requeue is like Expire, but clears the last error. Any error in the record then comes from a later attempt.
+func (b *Book) Requeue(tx *storage.Tx, l *Lease) error {
 	l.Error = ""
-	if err := r.book.put(tx, l, l.Due); err != nil {
+	if err := b.put(tx, l, l.Due); err != nil {
 		return err
 	}
-	return r.book.Expire(tx, l)
+	return b.Expire(tx, l)
 }
 
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
@@ -41,15 +36,15 @@ type PrefixRequest struct {
 }
 
 // QueueRevocation records a PrefixRequest. It replaces an earlier one for the same prefix.
-func (r Requests) QueueRevocation(tx *storage.Tx, prefix string) {
-	tx.Put(r.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
+func (b *Book) QueueRevocation(tx *storage.Tx, prefix string) {
+	tx.Put(b.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
 }
 
-func (r Requests) laterKey(prefix string) string { return laterPrefix + r.book.ns + "/" + prefix }
+func (b *Book) laterKey(prefix string) string { return laterPrefix + b.ns + "/" + prefix }
 
 // PrefixRequest returns what QueueRevocation has recorded for prefix.
-func (r Requests) PrefixRequest(ctx context.Context, store storage.Reader, prefix string) (PrefixRequest, error) {
-	e, err := store.Get(ctx, r.laterKey(prefix))
+func (b *Book) PrefixRequest(ctx context.Context, store storage.Reader, prefix string) (PrefixRequest, error) {
+	e, err := store.Get(ctx, b.laterKey(prefix))
 	p := PrefixRequest{Version: e.Version}
 	if nanos, err := strconv.ParseInt(string(e.Value), 10, 64); err == nil {
 		p.Time = time.Unix(0, nanos)
@@ -58,10 +53,10 @@ func (r Requests) PrefixRequest(ctx context.Context, store storage.Reader, prefi
 }
 
 // WrittenSince reports whether the lease or token id was written with or after the record of p.
-func (r Requests) WrittenSince(ctx context.Context, store storage.Store, id string, p PrefixRequest) (bool, error) {
+func (b *Book) WrittenSince(ctx context.Context, store storage.Store, id string, p PrefixRequest) (bool, error) {
 	if p.Time.IsZero() {
 		return false, nil
 	}
-	version, err := store.Version(ctx, r.book.idKey(id))
+	version, err := store.Version(ctx, b.idKey(id))
 	return version >= p.Version, err
 }

@@ -92,7 +92,7 @@ func (p *progress) requeueIfFailed(ctx context.Context, tx *storage.Tx, book *le
 	if rec == nil {
 		return nil
 	}
-	return lease.OpenRequests(p.ns).Requeue(tx, rec)
+	return lease.Open(p.ns).Requeue(tx, rec)
 }
 
 // Settle implements mount.Settle: it revokes the tokens and leases of a disabled mount.

@@ -42,7 +42,7 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		return err
 	}
 	if last != "" {
-		lease.OpenRequests(ns).QueueRevocation(tx, underPrefix.prefix)
+		lease.Open(ns).QueueRevocation(tx, underPrefix.prefix)
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		}
 
 		ns, prefix := later[0], later[1]
-		requests := lease.OpenRequests(ns)
+		requests := lease.Open(ns)
 		request, err := requests.PrefixRequest(ctx, r.store, prefix)
 		if err != nil {
 			return n, err
@@ -168,7 +168,7 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 	}
 
 	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
-	newer, err := lease.OpenRequests(s.ns).WrittenSince(ctx, r.store, id, *s.request)
+	newer, err := lease.Open(s.ns).WrittenSince(ctx, r.store, id, *s.request)
 	if err != nil {
 		return true, err
 	}
@@ -192,7 +192,7 @@ func (s selection) revokeOrQueue(ctx context.Context, r *LeaseRevoker, tx *stora
 
 	switch {
 	case rec != nil:
-		return lease.OpenRequests(s.ns).Requeue(tx, rec)
+		return lease.Open(s.ns).Requeue(tx, rec)
 	case tok != "":
 		_, err := r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tok, s.mount)
 		return err

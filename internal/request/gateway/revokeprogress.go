@@ -57,7 +57,7 @@ func (p *progress) update(ctx context.Context) error {
 	var request lease.PrefixRequest
 	if p.prefix != nil {
 		var err error
-		request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, *p.prefix)
+		request, err = lease.Open(p.ns).PrefixRequest(ctx, store, *p.prefix)
 		if err != nil {
 			return err
 		}

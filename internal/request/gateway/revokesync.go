@@ -35,7 +35,7 @@ func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		// The request revokes a single lease itself, so that it does not wait behind the mount's backlog.
 		p.add(id)
 		revoke := func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }
-		return revoke, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
+		return revoke, lease.Open(ns).ExpireAndRetry(tx, rec, takeoverDelay)
 	}
 
 	p.prefix = new(withTrailingSlash(id))
