@@ -28,13 +28,16 @@ const (
 func Routes(decodePolicy func(string) string) []engine.Route {
 	scans := make(scanSlots, maxScans)
 	limit := engine.Field{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results."}
+
 	return []engine.Route{
 		{
-			Path: "access/who", Help: "List the policies, roles, groups, entities and tokens that have access to a path.", Sudo: true, AnyNode: true,
+			Path: "access/who", Help: "List the policies, roles, groups, entities and tokens that have access to a path.",
+			Sudo: true, AnyNode: true,
 			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(handleWho),
 		},
 		{
-			Path: "access/explain-self", Help: "Explain why a request is allowed or denied for the calling token.", Self: true, AnyNode: true,
+			Path: "access/explain-self", Help: "Explain why a request is allowed or denied for the calling token.",
+			Self: true, AnyNode: true,
 			Fields: queryFields(), Answers: engine.Answers{engine.Read: accessreport.Explanation{}}, Read: call.Handle(explainSelf),
 		},
 		{
@@ -46,7 +49,8 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 			Answers: engine.Answers{engine.Update: accessreport.Explanation{}}, Write: scans.run(explainOther),
 		},
 		{
-			Path: "access/dry-run/{name...}", Help: "Show who would gain or lose access if a policy were written. Nothing is stored.", Sudo: true,
+			Path: "access/dry-run/{name...}", Help: "Show who would gain or lose access if a policy were written. Nothing is stored.",
+			Sudo: true,
 			Fields: append([]engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the policy."},
 				{Name: "policy", Help: "The new rules, in HCL or JSON."},
@@ -75,8 +79,10 @@ func (s scanSlots) run(h call.Handler) engine.Handler {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 		defer cancel()
+
 		resp, err := h(ctx, call.Of(req), req)
 		if errors.Is(err, context.DeadlineExceeded) { // not a 5xx, which clients would retry
 			err = engine.Invalidf("the report timed out: try again when the server is less busy, or remove unused policies and tokens")

@@ -22,7 +22,12 @@ type checker struct {
 }
 
 func newChecker(s *scope, q *query) *checker {
-	return &checker{scope: s, target: q.Target, prefix: q.place.Here.Path[len(s.Here.Path):], solutions: map[*policy.Policy][]policy.Bindings{}}
+	return &checker{
+		scope:     s,
+		target:    q.Target,
+		prefix:    q.place.Here.Path[len(s.Here.Path):],
+		solutions: map[*policy.Policy][]policy.Bindings{},
+	}
 }
 
 // path is the request's path as the holders' policies name it.
@@ -50,12 +55,14 @@ func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 		if len(ps) == 0 {
 			continue
 		}
+
 		if g, ok := k.grant(h.compile(ps)); ok {
 			if g.Holder, ok = h.describe(); !ok {
 				return nil
 			}
 			return []accessreport.Grant{g}
 		}
+
 		if h.Kind != accessreport.Entity && h.Kind != accessreport.Token && !h.variant {
 			conditional = k.appendConditional(ctx, conditional, h, ps)
 		}
@@ -67,6 +74,7 @@ func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
 	if !k.target.Grants(set.acl, k.prefix).Allowed {
 		return g, false
 	}
+
 	g.Rules = []accessreport.Rule{{Path: "*", Capabilities: []string{"root"}, Policy: "root"}}
 	if rule := set.acl.DecidingRule(k.target.Operation, k.path()); rule != nil {
 		g.Rules = set.sources(rule.Path)
@@ -105,10 +113,12 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 				continue
 			}
 			tried[key] = true
+
 			subjects, possible := h.subjectsWith(bindings)
 			if !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
 				continue
 			}
+
 			if g, ok := k.grant(h.compileWith(ps, bindings)); ok {
 				g.Holder, g.If = h.Holder, bindings
 				g.Subjects = subjects
@@ -125,16 +135,19 @@ func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings
 	if known || !p.Templated() {
 		return all
 	}
+
 	for _, r := range p.Rules {
 		if ctx.Err() != nil || k.unknownAccessor(&r) != "" {
 			continue
 		}
+
 		solutions, complete := r.Solve(k.target.Operation, k.path())
 		if all = append(all, solutions...); !complete || len(all) > defaultLimit {
 			all = all[:min(len(all), defaultLimit)]
 			k.warn("In the policy " + p.Name + ", too many combinations of template values match the path, so the report omits some combinations. All existing entities and tokens were still checked.")
 		}
 	}
+
 	k.solutions[p] = all
 	return all
 }

@@ -44,14 +44,17 @@ func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Ch
 	if changes, ok := d.known[key]; ok {
 		return changes, nil
 	}
+
 	rules := slices.DeleteFunc(slices.Clone(d.changed.Rules), func(r policy.Rule) bool { return r.Templated() })
 	if d.changed.Templated() {
 		for _, p := range h.expandTemplates([]*policy.Policy{d.changed}) {
 			rules = slices.Concat(rules, p.Rules, p.Limits)
 		}
 	}
+
 	before, after := d.compileBoth(h, h.compile)
 	changes, err := d.compare(ctx, before, after, prefixesOf(rules))
+
 	if (len(d.known)+1)*d.perChange > maxNamed/4 {
 		clear(d.known)
 	}
@@ -76,10 +79,12 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 				if err := ctx.Err(); err != nil {
 					return nil, err
 				}
+
 				kind := changeKind(before, after, target)
 				if kind == "" {
 					continue
 				}
+
 				i := slices.IndexFunc(changes, func(c accessreport.Change) bool { return c.Change == kind && c.Action == action })
 				if i < 0 {
 					i, changes = len(changes), append(changes, accessreport.Change{Change: kind, Action: action})

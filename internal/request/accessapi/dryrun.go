@@ -41,7 +41,13 @@ type dryRunner struct {
 }
 
 func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string) (_ *engine.Response, err error) {
-	d := &dryRunner{scope: newScope(c, &c.Place), tokens: tokenGroups{}, held: map[string]bool{}, known: map[string][]accessreport.Change{}, solutions: map[string]map[string]policy.Bindings{}}
+	d := &dryRunner{
+		scope:     newScope(c, &c.Place),
+		tokens:    tokenGroups{},
+		held:      map[string]bool{},
+		known:     map[string][]accessreport.Change{},
+		solutions: map[string]map[string]policy.Bindings{},
+	}
 	if d.limit, err = readLimit(req, "limit"); err != nil {
 		return nil, err
 	}
@@ -51,6 +57,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.prefixes, err = d.prepare(ctx, req.Data.String("name"), acl.Source{Text: text, Options: acl.ReadOptions(req.Data)}); err != nil {
 		return nil, err
 	}
+
 	mounts, err := mountsBelow(ctx, c, req)
 	if err != nil {
 		return nil, err
@@ -59,6 +66,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 		return nil, err
 	}
 	d.omitOtherPaths(mounts)
+
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
 	if len(d.indexes) > 0 {
@@ -70,6 +78,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.out.Incomplete = d.out.Incomplete || err != nil; d.out.Incomplete {
 		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. Preview fewer rules at a time.")
 	}
+
 	if len(d.changed.Rules) > 0 {
 		d.omitTemplates(d.heldRules)
 		d.omitRecovery()
@@ -85,6 +94,7 @@ func (d *dryRunner) prepare(ctx context.Context, name string, source acl.Source)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := d.ACLs.Put(draft, name, source); err != nil {
 		return nil, err
 	}
@@ -92,14 +102,17 @@ func (d *dryRunner) prepare(ctx context.Context, name string, source acl.Source)
 	if err != nil {
 		return nil, err
 	}
+
 	d.warnings = updated.Warnings()
 	d.out = accessreport.DryRun{Policy: name, Exists: old != nil, Effects: []accessreport.Effect{}}
 	d.out.Rules, d.changed = diffRules(cmp.Or(old, &policy.Policy{}), updated)
+
 	prefixes := prefixesOf(d.changed.Rules)
 	matters := func(prefix string) bool { return prefixes.overlaps(prefix) && !strings.HasPrefix(prefix, "identity/") } // the default policy has templates there
 	if err := d.loadPolicies(ctx, matters); err != nil {
 		return nil, err
 	}
+
 	d.before = maps.Clone(d.policies)
 	d.policies[name] = cmp.Or(updated.Only(matters), &policy.Policy{Name: name})
 	return prefixes, nil
@@ -119,6 +132,7 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 	if old.DeniesAll {
 		changed.Rules = append(changed.Rules, policy.Rule{Path: "*"})
 	}
+
 	removed := map[string]policy.Rule{}
 	for _, r := range old.Rules {
 		removed[r.Path] = r
@@ -133,6 +147,7 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 		}
 		changes, changed.Rules = append(changes, change), append(changed.Rules, r)
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(removed)) {
 		changes = append(changes, accessreport.RuleChange{Path: path, Before: removed[path].Capabilities.Names(), After: []string{}})
 		changed.Rules = append(changed.Rules, removed[path])
@@ -146,6 +161,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if h.refusal != nil || !slices.Contains(names, d.out.Policy) {
 		return nil
 	}
+
 	for _, name := range names {
 		d.held[name] = true
 	}
@@ -157,10 +173,12 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if d.dependsOnEntity(d.policies.pick(names)) {
 		d.warn("Templated rules were checked against existing entities, and against the aliases that each role's future logins would create. New entities and groups may match these rules too.")
 	}
+
 	changes, err := d.changesOf(ctx, h)
 	if err != nil || len(changes) == 0 {
 		return err
 	}
+
 	described, ok := h.describe()
 	if !ok {
 		return nil
@@ -171,6 +189,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 		}
 		return nil
 	}
+
 	effect := accessreport.Effect{Holder: described, Changes: changes}
 	if h.variant && reflect.DeepEqual(effect, d.previous) { // the same login, with other alias metadata
 		return nil
@@ -197,6 +216,7 @@ func (d *dryRunner) add(effect accessreport.Effect) {
 	if d.out.Total++; d.out.Total > d.limit {
 		return
 	}
+
 	for i := range effect.Changes {
 		change := &effect.Changes[i]
 		if room := maxNamed - d.named; len(change.Secrets) > room {

@@ -33,7 +33,14 @@ func explainSelf(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if err != nil {
 		return nil, err
 	}
-	h := &holder{Holder: accessreport.Holder{Kind: accessreport.Token}, policies: c.Token.Policies, caller: c.Identity, token: c.Token, self: true}
+
+	h := &holder{
+		Holder:   accessreport.Holder{Kind: accessreport.Token},
+		policies: c.Token.Policies,
+		caller:   c.Identity,
+		token:    c.Token,
+		self:     true,
+	}
 	return explain(ctx, newScope(c, c.Home), q, h, func(name string) bool {
 		return c.ACL.Follows("sys/policies/acl/"+name) || c.ACL.Follows("sys/policy/"+name)
 	})
@@ -44,6 +51,7 @@ func explainOther(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	if err != nil {
 		return nil, err
 	}
+
 	s, h, err := findSubject(ctx, c, req, q)
 	if err != nil {
 		return nil, err
@@ -52,7 +60,12 @@ func explainOther(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 }
 
 func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(policy string) bool) (*engine.Response, error) {
-	e := &explainer{query: q, holder: h, out: accessreport.Explanation{Request: q.report, Rules: []accessreport.Rule{}, Hints: []accessreport.Hint{}}}
+	e := &explainer{
+		query:  q,
+		holder: h,
+		out:    accessreport.Explanation{Request: q.report, Rules: []accessreport.Rule{}, Hints: []accessreport.Hint{}},
+	}
+
 	switch {
 	case q.needsNoPolicy() && q.Route.Public:
 		e.out.Allowed, e.out.Summary = true, "This path needs no token."
@@ -65,6 +78,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		if err := e.load(ctx, mayRead); err != nil {
 			return nil, err
 		}
+
 		switch {
 		case q.DeniedBy(e.set.acl, e.prefix):
 			e.explainDenial()
@@ -133,16 +147,20 @@ func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Gr
 func (e *explainer) explainGrant(g accessreport.Grant) {
 	op := e.target.Operation
 	e.out.Allowed, e.out.Rules, e.out.Conditions = true, g.Rules, g.Conditions
+
 	if !e.seesAll { // report only what trying the request would show
 		e.out.Rules = e.describeRule(e.set.acl.DecidingRule(op, e.path()))
 		passes := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
-		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool { return name == "parameters" || name == "list_filter" })
+		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool {
+			return name == "parameters" || name == "list_filter"
+		})
 		if !passes {
 			e.out.Restrictions = []string{"parameters"}
 		} else if !op.Reads() && op != engine.Recover && op != engine.Subscribe {
 			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts the request's parameters.")
 		}
 	}
+
 	e.out.Summary = fmt.Sprintf("The rule %q allows %s", e.out.Rules[0].Path, op)
 	if g.Rules[0].Policy == "root" {
 		e.out.Summary = "The root policy allows everything"
@@ -155,6 +173,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 		e.out.Summary += ", but only " + strings.Join(conditions, " and ")
 	}
 	e.out.Summary += "."
+
 	e.hintAtOtherWrite()
 }
 
@@ -184,6 +203,7 @@ func (e *explainer) explainDenial() {
 	default:
 		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
 	}
+
 	if rule != nil {
 		e.out.Rules = e.describeRule(rule)
 	}
@@ -200,6 +220,7 @@ func (e *explainer) suggest(path string) {
 	if e.query.routeProblem() != "" || strings.ContainsAny(path, "*+{}") {
 		return
 	}
+
 	needed := fmt.Sprintf("%q", e.target.Operation)
 	if e.target.Operation == engine.Update && e.target.Route != nil && e.target.Route.Exists != nil && !e.target.Route.UpdateCreates() {
 		needed = `"create", "update"` // the first write needs create, and the caller must not learn whether the path exists
@@ -207,6 +228,7 @@ func (e *explainer) suggest(path string) {
 	if e.target.NeedsSudo() {
 		needed += `, "sudo"`
 	}
+
 	eventTypes := ""
 	if e.target.Operation == engine.Subscribe {
 		eventTypes = "  subscribe_event_types = [\"*\"]\n"

@@ -24,6 +24,7 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 			if err != nil {
 				return err
 			}
+
 			templated.Rules = append(templated.Rules, r)
 			for key, bindings := range solutions {
 				if _, possible := role.subjectsWith(bindings); possible && role.loginSets(bindings) && !role.hasValues(bindings) {
@@ -35,6 +36,7 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 	if len(templated.Rules) == 0 {
 		return nil
 	}
+
 	found[""] = nil // for the role's likely values alone
 	reported := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(found)) {
@@ -44,6 +46,7 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 			if len(bindings) == 0 || reported[id] {
 				continue
 			}
+
 			before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return role.compileWith(ps, bindings) })
 			changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(role.valuesWith(bindings)).Rules))
 			if err != nil {
@@ -74,6 +77,7 @@ func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy
 	if known {
 		return found, nil
 	}
+
 	found = map[string]policy.Bindings{}
 	d.solutions[rule] = found
 	for _, index := range d.indexes {
@@ -85,6 +89,7 @@ func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy
 				if !d.prefixes.overlaps(target.Path) {
 					continue
 				}
+
 				solutions, complete := r.Solve(a.op, target.Path)
 				if !complete || d.solved > maxLimit {
 					d.out.Incomplete = true

@@ -55,14 +55,17 @@ func (e *explainer) hintAtKV(mount, path string) {
 		}
 		return nil
 	}
+
 	section, name := cutSection(rest)
 	switch {
 	case !isKV2(e.query.mount):
 		if r := misplacedAt(sectionFor(op) + rest); r != nil {
-			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove that segment from the rule %q.", mount, sectionFor(op), r.Path)
+			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove that segment from the rule %q.",
+				mount, sectionFor(op), r.Path)
 		}
 	case section == "metadata/" && op.Lists():
-		advice := fmt.Sprintf("KV version 2 lists folders through the path %smetadata/, so the policy needs the %s capability there.", mount, op)
+		advice := fmt.Sprintf("KV version 2 lists folders through the path %smetadata/, so the policy needs the %s capability there.",
+			mount, op)
 		r := misplacedAt(name)
 		if r == nil {
 			r = misplacedAt("data/" + name)
@@ -83,6 +86,7 @@ func (e *explainer) hintAtOtherWrite() {
 	if op := e.target.Operation; op != engine.Create && op != engine.Update || e.target.Route == nil {
 		return
 	}
+
 	switch r := e.set.acl.DecidingRule(engine.Update, e.path()); {
 	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
 	case e.target.Route.UpdateCreates() && r.Allows(engine.Update): // it allows every write
@@ -101,6 +105,7 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	if first == "sys" || first == "auth" || first == "identity" { // the default policy has unrelated rules there
 		best += 2 * len("/abcd")
 	}
+
 	for i, r := range rules {
 		score := 2 * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
 		if !e.suffices(&r) {
@@ -113,6 +118,7 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	if nearest == nil {
 		return
 	}
+
 	advice := ""
 	switch written := nearest.Path; {
 	case written == path+"/*" || written == path+"/+":
@@ -154,10 +160,12 @@ func (e *explainer) hintAtPolicies(path string) {
 		e.out.Suggestion = ""
 		e.hint("unreadable_policy", nil, "The templated paths of the policies expand to more than %d MiB, so everything is denied. Use fewer templated rules.", policy.MaxFilledPaths>>20)
 	}
+
 	for _, p := range e.visible.policies {
 		if p.DeniesAll {
 			e.out.Suggestion = ""
-			e.hint("unreadable_policy", nil, "The imported policy %q cannot be parsed, so it denies everything. Rewrite the policy.", p.Name)
+			e.hint("unreadable_policy", nil,
+				"The imported policy %q cannot be parsed, so it denies everything. Rewrite the policy.", p.Name)
 		}
 		for _, r := range p.Rules {
 			if r.Templated() && e.suffices(&r) && r.Matches(e.target.Operation, path) {
@@ -173,13 +181,15 @@ func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Gr
 	if h.Kind != accessreport.Role || h.chooses {
 		return
 	}
+
 	for _, p := range e.set.policies {
 		for _, bindings := range e.solve(ctx, p) {
 			if _, possible := h.subjectsWith(bindings); !possible || !h.loginSets(bindings) || ctx.Err() != nil {
 				continue
 			}
 			if _, allowed := e.grant(h.compileWith(e.set.policies, mergeBindings(bindings, g.If))); !allowed {
-				e.hint("template", nil, "A templated rule of the policy %q denies the request %s.", p.Name, strings.Join(accessreport.Conditions{If: bindings}.Phrases(), " and "))
+				e.hint("template", nil, "A templated rule of the policy %q denies the request %s.",
+					p.Name, strings.Join(accessreport.Conditions{If: bindings}.Phrases(), " and "))
 				break
 			}
 		}
@@ -199,6 +209,7 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 	} else if e.holder.Kind == accessreport.Role {
 		reason = "either this role's logins do not supply the template's values, or another rule takes precedence"
 	}
+
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor
 	}

@@ -39,6 +39,7 @@ func (h *holder) policySets() [][]string {
 	if h.refusal != nil {
 		return nil
 	}
+
 	sets := [][]string{acl.WithIdentity(h.policies, h.caller)}
 	if h.chooses { // leaving a policy out may remove a deny
 		for one := range slices.Chunk(h.policies, 1) {
@@ -53,6 +54,7 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	if h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias) {
 		return nil, false
 	}
+
 	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
 		name := h.aliasTemplate() + "metadata." + key
@@ -62,6 +64,7 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 			return nil, false
 		}
 	}
+
 	if h.role.Subjects == nil {
 		return nil, true
 	}
@@ -88,6 +91,7 @@ func (g tokenGroups) rowOf(h *holder, next int) (int, bool) {
 	if h.token == nil {
 		return next, false
 	}
+
 	key := fmt.Sprintf("%q", append([]string{h.Namespace, h.Name, h.Path, h.Entity}, h.policies...))
 	row, ok := g[key]
 	if !ok && len(g) < 2*maxLimit {

@@ -44,6 +44,7 @@ func (h *holder) callerAfter(c *identity.Caller, last map[string]string) *identi
 	if c == nil {
 		return nil
 	}
+
 	after := *c
 	after.Entity = c.Entity.Clone()
 	for i, alias := range after.Entity.Aliases {

@@ -30,10 +30,12 @@ func mountsBelow(ctx context.Context, c *call.Call, req *engine.Request) ([]visi
 			all = append(all, visibleMount{path: prefix})
 			continue
 		}
+
 		for path, m := range place.Routing.All() {
 			all = append(all, visibleMount{m, place, prefix + path})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b visibleMount) int { return strings.Compare(a.path, b.path) })
 	return all, nil
 }

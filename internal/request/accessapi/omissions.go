@@ -59,6 +59,7 @@ func (q *query) otherWrites() []string {
 	if names == nil {
 		return nil
 	}
+
 	return []string{"A token with " + strings.Join(names, " or ") + " can also change the data at this path. That access is not included, so check it too."}
 }
 
@@ -67,10 +68,12 @@ func (s *scope) omitLogins(h *holder) {
 	if h.Kind != accessreport.Role || h.variant {
 		return
 	}
+
 	mount := s.Here.Path + strings.TrimSuffix(h.Path, h.role.Path)
 	if h.login().Groups {
 		s.recordOmission(fmt.Sprintf("The groups of a login at %s are known only at login. A role is checked without the policies and metadata of groups that a login would join.", mount))
 	}
+
 	for _, name := range s.templateNames() {
 		for _, text := range h.unknownsOf(name, mount) {
 			if !slices.Contains(s.unknown[name], text) {
@@ -88,6 +91,7 @@ func (h *holder) unknownsOf(template, mount string) (texts []string) {
 	if key, ok := strings.CutPrefix(template, h.aliasTemplate()+"custom_metadata."); ok && h.shared != nil && len(h.shared.fixed[template]) > 0 {
 		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", key, mount)}
 	}
+
 	key, ok := h.metadataKeyOf(template)
 	if ok && h.metadataVaries(key) {
 		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
@@ -107,6 +111,7 @@ func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
 			s.recordOmission(`A policy allows wildcards in the values of its templates. For future logins, values such as "team-*" were not tried.`)
 		}
 	}
+
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		for _, text := range s.unknown[name] {
@@ -129,6 +134,7 @@ func (d *dryRunner) omitRecovery() {
 	if len(d.indexes) == 0 {
 		return
 	}
+
 	if slices.ContainsFunc(d.changed.Rules, func(r policy.Rule) bool { return r.Allows(engine.Recover) }) {
 		d.warn(omitsDeleted)
 	}
@@ -146,6 +152,7 @@ func (d *dryRunner) omitOtherPaths(mounts []visibleMount) {
 		if m.Mounted == nil { // loadSecrets warns about it
 			continue
 		}
+
 		_, indexed := m.Engine.(engine.SecretLister)
 		for _, r := range d.changed.Rules {
 			if !indexed && overlaps(r.Prefix(), m.path) && r.Reaches(m.path) {
@@ -158,11 +165,13 @@ func (d *dryRunner) omitOtherPaths(mounts []visibleMount) {
 			}
 		}
 	}
+
 	const maxListed = 10
 	if more := len(paths) - maxListed; more > 0 {
 		paths = append(paths[:maxListed], fmt.Sprintf("and %d more", more))
 	}
 	if paths != nil {
-		d.warn("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") + `. Check those paths with "vault policy who".`)
+		d.warn("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") +
+			`. Check those paths with "vault policy who".`)
 	}
 }

@@ -28,7 +28,11 @@ func capabilities() (names []string) {
 
 func queryFields() []engine.Field {
 	return []engine.Field{
-		{Name: "path", Required: true, Help: "Either an API path, or a secret's path as you would pass it to vault kv, such as secret/app."},
+		{
+			Name:     "path",
+			Required: true,
+			Help:     "Either an API path, or a secret's path as you would pass it to vault kv, such as secret/app.",
+		},
 		{Name: "capability", Enum: capabilities(), Help: "One of " + strings.Join(capabilities(), ", ") + ". The default is list if the path ends in a slash, and read otherwise."},
 		{Name: "path_type", Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`},
 	}
@@ -99,11 +103,13 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if err != nil {
 		return nil, err
 	}
+
 	n, path := c.Tree.Resolve(strings.Trim(c.Here.Path, "/"), path)
 	place, err := c.Reach(ctx, n.ID)
 	if err != nil || place == nil {
 		return nil, cmp.Or(err, c.Tree.Refusal(n, false))
 	}
+
 	if privileged {
 		inspected, err := authorizeNamespace(ctx, c, req, n)
 		if err != nil {
@@ -116,6 +122,7 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if found && (privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)) {
 		q.mount = m
 	}
+
 	if q.mount != nil && rest == "" && req.Data.String("capability") == "" {
 		op, path = engine.List, m.Entry.Path
 	}
@@ -126,12 +133,14 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 			return nil, err
 		}
 	}
+
 	if q.Target, err = c.Places.Target(ctx, place, op, path); err != nil {
 		return nil, err
 	}
 	if q.mount == nil && !q.Open() {
 		q.Target = call.Target{Operation: op, Path: path, Canonical: path}
 	}
+
 	if strings.HasSuffix(path, "*") || strings.Contains(path+"/", "/+/") {
 		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were treated as literal characters.`)
 	}
@@ -145,6 +154,7 @@ func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name strin
 	if !ok || !q.privileged {
 		return nil
 	}
+
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
 		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
 			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. However, the mount %s also has a secret or folder named %q. To check that secret or folder instead, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
@@ -166,7 +176,8 @@ func (q *query) routeProblem() string {
 		return fmt.Sprintf("The mount does not support %s on %s.", q.Operation, q.report.Path)
 	case isKV2(q.mount):
 		if response, _ := q.Route.Answer(q.Operation); response == (engine.Never{}) {
-			return fmt.Sprintf("%s is KV version 2, so the client must send this request to %[1]s%s.", q.mount.Entry.Path, sectionFor(q.Operation))
+			return fmt.Sprintf("%s is KV version 2, so the client must send this request to %[1]s%s.",
+				q.mount.Entry.Path, sectionFor(q.Operation))
 		}
 	}
 	return ""

@@ -25,13 +25,19 @@ type reviewer struct {
 }
 
 func review(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.Response, err error) {
-	r := &reviewer{scope: newScope(c, &c.Place), findings: map[string][]accessreport.Finding{}, counts: map[string]int{}, used: map[string]bool{"root": true, "default": true}}
+	r := &reviewer{
+		scope:    newScope(c, &c.Place),
+		findings: map[string][]accessreport.Finding{},
+		counts:   map[string]int{},
+		used:     map[string]bool{"root": true, "default": true},
+	}
 	if r.limit, err = readLimit(req, "limit"); err != nil {
 		return nil, err
 	}
 	if r.mounts, err = mountsBelow(ctx, c, req); err != nil {
 		return nil, err
 	}
+
 	if err := r.ACLs.Visit(ctx, r.store, r.checkPolicy); err != nil {
 		return nil, err
 	}
@@ -53,13 +59,18 @@ func review(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.R
 func (r *reviewer) add(code string, h *holder, format string, args ...any) {
 	if r.counts[code]++; r.counts[code] <= r.limit {
 		described, _ := h.describe()
-		r.findings[code] = append(r.findings[code], accessreport.Finding{Code: code, Holder: described, Message: fmt.Sprintf(format, args...)})
+		r.findings[code] = append(r.findings[code], accessreport.Finding{
+			Code:    code,
+			Holder:  described,
+			Message: fmt.Sprintf(format, args...),
+		})
 	}
 }
 
 func (r *reviewer) checkPolicy(p policy.Salvaged) error {
 	r.policies[p.Name] = &policy.Policy{Name: p.Name} // only its name matters from here on
 	h := r.policyHolder(p.Name)
+
 	if p.DeniesAll {
 		r.add("unreadable_policy", h, "The policy cannot be parsed, so it denies everything. Rewrite the policy.")
 	}
@@ -100,6 +111,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 	if h.Kind == accessreport.Policy || h.variant {
 		return nil
 	}
+
 	used := h.named
 	if !h.anyPolicy { // a token role that allows every policy is no evidence of use
 		used = slices.Concat(used, h.policies)
@@ -107,23 +119,27 @@ func (r *reviewer) checkHolder(h *holder) error {
 	for _, name := range used {
 		r.used[name] = true
 	}
+
 	if t := h.token; t != nil {
 		if t.Root() && h.refusal == nil {
 			expiry := "never expires"
 			if t.Expires != 0 {
 				expiry = "expires on " + t.ExpiresAt().UTC().Format(time.DateOnly)
 			}
-			r.add("root_token", h, "The root token was created on %s and %s. Revoke it once administrators have their own logins.", t.CreatedAt().UTC().Format(time.DateOnly), expiry)
+			r.add("root_token", h, "The root token was created on %s and %s. Revoke it once administrators have their own logins.",
+				t.CreatedAt().UTC().Format(time.DateOnly), expiry)
 		}
 		return nil
 	}
+
 	for _, name := range h.named {
 		if r.policies[name] == nil {
 			r.add("missing_policy", h, "The policy %q does not exist. Create the policy, or remove the reference to it.", name)
 		}
 	}
 	if len(h.role.Wildcards) > 0 {
-		r.add("wildcard_role", h, "The role allows any value for %s. Replace the wildcard with the values that the role needs.", strings.Join(h.role.Wildcards, " and "))
+		r.add("wildcard_role", h, "The role allows any value for %s. Replace the wildcard with the values that the role needs.",
+			strings.Join(h.role.Wildcards, " and "))
 	}
 	return nil
 }

@@ -18,7 +18,11 @@ import (
 type visitor func(*holder) error
 
 func (s *scope) newHolder(kind, name, path string, policies []string) *holder {
-	return &holder{Holder: accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path}, named: policies, policies: policies}
+	return &holder{
+		Holder:   accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path},
+		named:    policies,
+		policies: policies,
+	}
 }
 
 func (s *scope) policyHolder(name string) *holder {
@@ -32,6 +36,7 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 			return err
 		}
 	}
+
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
 		if ps := s.policies.pick(h.policies); h.role.Alias == "" && !h.chooses && s.dependsOnEntity(ps) { // the other roles are visited with their entities
@@ -42,12 +47,14 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 	if err != nil {
 		return err
 	}
+
 	if err := s.visitGroups(ctx, visit); err != nil {
 		return err
 	}
 	if err := s.visitEntities(ctx, logins, visit); err != nil {
 		return err
 	}
+
 	return token.VisitValid(ctx, s.store, s.Tokens.Records, s.Issuers, func(t *token.Token) error {
 		h, err := s.tokenHolder(ctx, t)
 		if err != nil {
@@ -98,12 +105,16 @@ func (s *scope) visitLoginRoles(ctx context.Context, m *mount.Mounted, lister en
 	if err != nil {
 		return err
 	}
-	return lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error { return s.visitRole(ctx, m, r, shared, visit) })
+
+	return lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
+		return s.visitRole(ctx, m, r, shared, visit)
+	})
 }
 
 func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, shared *sharedAlias, visit visitor) error {
 	h := s.newHolder(accessreport.Role, r.Name, m.Entry.Path+r.Path, token.Policies(r.Policies, r.NoDefaultPolicy))
 	h.role, h.mountAccessor = r, m.Entry.Accessor
+
 	if r.Alias == "" {
 		h.shared = shared
 	} else {
@@ -126,15 +137,18 @@ func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
 	if err != nil {
 		return err
 	}
+
 	for _, id := range ids {
 		groups, err := s.Identities.GroupsOf(ctx, s.begin(), &identity.Entity{Groups: []string{id}})
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
+
 		i := slices.IndexFunc(groups, func(g *identity.Group) bool { return g.ID == id })
 		if i < 0 {
 			continue // deleted concurrently
 		}
+
 		h := s.newHolder(accessreport.Group, groups[i].Name, "identity/group/id/"+id, groups[i].Policies)
 		member := &identity.Caller{}
 		for _, g := range groups {
@@ -154,6 +168,7 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 	if err != nil {
 		return err
 	}
+
 	for _, id := range ids {
 		e, err := s.Identities.Entity(ctx, s.begin(), id)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -162,11 +177,13 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 		if e == nil {
 			continue // deleted concurrently
 		}
+
 		h := s.newHolder(accessreport.Entity, e.Name, "identity/entity/id/"+id, nil)
 		h.named = e.Policies
 		if err := s.setEntity(ctx, h, id); err != nil {
 			return err
 		}
+
 		for _, each := range append([]*holder{h}, logins.holdersFor(h)...) {
 			if err := visit(each); err != nil {
 				return err
@@ -192,6 +209,7 @@ func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 	if entity.caller == nil {
 		return nil
 	}
+
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
 			roles := l[alias.Accessor][key]
@@ -199,6 +217,7 @@ func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 			if roles[0].canRestore(alias.Metadata) {
 				callers = append(callers, entity.caller)
 			}
+
 			for _, caller := range callers {
 				out = append(out, &holder{
 					Holder: entity.Holder, caller: caller, policies: roles[0].policies,

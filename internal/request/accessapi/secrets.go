@@ -30,6 +30,7 @@ func actionsOf(m *mount.Mounted) (actions []action) {
 		if !named || section == "" && isKV2(m) { // that route only gives advice
 			continue
 		}
+
 		_, inSnapshots := recoveries(m)[route.Path]
 		for _, op := range policy.Operations() {
 			response, _ := route.Answer(op)
@@ -112,6 +113,7 @@ func (x *secretIndex) add(name string) int {
 			x.folders, size = append(x.folders, name[:end]), size+header
 		}
 	}
+
 	x.secrets = append(x.secrets, name)
 	return size
 }
@@ -123,11 +125,13 @@ func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, ca
 	if a.op.Lists() {
 		names = x.folders
 	}
+
 	return func(yield func(string, call.Target) bool) {
 		for _, prefix := range prefixes {
 			if !overlaps(prefix, base) {
 				continue
 			}
+
 			start := prefix[min(len(prefix), len(base)):]
 			for i, _ := slices.BinarySearch(names, start); i < len(names) && strings.HasPrefix(names[i], start); i++ {
 				if path := base + names[i]; !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path, Snapshot: a.snapshot}) {

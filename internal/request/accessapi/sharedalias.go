@@ -31,14 +31,17 @@ func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister en
 	if len(names) == 0 {
 		return nil, nil
 	}
+
 	a := &sharedAlias{fixed: map[string]map[string]int{}, variable: map[string]int{}, sources: map[string]map[string]bool{}}
 	for _, name := range names {
 		a.fixed[name], a.sources[name] = map[string]int{}, map[string]bool{}
 	}
+
 	return a, lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
 		if h.role = r; r.Alias != "" {
 			return nil
 		}
+
 		a.roles++
 		for name, value := range h.firstLoginValues(names) {
 			a.fixed[name][value]++

@@ -40,6 +40,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	if place, err := authorizeNamespace(ctx, c, req, home.Here); err != nil || place == nil {
 		return nil, nil, cmp.Or(err, engine.Errorf(engine.Denied, "permission denied: the token being checked belongs to the namespace %s, and you are not allowed to run this report there", home.Here.Path))
 	}
+
 	s := newScope(c, home)
 	h, err := s.tokenHolder(ctx, t)
 	return s, h, err

@@ -20,6 +20,7 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 	if err != nil {
 		return err
 	}
+
 	aliased := sync.OnceValues(func() (map[string]*identity.Caller, error) { return s.entitiesByAlias(ctx, m) })
 	for _, name := range names {
 		r, err := s.Tokens.Role(ctx, s.begin(), name)
@@ -67,6 +68,7 @@ func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *h
 	h.role.Subjects = func(a engine.Alias) ([]string, bool) { // a child token inherits the entity of its creator
 		return nil, !r.Orphan || len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
 	}
+
 	switch {
 	case slices.Contains(r.AllowedPoliciesGlob, "*"):
 		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies_glob"}
@@ -76,6 +78,7 @@ func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *h
 	if slices.Contains(r.AllowedEntityAliases, "*") {
 		h.role.Wildcards = append(h.role.Wildcards, "allowed_entity_aliases")
 	}
+
 	candidates := append([]string{"default"}, r.AllowedPolicies...)
 	if h.anyPolicy || len(r.AllowedPoliciesGlob) > 0 {
 		candidates = slices.AppendSeq(candidates, maps.Keys(s.policies))

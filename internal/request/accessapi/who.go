@@ -28,7 +28,12 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, err
 	}
-	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
+
+	report := whoReport{
+		Who:    accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}},
+		limit:  limit,
+		tokens: tokenGroups{},
+	}
 	report.Omissions = append(q.omissions(), omitsTokens, omitsIndirect)
 	if q.Deniable() {
 		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use sys/access/explain.")
@@ -36,6 +41,7 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)
 	}
+
 	for _, n := range c.Tree.Line(q.place.Here) { // a policy applies in its namespace and below
 		place, err := authorizeNamespace(ctx, c, req, n)
 		if err != nil {
@@ -46,6 +52,7 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 			q.warnings, report.Omissions = append(q.warnings, text), append(report.Omissions, text)
 			continue
 		}
+
 		k := newChecker(newScope(c, place), q)
 		if err := report.collect(ctx, k); err != nil {
 			return nil, err
@@ -53,6 +60,7 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 		k.omitTemplates(k.matchingRules)
 		q.warnings, report.Omissions = append(q.warnings, k.warnings...), append(report.Omissions, k.omissions...)
 	}
+
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
 }
 
@@ -64,6 +72,7 @@ func (q *query) caveat() string {
 	case q.mount != nil && q.mount.Personal:
 		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}
+
 	for route, other := range map[string]string{"sys/policy/": "sys/policies/acl/", "sys/policies/acl/": "sys/policy/"} {
 		if name, ok := strings.CutPrefix(q.Path, route); ok {
 			return "The path " + other + name + " gives the same access. Check that path too."
@@ -76,12 +85,14 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 	if err := k.loadPolicies(ctx, k.prefixApplies); err != nil {
 		return err
 	}
+
 	listed := "" // the last holder with access, so that its variants do not repeat it
 	var previous accessreport.Grant
 	return k.visitHolders(ctx, func(h *holder) error {
 		if k.omitLogins(h); h.variant && h.Path == listed {
 			return nil
 		}
+
 		for _, g := range k.grants(ctx, h) {
 			if h.variant && reflect.DeepEqual(g, previous) { // the same login, with other alias metadata
 				continue
@@ -106,12 +117,14 @@ func authorizeNamespace(ctx context.Context, c *call.Call, req *engine.Request, 
 	if n == c.Here {
 		return &c.Place, nil
 	}
+
 	atHome := *c
 	atHome.Place, atHome.Namespace = *c.Home, c.Home.Here.ID
 	place, err := atHome.Reach(ctx, n.ID)
 	if err != nil || place == nil {
 		return nil, err
 	}
+
 	target, err := c.Places.Target(ctx, place, req.Operation, c.Mount.Entry.Path+req.Path)
 	prefix := n.Path[len(c.Home.Here.Path):]
 	if err != nil || !target.Grants(c.ACL, prefix).Allowed || restrictions(c.ACL, prefix, target) != nil {
