@@ -54,7 +54,11 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 			Fields: append([]engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the policy."},
 				{Name: "policy", Help: "The new rules, in HCL or JSON."},
-				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to list for each change. A change is one permission, such as read or list, that a role, group, entity or token would gain or lose."},
+				{
+					Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets),
+					Help: "Maximum number of secrets to list for each change. " +
+						"A change is one permission, such as read or list, that a role, group, entity or token would gain or lose.",
+				},
 				limit,
 			}, acl.OptionFields()...),
 			Answers: engine.Answers{engine.Update: accessreport.DryRun{}},

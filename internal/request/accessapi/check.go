@@ -41,7 +41,11 @@ func (k *checker) prefixApplies(prefix string) bool {
 // matchingRules yields the rules that match the request, at least for some template values.
 func (k *checker) matchingRules(yield func(*policy.Rule) bool) {
 	for r := range k.rules() {
-		if (r.Matches(k.target.Operation, k.path()) || r.Matches(k.target.Operation, k.prefix+k.target.Canonical)) && !yield(r) {
+		matches := r.Matches(k.target.Operation, k.path()) || r.Matches(k.target.Operation, k.prefix+k.target.Canonical)
+		if !matches {
+			continue
+		}
+		if !yield(r) {
 			return
 		}
 	}
@@ -57,7 +61,8 @@ func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 		}
 
 		if g, ok := k.grant(h.compile(ps)); ok {
-			if g.Holder, ok = h.describe(); !ok {
+			g.Holder, ok = h.describe()
+			if !ok {
 				return nil
 			}
 			return []accessreport.Grant{g}
@@ -91,7 +96,13 @@ func restrictions(acl *policy.ACL, prefix string, t call.Target) (names []string
 		}
 		return nil
 	}
-	if acl.Constrains(t.Operation, prefix+t.Path) || t.Canonical != t.Path && acl.Constrains(t.Operation, prefix+t.Canonical) {
+
+	constrained := acl.Constrains(t.Operation, prefix+t.Path)
+	if !constrained && t.Canonical != t.Path {
+		constrained = acl.Constrains(t.Operation, prefix+t.Canonical)
+	}
+
+	if constrained {
 		names = append(names, "parameters")
 	}
 	if t.Grants(acl, prefix).MinWrappingTTL > 0 {
@@ -142,9 +153,11 @@ func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings
 		}
 
 		solutions, complete := r.Solve(k.target.Operation, k.path())
-		if all = append(all, solutions...); !complete || len(all) > defaultLimit {
+		all = append(all, solutions...)
+		if !complete || len(all) > defaultLimit {
 			all = all[:min(len(all), defaultLimit)]
-			k.warn("In the policy " + p.Name + ", too many combinations of template values match the path, so the report omits some combinations. All existing entities and tokens were still checked.")
+			k.warn("In the policy " + p.Name + ", too many combinations of template values match the path, " +
+				"so the report omits some combinations. All existing entities and tokens were still checked.")
 		}
 	}
 
@@ -161,7 +174,8 @@ func (s ruleSet) sources(path string) []accessreport.Rule {
 		}
 		for _, r := range p.Rules {
 			source := describeRule(p.Name, r)
-			if r.Path == path && !r.Templated() && !slices.ContainsFunc(out, func(have accessreport.Rule) bool { return have.Policy == p.Name && have.Path == source.Path }) {
+			isSource := func(have accessreport.Rule) bool { return have.Policy == p.Name && have.Path == source.Path }
+			if r.Path == path && !r.Templated() && !slices.ContainsFunc(out, isSource) {
 				out = append(out, source)
 			}
 		}

@@ -25,11 +25,13 @@ const (
 func levelOf(acls []*policy.ACL, t call.Target) level {
 	best := denied
 	for _, a := range acls {
-		if t.Grants(a, "").Allowed {
-			if best = restricted; restrictions(a, "", t) == nil {
-				return unrestricted
-			}
+		if !t.Grants(a, "").Allowed {
+			continue
 		}
+		if restrictions(a, "", t) == nil {
+			return unrestricted
+		}
+		best = restricted
 	}
 	return best
 }
@@ -65,7 +67,8 @@ func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Ch
 // compileBoth returns an ACL for each of h's policy sets, before and after the change.
 func (d *dryRunner) compileBoth(h *holder, build func([]*policy.Policy) ruleSet) (before, after []*policy.ACL) {
 	for _, names := range h.policySets() {
-		before, after = append(before, build(d.before.pick(names)).acl), append(after, build(d.policies.pick(names)).acl)
+		before = append(before, build(d.before.pick(names)).acl)
+		after = append(after, build(d.policies.pick(names)).acl)
 	}
 	return before, after
 }
@@ -87,9 +90,11 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 
 				i := slices.IndexFunc(changes, func(c accessreport.Change) bool { return c.Change == kind && c.Action == action })
 				if i < 0 {
-					i, changes = len(changes), append(changes, accessreport.Change{Change: kind, Action: action})
+					i = len(changes)
+					changes = append(changes, accessreport.Change{Change: kind, Action: action})
 				}
-				if changes[i].Total++; changes[i].Total <= d.perChange {
+				changes[i].Total++
+				if changes[i].Total <= d.perChange {
 					changes[i].Secrets = append(changes[i].Secrets, index.path+name)
 				}
 			}
@@ -102,20 +107,25 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 func changeKind(before, after []*policy.ACL, t call.Target) string {
 	sameConstraints := func(a, b *policy.ACL) bool {
 		x, y := a.DecidingRule(t.Operation, t.Path), b.DecidingRule(t.Operation, t.Path)
-		if x != nil && y != nil && t.Operation == engine.Subscribe {
+		if x == nil || y == nil {
+			return x == y
+		}
+		if t.Operation == engine.Subscribe {
 			return slices.Equal(x.EventTypes, y.EventTypes)
 		}
-		return x == y || x != nil && y != nil && x.SameConstraints(y)
+		return x == y || x.SameConstraints(y)
 	}
-	switch was, is := levelOf(before, t), levelOf(after, t); {
-	case is == was && (is != restricted || slices.EqualFunc(before, after, sameConstraints)):
-		return ""
+
+	was, is := levelOf(before, t), levelOf(after, t)
+	switch {
 	case is > was:
 		return "gains"
-	case is == denied:
+	case is < was && is == denied:
 		return "loses"
-	case is == was:
+	case is < was:
+		return "restricted"
+	case is == restricted && !slices.EqualFunc(before, after, sameConstraints):
 		return "constraints"
 	}
-	return "restricted"
+	return ""
 }

@@ -54,7 +54,9 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.perChange, err = readLimit(req, "secrets"); err != nil {
 		return nil, err
 	}
-	if d.prefixes, err = d.prepare(ctx, req.Data.String("name"), acl.Source{Text: text, Options: acl.ReadOptions(req.Data)}); err != nil {
+
+	source := acl.Source{Text: text, Options: acl.ReadOptions(req.Data)}
+	if d.prefixes, err = d.prepare(ctx, req.Data.String("name"), source); err != nil {
 		return nil, err
 	}
 
@@ -70,13 +72,17 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
 	if len(d.indexes) > 0 {
-		err = d.visitHolders(ctx, func(h *holder) error { return d.check(ctx, h) })
+		err := d.visitHolders(ctx, func(h *holder) error { return d.check(ctx, h) })
+		if errors.Is(err, context.DeadlineExceeded) {
+			d.out.Incomplete = true
+		} else if err != nil {
+			return nil, err
+		}
 	}
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		return nil, err
-	}
-	if d.out.Incomplete = d.out.Incomplete || err != nil; d.out.Incomplete {
-		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. Preview fewer rules at a time.")
+
+	if d.out.Incomplete {
+		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. " +
+			"Preview fewer rules at a time.")
 	}
 
 	if len(d.changed.Rules) > 0 {
@@ -108,7 +114,9 @@ func (d *dryRunner) prepare(ctx context.Context, name string, source acl.Source)
 	d.out.Rules, d.changed = diffRules(cmp.Or(old, &policy.Policy{}), updated)
 
 	prefixes := prefixesOf(d.changed.Rules)
-	matters := func(prefix string) bool { return prefixes.overlaps(prefix) && !strings.HasPrefix(prefix, "identity/") } // the default policy has templates there
+	matters := func(prefix string) bool {
+		return prefixes.overlaps(prefix) && !strings.HasPrefix(prefix, "identity/") // the default policy has templates there
+	}
 	if err := d.loadPolicies(ctx, matters); err != nil {
 		return nil, err
 	}
@@ -128,7 +136,8 @@ func prefixesOf(rules []policy.Rule) prefixSet {
 
 // diffRules describes the rules that differ, and returns a policy with their old and new forms.
 func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.Policy) {
-	changes, changed := []accessreport.RuleChange{}, &policy.Policy{}
+	changes := []accessreport.RuleChange{}
+	changed := &policy.Policy{}
 	if old.DeniesAll {
 		changed.Rules = append(changed.Rules, policy.Rule{Path: "*"})
 	}
@@ -140,12 +149,15 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 	for _, r := range updated.Rules {
 		change := accessreport.RuleChange{Path: r.Path, Before: []string{}, After: r.Capabilities.Names()}
 		if before, ok := removed[r.Path]; ok {
-			if delete(removed, r.Path); before.Equal(r) {
+			delete(removed, r.Path)
+			if before.Equal(r) {
 				continue
 			}
-			change.Before, changed.Rules = before.Capabilities.Names(), append(changed.Rules, before)
+			change.Before = before.Capabilities.Names()
+			changed.Rules = append(changed.Rules, before)
 		}
-		changes, changed.Rules = append(changes, change), append(changed.Rules, r)
+		changes = append(changes, change)
+		changed.Rules = append(changed.Rules, r)
 	}
 
 	for _, path := range slices.Sorted(maps.Keys(removed)) {
@@ -171,12 +183,17 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 		}
 	}
 	if d.dependsOnEntity(d.policies.pick(names)) {
-		d.warn("Templated rules were checked against existing entities, and against the aliases that each role's future logins would create. New entities and groups may match these rules too.")
+		d.warn("Templated rules were checked against existing entities, " +
+			"and against the aliases that each role's future logins would create. " +
+			"New entities and groups may match these rules too.")
 	}
 
 	changes, err := d.changesOf(ctx, h)
-	if err != nil || len(changes) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(changes) == 0 {
+		return nil
 	}
 
 	described, ok := h.describe()
@@ -194,7 +211,8 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if h.variant && reflect.DeepEqual(effect, d.previous) { // the same login, with other alias metadata
 		return nil
 	}
-	d.previous, effect.Changes = effect, slices.Clone(changes)
+	d.previous = effect
+	effect.Changes = slices.Clone(changes)
 	d.add(effect)
 	return nil
 }
@@ -213,7 +231,8 @@ func (d *dryRunner) heldRules(yield func(*policy.Rule) bool) {
 
 // add counts an effect, and keeps as much of it as the limits allow.
 func (d *dryRunner) add(effect accessreport.Effect) {
-	if d.out.Total++; d.out.Total > d.limit {
+	d.out.Total++
+	if d.out.Total > d.limit {
 		return
 	}
 

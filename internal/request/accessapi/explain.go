@@ -88,7 +88,9 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 			e.explainVerdict(ctx, e.grants(ctx, h))
 		}
 	}
-	if problem := q.routeProblem(); problem != "" && e.out.Allowed && (q.mount != nil || q.privileged || h.self) {
+
+	mayKnowMount := q.mount != nil || q.privileged || h.self
+	if problem := q.routeProblem(); problem != "" && e.out.Allowed && mayKnowMount {
 		e.hint("no_route", nil, "%s", problem)
 	}
 	if h.Kind == accessreport.Role {
@@ -107,13 +109,18 @@ func (e *explainer) load(ctx context.Context, mayRead func(string) bool) error {
 		if err != nil {
 			return err
 		}
-		if e.policies[name] = p; mayRead(name) {
-			if readable = append(readable, name); p == nil {
+		e.policies[name] = p
+
+		if mayRead(name) {
+			readable = append(readable, name)
+			if p == nil {
 				e.missing = append(e.missing, name)
 			}
 		}
 	}
-	e.set, e.visible = e.holder.compile(e.policies.pick(names)), e.holder.compile(e.policies.pick(readable))
+
+	e.set = e.holder.compile(e.policies.pick(names))
+	e.visible = e.holder.compile(e.policies.pick(readable))
 	e.seesAll = len(readable) == len(names)
 	return nil
 }
@@ -136,7 +143,8 @@ func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Gr
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
-		e.out.Summary = fmt.Sprintf("The role alone does not guarantee access. The matching policy rule applies only %s. Log in with the role, then repeat this check with the new token.", strings.Join(g.Phrases(), " and "))
+		e.out.Summary = fmt.Sprintf("The role alone does not guarantee access. The matching policy rule applies only %s. "+
+			"Log in with the role, then repeat this check with the new token.", strings.Join(g.Phrases(), " and "))
 	case e.holder.token != nil && e.holder.token.Wraps:
 		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
 	default:
@@ -146,7 +154,8 @@ func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Gr
 
 func (e *explainer) explainGrant(g accessreport.Grant) {
 	op := e.target.Operation
-	e.out.Allowed, e.out.Rules, e.out.Conditions = true, g.Rules, g.Conditions
+	e.out.Allowed = true
+	e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
 
 	if !e.seesAll { // report only what trying the request would show
 		e.out.Rules = e.describeRule(e.set.acl.DecidingRule(op, e.path()))
@@ -186,7 +195,8 @@ func (e *explainer) explainDenial() {
 	}
 	op = e.target.CapabilityIn(rule)
 
-	switch _, constrained := e.target.Recovers(e.set.acl, e.prefix); {
+	_, constrained := e.target.Recovers(e.set.acl, e.prefix)
+	switch {
 	case rule == nil:
 		e.out.Summary = fmt.Sprintf("No rule matches %s.", path)
 		e.suggest(path)
@@ -199,9 +209,11 @@ func (e *explainer) explainDenial() {
 	case op == engine.Subscribe && len(rule.EventTypes) == 0:
 		e.out.Summary = fmt.Sprintf("The rule %q has the subscribe capability, but no subscribe_event_types.", rule.Path)
 	case op == engine.Recover && constrained:
-		e.out.Summary = "The policy has the recover capability, but it restricts parameters on this path, and a recover would bypass those restrictions."
+		e.out.Summary = "The policy has the recover capability, but it restricts parameters on this path, " +
+			"and a recover would bypass those restrictions."
 	default:
-		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
+		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. `+
+			`The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
 	}
 
 	if rule != nil {
@@ -212,7 +224,10 @@ func (e *explainer) explainDenial() {
 
 // suffices reports whether a rule, which may be nil, has all capabilities that the request needs.
 func (e *explainer) suffices(r *policy.Rule) bool {
-	return r != nil && r.Allows(e.target.CapabilityIn(r)) && (!e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0)
+	if r == nil || !r.Allows(e.target.CapabilityIn(r)) {
+		return false
+	}
+	return !e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0
 }
 
 // suggest proposes a rule for exactly path. It needs the mount to know a secret's API path.

@@ -14,7 +14,8 @@ import (
 // checkFutureLogins reports how the change affects a role's logins through templated rules, even if nobody has
 // logged in yet. It checks unchanged templated rules too, because a changed rule can hide or uncover them.
 func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names []string) error {
-	templated, found := &policy.Policy{}, map[string]policy.Bindings{}
+	templated := &policy.Policy{}
+	found := map[string]policy.Bindings{}
 	for _, p := range append(d.policies.pick(names), d.changed) {
 		for _, r := range p.Rules {
 			if !slices.Contains(r.Accessors(), role.mountAccessor) {
@@ -52,11 +53,14 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 			if err != nil {
 				return err
 			}
-			if effect := (accessreport.Effect{Holder: role.Holder, If: bindings, Changes: slices.Clone(changes)}); len(changes) > 0 && !reflect.DeepEqual(changes, previous) {
+
+			if len(changes) > 0 && !reflect.DeepEqual(changes, previous) {
+				effect := accessreport.Effect{Holder: role.Holder, If: bindings, Changes: slices.Clone(changes)}
 				effect.Subjects, _ = role.subjectsWith(bindings)
 				d.add(effect)
 			}
-			reported[id], previous = true, changes
+			reported[id] = true
+			previous = changes
 		}
 	}
 	return nil
@@ -97,7 +101,8 @@ func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy
 				}
 				for _, bindings := range solutions {
 					if key := fmt.Sprintf("%q", bindings); found[key] == nil {
-						found[key], d.solved = bindings, d.solved+1
+						found[key] = bindings
+						d.solved++
 					}
 				}
 			}

@@ -28,10 +28,15 @@ func (e *explainer) hint(code string, rule *policy.Rule, format string, args ...
 func (e *explainer) addHints(path string, deciding *policy.Rule) {
 	op := e.target.Operation
 	rules, _ := e.set.acl.Rules()
-	if i := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) }); i >= 0 && !e.suffices(deciding) {
-		e.hint("hidden_rule", &rules[i], "The rule %q has the %s capability, but the more specific rule %q takes precedence. Rules for different paths are not combined.", rules[i].Path, e.target.CapabilityIn(&rules[i]), deciding.Path)
+	hidden := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) })
+	if hidden >= 0 && !e.suffices(deciding) {
+		r := &rules[hidden]
+		e.hint("hidden_rule", r, "The rule %q has the %s capability, but the more specific rule %q takes precedence. "+
+			"Rules for different paths are not combined.", r.Path, e.target.CapabilityIn(r), deciding.Path)
 	}
-	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && (deciding == nil || deciding.Capabilities.String() != "deny") {
+
+	explicitDeny := deciding != nil && deciding.Capabilities.String() == "deny"
+	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && !explicitDeny {
 		e.hintAtKV(e.prefix+m.Entry.Path, path)
 	}
 	e.hintAtOtherWrite()
@@ -39,16 +44,22 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 		e.hintAtNearest(rules, path)
 	}
 	e.hintAtPolicies(path)
-	if problem := e.query.routeProblem(); problem != "" && (e.query.mount != nil || e.query.privileged) {
+
+	problem := e.query.routeProblem()
+	if problem == "" {
+		return
+	}
+	if e.query.mount != nil || e.query.privileged {
 		e.hint("no_route", nil, "%s", problem)
-	} else if problem != "" {
+	} else {
 		e.hint("no_route", nil, "The token has no access to any mount at this path. Check the path and the namespace.")
 	}
 }
 
 // hintAtKV finds rules that were written for the other version of KV, or for the wrong section.
 func (e *explainer) hintAtKV(mount, path string) {
-	op, rest := e.target.Operation, strings.TrimPrefix(path, mount)
+	op := e.target.Operation
+	rest := strings.TrimPrefix(path, mount)
 	misplacedAt := func(other string) *policy.Rule {
 		if r := e.set.acl.DecidingRule(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
 			return r
@@ -83,7 +94,8 @@ func (e *explainer) hintAtKV(mount, path string) {
 
 // hintAtOtherWrite points out a holder that may either create or update the path, but not both.
 func (e *explainer) hintAtOtherWrite() {
-	if op := e.target.Operation; op != engine.Create && op != engine.Update || e.target.Route == nil {
+	isWrite := e.target.Operation == engine.Create || e.target.Operation == engine.Update
+	if !isWrite || e.target.Route == nil {
 		return
 	}
 
@@ -91,7 +103,8 @@ func (e *explainer) hintAtOtherWrite() {
 	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
 	case e.target.Route.UpdateCreates() && r.Allows(engine.Update): // it allows every write
 	case e.target.Route.Exists != nil:
-		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of these capabilities.")
+		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. "+
+			"The rule has only one of these capabilities.")
 	case r.Allows(engine.Create):
 		e.hint("create_and_update", nil, "Every write to this path needs update, even the first one.")
 	}
@@ -141,7 +154,8 @@ func hasLiteralStar(r *policy.Rule) bool {
 
 // sharedLength returns the length of the common prefix and suffix together.
 func sharedLength(a, b string) int {
-	limit, prefix, suffix := min(len(a), len(b)), 0, 0
+	limit := min(len(a), len(b))
+	prefix, suffix := 0, 0
 	for prefix < limit && a[prefix] == b[prefix] {
 		prefix++
 	}
@@ -156,9 +170,12 @@ func (e *explainer) hintAtPolicies(path string) {
 	for _, name := range e.missing {
 		e.hint("missing_policy", nil, "The policy %q is assigned, but it does not exist.", name)
 	}
-	if slices.ContainsFunc(e.holder.expandTemplates(e.visible.policies), func(p *policy.Policy) bool { return p != nil && p.DeniesAll }) {
+
+	expanded := e.holder.expandTemplates(e.visible.policies)
+	if slices.ContainsFunc(expanded, func(p *policy.Policy) bool { return p != nil && p.DeniesAll }) {
 		e.out.Suggestion = ""
-		e.hint("unreadable_policy", nil, "The templated paths of the policies expand to more than %d MiB, so everything is denied. Use fewer templated rules.", policy.MaxFilledPaths>>20)
+		e.hint("unreadable_policy", nil, "The templated paths of the policies expand to more than %d MiB, so everything is denied. "+
+			"Use fewer templated rules.", policy.MaxFilledPaths>>20)
 	}
 
 	for _, p := range e.visible.policies {
@@ -203,8 +220,10 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 		if ok && (&policy.Rule{Path: filled}).Matches(e.target.Operation, path) {
 			return
 		}
-		if reason = `a value in the template is missing or empty, or contains a "/", "*" or "+" that the policy does not allow`; ok {
+		if ok {
 			reason = fmt.Sprintf("it expands to %q", filled)
+		} else {
+			reason = `a value in the template is missing or empty, or contains a "/", "*" or "+" that the policy does not allow`
 		}
 	} else if e.holder.Kind == accessreport.Role {
 		reason = "either this role's logins do not supply the template's values, or another rule takes precedence"

@@ -58,7 +58,10 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
 		name := h.aliasTemplate() + "metadata." + key
-		if fixed, ok := h.login().Metadata[key]; ok && fixed == value || h.metadataVaries(key) && !h.shared.hasSeveralSources(name) {
+		fixed, isFixed := h.login().Metadata[key]
+		alwaysSet := isFixed && fixed == value
+		setAtLogin := h.metadataVaries(key) && !h.shared.hasSeveralSources(name)
+		if alwaysSet || setAtLogin {
 			own.Metadata[key] = value
 		} else if !h.shared.canSet(name, value) {
 			return nil, false
@@ -76,8 +79,10 @@ func (h *holder) describe() (accessreport.Holder, bool) {
 	out := h.Holder
 	out.Subjects, _ = h.subjects(engine.Alias{})
 	for _, role := range h.logins {
-		if subjects, ok := role.subjects(engine.Alias{Name: h.lastLogin.Name, Metadata: role.metadataAfter(h.lastLogin.Metadata)}); ok {
-			out.Via, out.Subjects = append(out.Via, role.Path), slices.Compact(append(out.Subjects, subjects...))
+		alias := engine.Alias{Name: h.lastLogin.Name, Metadata: role.metadataAfter(h.lastLogin.Metadata)}
+		if subjects, ok := role.subjects(alias); ok {
+			out.Via = append(out.Via, role.Path)
+			out.Subjects = slices.Compact(append(out.Subjects, subjects...))
 		}
 	}
 	return out, h.logins == nil || out.Via != nil

@@ -23,8 +23,10 @@ func (h *holder) login() engine.Login {
 // metadataVaries reports whether the role h can set the metadata key to a value that is known only at login.
 func (h *holder) metadataVaries(key string) bool {
 	l := h.login()
-	_, fixed := l.Metadata[key]
-	return !fixed && (l.AnyKey || slices.Contains(l.VariableKeys, key))
+	if _, fixed := l.Metadata[key]; fixed {
+		return false
+	}
+	return l.AnyKey || slices.Contains(l.VariableKeys, key)
 }
 
 // metadataAfter returns an alias's metadata after a login through the role h. Variable keys keep their values from last.
@@ -65,7 +67,8 @@ func (h *holder) metadataKeyOf(template string) (string, bool) {
 // firstLoginValues returns the template values that are the same for every alias that the role h creates.
 func (h *holder) firstLoginValues(templates []string) policy.Bindings {
 	values := policy.Bindings{}
-	for field, metadata := range map[string]map[string]string{"metadata.": h.login().Metadata, "custom_metadata.": h.login().CustomMetadata} {
+	byField := map[string]map[string]string{"metadata.": h.login().Metadata, "custom_metadata.": h.login().CustomMetadata}
+	for field, metadata := range byField {
 		for key, value := range metadata {
 			name := h.aliasTemplate() + field + key
 			if _, used := slices.BinarySearch(templates, name); used {
@@ -131,7 +134,10 @@ func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) rule
 func (h *holder) loginSets(bindings policy.Bindings) bool {
 	for name, value := range bindings {
 		field, _ := strings.CutPrefix(name, h.aliasTemplate())
-		if field != "name" && !strings.HasPrefix(field, "metadata.") && !h.shared.canSet(name, value) && !h.hasValues(policy.Bindings{name: value}) {
+		if field == "name" || strings.HasPrefix(field, "metadata.") {
+			continue
+		}
+		if !h.shared.canSet(name, value) && !h.hasValues(policy.Bindings{name: value}) {
 			return false
 		}
 	}
@@ -140,8 +146,9 @@ func (h *holder) loginSets(bindings policy.Bindings) bool {
 
 // hasValues reports whether h is known to have all of the bindings.
 func (h *holder) hasValues(bindings policy.Bindings) bool {
+	anyValue := policy.Options{Slashes: true, Wildcards: true}
 	for name, value := range bindings {
-		if actual, _ := (policy.Options{Slashes: true, Wildcards: true}).Expand("{{"+name+"}}", h.valuesWith(nil)); actual != value {
+		if actual, _ := anyValue.Expand("{{"+name+"}}", h.valuesWith(nil)); actual != value {
 			return false
 		}
 	}

@@ -57,5 +57,7 @@ func newPrefixSet(prefixes []string) (set prefixSet) {
 
 func (s prefixSet) overlaps(prefix string) bool {
 	i, _ := slices.BinarySearch(s, prefix)
-	return i < len(s) && overlaps(s[i], prefix) || i > 0 && overlaps(s[i-1], prefix)
+	overlapsNext := i < len(s) && overlaps(s[i], prefix)
+	overlapsPrevious := i > 0 && overlaps(s[i-1], prefix)
+	return overlapsNext || overlapsPrevious
 }

@@ -30,7 +30,8 @@ func (s *scope) recordOmission(text string) {
 // warn is like recordOmission, but also adds a warning to the response. Use it for unusual cases and those specific to a change.
 func (s *scope) warn(text string) {
 	if !slices.Contains(s.omissions, text) {
-		s.omissions, s.warnings = append(s.omissions, text), append(s.warnings, text)
+		s.omissions = append(s.omissions, text)
+		s.warnings = append(s.warnings, text)
 	}
 }
 
@@ -40,19 +41,29 @@ func (q *query) omissions() []string {
 	case engine.Create, engine.Update, engine.Patch:
 		return q.otherWrites()
 	case engine.Recover:
-		return []string{"Reading a loaded snapshot is not included. That needs both read and recover, and works even if the rule restricts parameters."}
+		return []string{"Reading a loaded snapshot is not included. " +
+			"That needs both read and recover, and works even if the rule restricts parameters."}
 	case engine.Subscribe:
-		return []string{"Access to sys/events/ is not included. A subscriber needs read on sys/events/subscribe/TYPE, and whoever can read a secret can follow its changes."}
+		return []string{"Access to sys/events/ is not included. " +
+			"A subscriber needs read on sys/events/subscribe/TYPE, and whoever can read a secret can follow its changes."}
 	}
 	return nil
 }
 
 // otherWrites names the other capabilities that can change the value at the path.
 func (q *query) otherWrites() []string {
+	mountHidden := q.mount == nil && !q.privileged
 	var names []string
 	for _, op := range []engine.Operation{engine.Update, engine.Patch, engine.Recover} {
-		hidden := q.mount == nil && !q.privileged
-		if op != q.Operation && (op != engine.Update || q.Operation == engine.Patch) && (hidden || q.Route != nil && serves(q.mount, q.Route, op)) {
+		if op == q.Operation {
+			continue
+		}
+		if op == engine.Update && q.Operation != engine.Patch {
+			continue
+		}
+
+		served := !mountHidden && q.Route != nil && serves(q.mount, q.Route, op)
+		if mountHidden || served {
 			names = append(names, string(op))
 		}
 	}
@@ -60,7 +71,8 @@ func (q *query) otherWrites() []string {
 		return nil
 	}
 
-	return []string{"A token with " + strings.Join(names, " or ") + " can also change the data at this path. That access is not included, so check it too."}
+	return []string{"A token with " + strings.Join(names, " or ") + " can also change the data at this path. " +
+		"That access is not included, so check it too."}
 }
 
 // omitLogins records what is known only at login, if h is a role. Omissions about templates are deferred to omitTemplates.
@@ -71,7 +83,8 @@ func (s *scope) omitLogins(h *holder) {
 
 	mount := s.Here.Path + strings.TrimSuffix(h.Path, h.role.Path)
 	if h.login().Groups {
-		s.recordOmission(fmt.Sprintf("The groups of a login at %s are known only at login. A role is checked without the policies and metadata of groups that a login would join.", mount))
+		s.recordOmission(fmt.Sprintf("The groups of a login at %s are known only at login. "+
+			"A role is checked without the policies and metadata of groups that a login would join.", mount))
 	}
 
 	for _, name := range s.templateNames() {
@@ -86,18 +99,24 @@ func (s *scope) omitLogins(h *holder) {
 // unknownsOf says why the template's value is unknown for a token of the role h.
 func (h *holder) unknownsOf(template, mount string) (texts []string) {
 	if template == h.aliasTemplate()+"name" && h.role.Alias == "" && !h.chooses {
-		return []string{fmt.Sprintf("The alias name at %s is known only at login. The report tries the names that match a rule, but cannot tell who has them.", mount)}
+		return []string{fmt.Sprintf("The alias name at %s is known only at login. "+
+			"The report tries the names that match a rule, but cannot tell who has them.", mount)}
 	}
-	if key, ok := strings.CutPrefix(template, h.aliasTemplate()+"custom_metadata."); ok && h.shared != nil && len(h.shared.fixed[template]) > 0 {
-		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", key, mount)}
+
+	customKey, isCustom := strings.CutPrefix(template, h.aliasTemplate()+"custom_metadata.")
+	if isCustom && h.shared != nil && len(h.shared.fixed[template]) > 0 {
+		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, "+
+			"because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", customKey, mount)}
 	}
 
 	key, ok := h.metadataKeyOf(template)
 	if ok && h.metadataVaries(key) {
-		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
+		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. "+
+			"The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
 	}
 	if ok && h.shared.differs(template) {
-		texts = append(texts, fmt.Sprintf("A later login by another role of %s replaces the alias metadata %q, for earlier tokens too. The report cannot tell who can use several roles, and does not try every combination of logins.", mount, key))
+		texts = append(texts, fmt.Sprintf("A later login by another role of %s replaces the alias metadata %q, for earlier tokens too. "+
+			"The report cannot tell who can use several roles, and does not try every combination of logins.", mount, key))
 	}
 	return texts
 }
@@ -108,7 +127,8 @@ func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
 	for r := range rules {
 		names = append(names, r.Templates()...)
 		if r.Options().Wildcards {
-			s.recordOmission(`A policy allows wildcards in the values of its templates. For future logins, values such as "team-*" were not tried.`)
+			s.recordOmission(`A policy allows wildcards in the values of its templates. ` +
+				`For future logins, values such as "team-*" were not tried.`)
 		}
 	}
 
@@ -125,7 +145,8 @@ func (k *checker) omitForRole(h *holder) {
 	k.omitLogins(h)
 	k.omitTemplates(k.matchingRules)
 	if h.role.Alias == "" && h.caller == nil {
-		k.recordOmission("The role does not determine the entity, so the policies of entities and their groups are not included. For an exact result, check a token.")
+		k.recordOmission("The role does not determine the entity, so the policies of entities and their groups are not included. " +
+			"For an exact result, check a token.")
 	}
 }
 

@@ -33,8 +33,16 @@ func queryFields() []engine.Field {
 			Required: true,
 			Help:     "Either an API path, or a secret's path as you would pass it to vault kv, such as secret/app.",
 		},
-		{Name: "capability", Enum: capabilities(), Help: "One of " + strings.Join(capabilities(), ", ") + ". The default is list if the path ends in a slash, and read otherwise."},
-		{Name: "path_type", Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`},
+		{
+			Name: "capability",
+			Enum: capabilities(),
+			Help: "One of " + strings.Join(capabilities(), ", ") + ". The default is list if the path ends in a slash, and read otherwise.",
+		},
+		{
+			Name: "path_type",
+			Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, ` +
+				`and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`,
+		},
 	}
 }
 
@@ -77,12 +85,16 @@ func sectionFor(op engine.Operation) string {
 }
 
 func readQueryFields(d engine.Data) (op engine.Operation, path string, err error) {
-	path, op = strings.TrimPrefix(d.String("path"), "/"), engine.Read
+	path = strings.TrimPrefix(d.String("path"), "/")
 	segments := strings.Split(strings.TrimSuffix(path, "/"), "/")
+
+	defaultOp := engine.Read
 	if strings.HasSuffix(path, "/") {
-		op = engine.List
+		defaultOp = engine.List
 	}
-	switch op = cmp.Or(engine.Operation(d.String("capability")), op); {
+	op = cmp.Or(engine.Operation(d.String("capability")), defaultOp)
+
+	switch {
 	case len(path) > maxPath || strings.ContainsFunc(path, unicode.IsControl):
 		return "", "", engine.Invalidf("path must have at most %d bytes, and no control characters", maxPath)
 	case slices.ContainsFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." }):
@@ -91,7 +103,9 @@ func readQueryFields(d engine.Data) (op engine.Operation, path string, err error
 		return "", "", engine.Invalidf("capability must be one of %s", strings.Join(capabilities(), ", "))
 	case !slices.Contains([]string{"", "kv", "api"}, d.String("path_type")):
 		return "", "", engine.Invalidf(`path_type must be "kv" or "api", or be left out`)
-	case op.Lists():
+	}
+
+	if op.Lists() {
 		path = strings.TrimSuffix(path, "/") + "/"
 	}
 	return op, path, nil
@@ -106,8 +120,11 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 
 	n, path := c.Tree.Resolve(strings.Trim(c.Here.Path, "/"), path)
 	place, err := c.Reach(ctx, n.ID)
-	if err != nil || place == nil {
-		return nil, cmp.Or(err, c.Tree.Refusal(n, false))
+	if err != nil {
+		return nil, err
+	}
+	if place == nil {
+		return nil, c.Tree.Refusal(n, false)
 	}
 
 	if privileged {
@@ -117,10 +134,15 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 		}
 		privileged = inspected != nil
 	}
-	q, below := &query{place: place, privileged: privileged}, n.Path[len(c.Here.Path):]
+
+	q := &query{place: place, privileged: privileged}
+	below := n.Path[len(c.Here.Path):]
 	m, rest, found := place.Routing.Find(path)
-	if found && (privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)) {
-		q.mount = m
+	if found {
+		visible := privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)
+		if visible {
+			q.mount = m
+		}
 	}
 
 	if q.mount != nil && rest == "" && req.Data.String("capability") == "" {
@@ -156,10 +178,15 @@ func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name strin
 	}
 
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
-		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
-			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. However, the mount %s also has a secret or folder named %q. To check that secret or folder instead, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
+		if err != nil {
+			return err
 		}
-		return err
+		if first == name || strings.HasSuffix(name, "/") {
+			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. "+
+				"However, the mount %s also has a secret or folder named %q. "+
+				"To check that secret or folder instead, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
+		}
+		break // only the first name matters
 	}
 	return nil
 }

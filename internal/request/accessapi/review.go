@@ -49,15 +49,19 @@ func review(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.R
 			r.add("unused_policy", r.policyHolder(name), "No role, group, entity or service token has this policy.")
 		}
 	}
-	out, total := accessreport.Review{Findings: []accessreport.Finding{}, Counts: r.counts, Omissions: append(r.omissions, omitsInReview)}, 0
+
+	out := accessreport.Review{Findings: []accessreport.Finding{}, Counts: r.counts, Omissions: append(r.omissions, omitsInReview)}
+	total := 0
 	for _, code := range []string{"root_token", "wildcard_role", "unreadable_policy", "missing_policy", "unmatched_rule", "unused_policy"} {
-		out.Findings, total = append(out.Findings, r.findings[code]...), total+r.counts[code]
+		out.Findings = append(out.Findings, r.findings[code]...)
+		total += r.counts[code]
 	}
 	return &engine.Response{Data: out, Warnings: appendTruncated(r.warnings, len(out.Findings), total)}, nil
 }
 
 func (r *reviewer) add(code string, h *holder, format string, args ...any) {
-	if r.counts[code]++; r.counts[code] <= r.limit {
+	r.counts[code]++
+	if r.counts[code] <= r.limit {
 		described, _ := h.describe()
 		r.findings[code] = append(r.findings[code], accessreport.Finding{
 			Code:    code,
@@ -93,13 +97,16 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 	if accessor := r.unknownAccessor(rule); accessor != "" {
 		return fmt.Sprintf(`refers to the accessor %s, but no auth method has that accessor. See "vault auth list".`, accessor)
 	}
-	problem, prefix := "matches no mount.", rule.Prefix()
+
+	problem := "matches no mount."
+	prefix := rule.Prefix()
 	for _, m := range r.mounts {
 		if !overlaps(prefix, m.path) || !rule.Reaches(m.path) {
 			continue
 		}
-		if !isKV2(m.Mounted) || rule.Matches(engine.Read, m.path+"config") ||
-			slices.ContainsFunc(kvSections(), func(section string) bool { return rule.Reaches(m.path + section) }) {
+
+		reachesSection := func(section string) bool { return rule.Reaches(m.path + section) }
+		if !isKV2(m.Mounted) || rule.Matches(engine.Read, m.path+"config") || slices.ContainsFunc(kvSections(), reachesSection) {
 			return ""
 		}
 		problem = fmt.Sprintf("matches no secret. %s is KV version 2: add data/ or metadata/ after the mount.", m.path)

@@ -1,7 +1,6 @@
 package accessapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -39,7 +38,9 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
-		if ps := s.policies.pick(h.policies); h.role.Alias == "" && !h.chooses && s.dependsOnEntity(ps) { // the other roles are visited with their entities
+		ps := s.policies.pick(h.policies)
+		entityUnknown := h.role.Alias == "" && !h.chooses // the other roles are visited with their entities
+		if entityUnknown && s.dependsOnEntity(ps) {
 			logins.add(h, namesKey(ps)+h.metadataSignature(s.templateNames()))
 		}
 		return visit(h)
@@ -66,14 +67,17 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 
 func (s *scope) tokenHolder(ctx context.Context, t *token.Token) (*holder, error) {
 	h := s.newHolder(accessreport.Token, t.DisplayName, t.Path, t.Policies)
-	h.token, h.Tokens, h.Accessor = t, 1, t.Accessor
+	h.token = t
+	h.Tokens = 1
+	h.Accessor = t.Accessor
 	return h, s.setEntity(ctx, h, t.EntityID)
 }
 
 func (s *scope) setEntity(ctx context.Context, h *holder, id string) (err error) {
 	h.caller, err = s.Identities.Caller(ctx, s.begin(), id)
 	if errors.Is(err, identity.ErrDisabled) || errors.Is(err, identity.ErrGone) {
-		h.refusal, err = err, nil
+		h.refusal = err
+		err = nil
 	}
 	if h.caller != nil && h.Kind != accessreport.Entity {
 		h.Entity = h.caller.Entity.Name
@@ -91,7 +95,8 @@ func (s *scope) visitRoles(ctx context.Context, visit visitor) (err error) {
 		case m.Entry.Auth() && m.System:
 			err = s.visitTokenRoles(ctx, m, visit)
 		case m.Entry.Auth():
-			s.warn("The roles of " + s.Here.Path + path + " are not included, because a plugin cannot report its roles. Service tokens issued by that auth method are included.")
+			s.warn("The roles of " + s.Here.Path + path + " are not included, because a plugin cannot report its roles. " +
+				"Service tokens issued by that auth method are included.")
 		}
 		if err != nil {
 			return err
@@ -119,14 +124,18 @@ func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, 
 		h.shared = shared
 	} else {
 		e, err := s.Identities.EntityByLogin(ctx, s.begin(), m.Entry.Accessor, r.Alias)
-		if err == nil && e != nil {
-			err = s.setEntity(ctx, h, e.ID)
-		}
 		if err != nil {
 			return err
 		}
+		if e != nil {
+			if err := s.setEntity(ctx, h, e.ID); err != nil {
+				return err
+			}
+		}
 	}
-	if h.caller = h.callerAfter(h.caller, nil); h.caller == nil {
+
+	h.caller = h.callerAfter(h.caller, nil)
+	if h.caller == nil {
 		h.certain, h.likely = h.splitValues(h.firstLoginValues(s.templateNames()))
 	}
 	return visit(h)
@@ -140,7 +149,10 @@ func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
 
 	for _, id := range ids {
 		groups, err := s.Identities.GroupsOf(ctx, s.begin(), &identity.Entity{Groups: []string{id}})
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
 			return err
 		}
 
@@ -171,7 +183,10 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 
 	for _, id := range ids {
 		e, err := s.Identities.Entity(ctx, s.begin(), id)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
 			return err
 		}
 		if e == nil {

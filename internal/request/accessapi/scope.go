@@ -46,7 +46,7 @@ type scope struct {
 	policies  policySet // only the rules that matter to the report
 	before    policySet // in a dry run: policies without the change
 	warnings  []string
-	omissions []string            // -
+	omissions []string
 	unknown   map[string][]string // by template: omissions that apply if the template matters to the report
 	templates []string            // cache for templateNames
 }
@@ -77,7 +77,10 @@ func (s *scope) rules() iter.Seq[*policy.Rule] {
 	return func(yield func(*policy.Rule) bool) {
 		for _, set := range []policySet{s.policies, s.before} {
 			for _, p := range set {
-				for i := 0; p != nil && i < len(p.Rules); i++ {
+				if p == nil {
+					continue
+				}
+				for i := range p.Rules {
 					if !yield(&p.Rules[i]) {
 						return
 					}
@@ -112,7 +115,8 @@ func (s *scope) templateNames() []string {
 func namesKey(ps []*policy.Policy) string {
 	var key []byte
 	for _, p := range ps {
-		key = append(append(key, p.Name...), 0)
+		key = append(key, p.Name...)
+		key = append(key, 0)
 	}
 	return string(key)
 }

@@ -1,7 +1,6 @@
 package accessapi
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -27,19 +26,25 @@ type action struct {
 func actionsOf(m *mount.Mounted) (actions []action) {
 	for _, route := range m.Engine.Routes() {
 		section, named := strings.CutSuffix(route.Path, "{path...}")
-		if !named || section == "" && isKV2(m) { // that route only gives advice
+		onlyGivesAdvice := section == "" && isKV2(m)
+		if !named || onlyGivesAdvice {
 			continue
 		}
 
 		_, inSnapshots := recoveries(m)[route.Path]
 		for _, op := range policy.Operations() {
 			response, _ := route.Answer(op)
-			emits := op == engine.Subscribe && route.Write != nil
-			if op == engine.Create || response == (engine.Never{}) || !emits && !serves(m, &route, op) {
+			if op == engine.Create || response == (engine.Never{}) {
 				continue
 			}
-			if actions = append(actions, action{op, section, false}); inSnapshots && op.Reads() {
-				actions = append(actions, action{op, section, true})
+			emits := op == engine.Subscribe && route.Write != nil
+			if !emits && !serves(m, &route, op) {
+				continue
+			}
+
+			actions = append(actions, action{op: op, section: section})
+			if inSnapshots && op.Reads() {
+				actions = append(actions, action{op: op, section: section, snapshot: true})
 			}
 		}
 	}
@@ -48,10 +53,12 @@ func actionsOf(m *mount.Mounted) (actions []action) {
 
 // String returns the action's name in a report, such as "read metadata".
 func (a action) String() string {
-	name, section := string(a.op), strings.TrimSuffix(a.section, "/")
+	name := string(a.op)
 	if a.op == engine.Update {
 		name = "write"
 	}
+
+	section := strings.TrimSuffix(a.section, "/")
 	if section != "" && a.section != sectionFor(a.op) {
 		if a.op == engine.Subscribe {
 			return "subscribe to " + section + " events"
@@ -61,7 +68,16 @@ func (a action) String() string {
 	if a.snapshot {
 		return name + " in a snapshot"
 	}
-	return cmp.Or(map[string]string{"write delete": "delete versions", "write undelete": "undelete", "write destroy": "destroy"}[name], name)
+
+	switch name {
+	case "write delete":
+		return "delete versions"
+	case "write undelete":
+		return "undelete"
+	case "write destroy":
+		return "destroy"
+	}
+	return name
 }
 
 // secretIndex holds the sorted names of one KV mount.
@@ -73,6 +89,13 @@ type secretIndex struct {
 
 // loadSecrets indexes the KV mounts that overlap the prefixes.
 func loadSecrets(ctx context.Context, s *scope, mounts []visibleMount, prefixes prefixSet) ([]secretIndex, error) {
+	nobodyMay := func(a action) bool {
+		if !s.anyRuleAllows(a.op) {
+			return true
+		}
+		return a.snapshot && !s.anyRuleAllows(engine.Recover)
+	}
+
 	var indexes []secretIndex
 	size := 0
 	for _, m := range mounts {
@@ -80,22 +103,24 @@ func loadSecrets(ctx context.Context, s *scope, mounts []visibleMount, prefixes 
 			continue
 		}
 		if m.Mounted == nil {
-			s.warn("Secrets in some child namespaces are not included: those namespaces are locked, or your token is not allowed to run this report in them.")
+			s.warn("Secrets in some child namespaces are not included: " +
+				"those namespaces are locked, or your token is not allowed to run this report in them.")
 			continue
 		}
 		lister, ok := m.Engine.(engine.SecretLister)
 		if !ok {
 			continue
 		}
-		index := secretIndex{visibleMount: m, actions: slices.DeleteFunc(actionsOf(m.Mounted), func(a action) bool {
-			return !s.anyRuleAllows(a.op) || a.snapshot && !s.anyRuleAllows(engine.Recover)
-		})}
+
+		index := secretIndex{visibleMount: m, actions: slices.DeleteFunc(actionsOf(m.Mounted), nobodyMay)}
 		for name, err := range lister.SecretNames(ctx, engineRequest(s.store, m.place, m.Mounted), "") {
 			if err != nil {
 				return nil, err
 			}
-			if size += index.add(strings.Clone(name)); size > maxNameBytes {
-				return nil, engine.Invalidf(`there are too many secrets for a dry run in the mounts that the changed rules cover: check individual paths with "vault policy who"`)
+			size += index.add(strings.Clone(name))
+			if size > maxNameBytes {
+				return nil, engine.Invalidf(`there are too many secrets for a dry run in the mounts that the changed rules cover: ` +
+					`check individual paths with "vault policy who"`)
 			}
 		}
 		indexes = append(indexes, index)
@@ -109,8 +134,15 @@ func (x *secretIndex) add(name string) int {
 	size := header + len(name)
 	for end := range len(name) {
 		isFolder := end == 0 || name[end-1] == '/'
-		if isFolder && (len(x.secrets) == 0 || !strings.HasPrefix(x.secrets[len(x.secrets)-1], name[:end])) {
-			x.folders, size = append(x.folders, name[:end]), size+header
+		if !isFolder {
+			continue
+		}
+
+		folder := name[:end]
+		known := len(x.secrets) > 0 && strings.HasPrefix(x.secrets[len(x.secrets)-1], folder)
+		if !known {
+			x.folders = append(x.folders, folder)
+			size += header
 		}
 	}
 
@@ -121,7 +153,8 @@ func (x *secretIndex) add(name string) int {
 // targets yields the secrets or folders whose API path for the action starts with one of the prefixes. It
 // skips routing, because no KV route is open, needs sudo or folds case.
 func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, call.Target] {
-	base, names := x.path+a.section, x.secrets
+	base := x.path + a.section
+	names := x.secrets
 	if a.op.Lists() {
 		names = x.folders
 	}
@@ -133,8 +166,10 @@ func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, ca
 			}
 
 			start := prefix[min(len(prefix), len(base)):]
-			for i, _ := slices.BinarySearch(names, start); i < len(names) && strings.HasPrefix(names[i], start); i++ {
-				if path := base + names[i]; !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path, Snapshot: a.snapshot}) {
+			first, _ := slices.BinarySearch(names, start)
+			for i := first; i < len(names) && strings.HasPrefix(names[i], start); i++ {
+				path := base + names[i]
+				if !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path, Snapshot: a.snapshot}) {
 					return
 				}
 			}

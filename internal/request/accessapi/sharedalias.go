@@ -34,11 +34,13 @@ func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister en
 
 	a := &sharedAlias{fixed: map[string]map[string]int{}, variable: map[string]int{}, sources: map[string]map[string]bool{}}
 	for _, name := range names {
-		a.fixed[name], a.sources[name] = map[string]int{}, map[string]bool{}
+		a.fixed[name] = map[string]int{}
+		a.sources[name] = map[string]bool{}
 	}
 
 	return a, lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
-		if h.role = r; r.Alias != "" {
+		h.role = r
+		if r.Alias != "" {
 			return nil
 		}
 
@@ -73,17 +75,24 @@ func (a *sharedAlias) differs(name string) bool {
 	if a == nil {
 		return false
 	}
-	for _, n := range a.fixed[name] {
+	for _, n := range a.fixed[name] { // any one value tells: either all roles set it, or they differ
 		return n < a.roles
 	}
-	return a.variable[name] > 0 && a.variable[name] < a.roles || a.roles > 1 && len(a.sources[name]) > 0
+
+	onlySomeRolesSet := a.variable[name] > 0 && a.variable[name] < a.roles
+	rolesChooseSource := a.roles > 1 && len(a.sources[name]) > 0
+	return onlySomeRolesSet || rolesChooseSource
 }
 
 // splitValues splits the values of a first login through the role h into those that its tokens always have and those they may lack.
 func (h *holder) splitValues(values policy.Bindings) (certain, likely policy.Bindings) {
 	certain, likely = maps.Clone(values), policy.Bindings{}
+	if h.shared == nil {
+		return certain, likely
+	}
+
 	for name, value := range values {
-		if _, isMetadata := h.metadataKeyOf(name); h.shared != nil && (!isMetadata || h.shared.differs(name)) {
+		if _, isMetadata := h.metadataKeyOf(name); !isMetadata || h.shared.differs(name) {
 			likely[name] = value
 			delete(certain, name)
 		}

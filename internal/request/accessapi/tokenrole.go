@@ -1,7 +1,6 @@
 package accessapi
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -24,26 +23,46 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 	aliased := sync.OnceValues(func() (map[string]*identity.Caller, error) { return s.entitiesByAlias(ctx, m) })
 	for _, name := range names {
 		r, err := s.Tokens.Role(ctx, s.begin(), name)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return err
-		}
-		if r == nil || !r.Decides() && len(r.AllowedEntityAliases) == 0 { // such a role only passes on its caller's access
-			continue
-		}
-		var entities map[string]*identity.Caller
-		h := s.tokenRoleHolder(m, name, r)
-		if err = visit(h); err == nil && len(r.AllowedEntityAliases) > 0 {
-			entities, err = aliased()
-		}
-		for _, alias := range slices.Sorted(maps.Keys(entities)) {
-			if err == nil && r.AllowsAlias(alias) {
-				variant := *h
-				variant.variant, variant.caller, variant.Entity = true, entities[alias], entities[alias].Entity.Name
-				err = cmp.Or(visit(&variant), ctx.Err())
-			}
-		}
 		if err != nil {
 			return err
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if r == nil {
+			continue // deleted concurrently
+		}
+		if !r.Decides() && len(r.AllowedEntityAliases) == 0 { // such a role only passes on its caller's access
+			continue
+		}
+
+		h := s.tokenRoleHolder(m, name, r)
+		if err := visit(h); err != nil {
+			return err
+		}
+		if len(r.AllowedEntityAliases) == 0 {
+			continue
+		}
+
+		entities, err := aliased()
+		if err != nil {
+			return err
+		}
+		for _, alias := range slices.Sorted(maps.Keys(entities)) {
+			if !r.AllowsAlias(alias) {
+				continue
+			}
+
+			variant := *h
+			variant.variant = true
+			variant.caller = entities[alias]
+			variant.Entity = entities[alias].Entity.Name
+			if err := visit(&variant); err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -64,16 +83,26 @@ func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[stri
 
 func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
 	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
-	h.chooses, h.mountAccessor, h.role.Login = true, m.Entry.Accessor, &engine.Login{}
-	h.role.Subjects = func(a engine.Alias) ([]string, bool) { // a child token inherits the entity of its creator
-		return nil, !r.Orphan || len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
+	h.chooses = true
+	h.mountAccessor = m.Entry.Accessor
+	h.role.Login = &engine.Login{}
+	h.role.Subjects = func(a engine.Alias) ([]string, bool) {
+		if !r.Orphan { // a child token inherits the entity of its creator
+			return nil, true
+		}
+		if len(r.AllowedEntityAliases) == 0 {
+			return nil, false
+		}
+		return nil, a.Name == "" || r.AllowsAlias(a.Name)
 	}
 
 	switch {
 	case slices.Contains(r.AllowedPoliciesGlob, "*"):
-		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies_glob"}
+		h.anyPolicy = true
+		h.role.Wildcards = []string{"allowed_policies_glob"}
 	case r.Decides() && !r.HasAllowedPolicies():
-		h.anyPolicy, h.role.Wildcards = true, []string{"allowed_policies"}
+		h.anyPolicy = true
+		h.role.Wildcards = []string{"allowed_policies"}
 	}
 	if slices.Contains(r.AllowedEntityAliases, "*") {
 		h.role.Wildcards = append(h.role.Wildcards, "allowed_entity_aliases")
@@ -84,6 +113,7 @@ func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *h
 		candidates = slices.AppendSeq(candidates, maps.Keys(s.policies))
 	}
 	// Only a root token can create a root token through a role.
-	h.policies = token.Policies(slices.DeleteFunc(candidates, func(p string) bool { return p == "root" || r.Check([]string{p}) != nil }), true)
+	refused := func(p string) bool { return p == "root" || r.Check([]string{p}) != nil }
+	h.policies = token.Policies(slices.DeleteFunc(candidates, refused), true)
 	return h
 }

@@ -36,7 +36,8 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	}
 	report.Omissions = append(q.omissions(), omitsTokens, omitsIndirect)
 	if q.Deniable() {
-		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use sys/access/explain.")
+		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. "+
+			"To check one token or role, use sys/access/explain.")
 	}
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)
@@ -48,8 +49,10 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 			return nil, err
 		}
 		if place == nil {
-			text := fmt.Sprintf("Access granted in the namespace %s is not included, because your token is not allowed to run this report there.", cmp.Or(n.Path, "root"))
-			q.warnings, report.Omissions = append(q.warnings, text), append(report.Omissions, text)
+			text := fmt.Sprintf("Access granted in the namespace %s is not included, "+
+				"because your token is not allowed to run this report there.", cmp.Or(n.Path, "root"))
+			q.warnings = append(q.warnings, text)
+			report.Omissions = append(report.Omissions, text)
 			continue
 		}
 
@@ -58,7 +61,8 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 			return nil, err
 		}
 		k.omitTemplates(k.matchingRules)
-		q.warnings, report.Omissions = append(q.warnings, k.warnings...), append(report.Omissions, k.omissions...)
+		q.warnings = append(q.warnings, k.warnings...)
+		report.Omissions = append(report.Omissions, k.omissions...)
 	}
 
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
@@ -68,7 +72,8 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 func (q *query) caveat() string {
 	switch {
 	case q.mount == nil && !q.privileged:
-		return "Your token is not allowed to see the mounts in the path's namespace. The path was therefore checked as given, without adding data/ or metadata/ for KV version 2."
+		return "Your token is not allowed to see the mounts in the path's namespace. " +
+			"The path was therefore checked as given, without adding data/ or metadata/ for KV version 2."
 	case q.mount != nil && q.mount.Personal:
 		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}
@@ -89,7 +94,8 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 	listed := "" // the last holder with access, so that its variants do not repeat it
 	var previous accessreport.Grant
 	return k.visitHolders(ctx, func(h *holder) error {
-		if k.omitLogins(h); h.variant && h.Path == listed {
+		k.omitLogins(h)
+		if h.variant && h.Path == listed {
 			return nil
 		}
 
@@ -97,19 +103,30 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 			if h.variant && reflect.DeepEqual(g, previous) { // the same login, with other alias metadata
 				continue
 			}
-			if previous = g; !h.variant && g.If == nil {
+			previous = g
+			if !h.variant && g.If == nil {
 				listed = h.Path
 			}
-			if row, seen := r.tokens.rowOf(h, r.Total); !seen {
-				if r.Total++; r.Total <= r.limit {
-					r.Grants = append(r.Grants, g)
-				}
-			} else if row < r.limit {
-				r.Grants[row].Tokens++
-			}
+			r.add(h, g)
 		}
 		return ctx.Err()
 	})
+}
+
+// add counts a grant of h, and lists it if the limit allows. Similar tokens share one row.
+func (r *whoReport) add(h *holder, g accessreport.Grant) {
+	row, seen := r.tokens.rowOf(h, r.Total)
+	if seen {
+		if row < r.limit {
+			r.Grants[row].Tokens++
+		}
+		return
+	}
+
+	r.Total++
+	if r.Total <= r.limit {
+		r.Grants = append(r.Grants, g)
+	}
 }
 
 // authorizeNamespace returns the namespace n if the caller may send req there too; otherwise nil.
@@ -121,14 +138,21 @@ func authorizeNamespace(ctx context.Context, c *call.Call, req *engine.Request, 
 	atHome := *c
 	atHome.Place, atHome.Namespace = *c.Home, c.Home.Here.ID
 	place, err := atHome.Reach(ctx, n.ID)
-	if err != nil || place == nil {
+	if err != nil {
 		return nil, err
+	}
+	if place == nil {
+		return nil, nil
 	}
 
 	target, err := c.Places.Target(ctx, place, req.Operation, c.Mount.Entry.Path+req.Path)
-	prefix := n.Path[len(c.Home.Here.Path):]
-	if err != nil || !target.Grants(c.ACL, prefix).Allowed || restrictions(c.ACL, prefix, target) != nil {
+	if err != nil {
 		return nil, err
+	}
+
+	prefix := n.Path[len(c.Home.Here.Path):]
+	if !target.Grants(c.ACL, prefix).Allowed || restrictions(c.ACL, prefix, target) != nil {
+		return nil, nil
 	}
 	return place, nil
 }
