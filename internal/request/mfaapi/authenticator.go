@@ -44,10 +44,12 @@ func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*
 	if !hasEntityHere(c) {
 		return nil, engine.ErrNotFound
 	}
+
 	methods, err := mfa.Methods(ctx, c.Tx, c.Line()...)
 	if err != nil {
 		return nil, err
 	}
+
 	out := engine.Named[ownAuthenticator]{Info: map[string]ownAuthenticator{}}
 	for _, m := range methods {
 		if m.Type() != mfa.TOTP {
@@ -62,6 +64,7 @@ func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*
 			out.Info[m.ID] = ownAuthenticator{m.TOTP.Issuer, m.Name, enrolled, m.SelfEnrol}
 		}
 	}
+
 	if len(out.Keys) == 0 {
 		return nil, engine.ErrNotFound
 	}
@@ -75,6 +78,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 	if strings.HasPrefix(c.Token.Path, "auth/token/") {
 		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: use the token that your login returned")
 	}
+
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
@@ -85,6 +89,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 		setup.LoggedIn = time.Unix(c.Token.Created, 0)
 		return nil, a.guard.SetUpAuthenticator(ctx, p, *m, setup)
 	}
+
 	enrolment, err := p.ProposeSecret(ctx, *m)
 	if err != nil {
 		return nil, err

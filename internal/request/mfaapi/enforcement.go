@@ -27,10 +27,23 @@ type enforcementInfo struct {
 func (a *API) enforcementRoutes() []engine.Route {
 	fields := append([]engine.Field{{Name: "name", Help: "Name of the enforcement."}}, param.Fields[mfa.Enforcement]()...)
 	return []engine.Route{
-		{Path: "mfa/login-enforcement", Help: "List the login enforcements.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[enforcementInfo]{}}, List: call.Handle(a.listEnforcements)},
-		{Path: "mfa/login-enforcement/{name}", Help: "A login enforcement, which defines the logins that need a second factor.", Fields: fields, AnyNode: true,
+		{
+			Path:    "mfa/login-enforcement",
+			Help:    "List the login enforcements.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.List: engine.Named[enforcementInfo]{}},
+			List:    call.Handle(a.listEnforcements),
+		},
+		{
+			Path:    "mfa/login-enforcement/{name}",
+			Help:    "A login enforcement, which defines the logins that need a second factor.",
+			Fields:  fields,
+			AnyNode: true,
 			Answers: engine.Answers{engine.Read: enforcementInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(a.readEnforcement), Write: call.Handle(a.writeEnforcement), Delete: call.Handle(a.deleteEnforcement)},
+			Read:    call.Handle(a.readEnforcement),
+			Write:   call.Handle(a.writeEnforcement),
+			Delete:  call.Handle(a.deleteEnforcement),
+		},
 	}
 }
 
@@ -66,6 +79,7 @@ func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Requ
 	if err != nil {
 		return nil, err
 	}
+
 	out := engine.Named[enforcementInfo]{Keys: []string{}, Info: map[string]enforcementInfo{}}
 	for _, e := range all {
 		out.Keys, out.Info[e.Name] = append(out.Keys, e.Name), describeEnforcement(c, &e)
@@ -81,6 +95,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if !call.ValidName(name) {
 		return nil, engine.Invalidf("the enforcement name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'")
 	}
+
 	e, err := a.findEnforcement(ctx, c, name)
 	if err != nil {
 		return nil, err
@@ -88,6 +103,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if e == nil {
 		e = &mfa.Enforcement{ID: uuid.NewString(), Name: name}
 	}
+
 	before := *e
 	if err := param.Update(req.Data, e); err != nil {
 		return nil, err
@@ -98,6 +114,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if err := checkTargets(ctx, c, &before, e); err != nil {
 		return nil, err
 	}
+
 	return nil, a.guard.SetEnforcement(ctx, c.Tx, c.Namespace, name, e)
 }
 
@@ -111,6 +128,7 @@ func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) 
 			return err
 		}
 	}
+
 	if len(e.Accessors)+len(e.Types)+len(e.Groups)+len(e.Entities) == 0 {
 		return engine.Invalidf("one of auth_method_accessors, auth_method_types, identity_group_ids, identity_entity_ids must be specified")
 	}

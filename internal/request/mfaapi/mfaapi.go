@@ -25,7 +25,8 @@ func New(guard *mfa.Guard) *API { return &API{guard} }
 
 // Routes returns the API's routes, relative to identity/.
 func (a *API) Routes() []engine.Route {
-	return slices.Concat(a.methodRoutes(), unsupportedRoutes(), a.secretRoutes(), a.passkeyRoutes(), a.ownPasskeyRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
+	return slices.Concat(a.methodRoutes(), unsupportedRoutes(), a.secretRoutes(), a.passkeyRoutes(),
+		a.ownPasskeyRoutes(), a.authenticatorRoutes(), a.enforcementRoutes())
 }
 
 func methodField() engine.Field { return engine.Field{Name: "method_id", Help: "ID of the method."} }
@@ -61,9 +62,26 @@ type methodMade struct {
 func unsupportedRoutes() (all []engine.Route) {
 	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
 	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
+
 	for _, methodType := range []string{"duo", "okta", "pingid"} {
-		all = append(all, engine.Route{Path: "mfa/method/" + methodType, Help: "Not supported.", AnyNode: true, Answers: collectionResponses, Write: rejectUnsupportedType, List: rejectUnsupportedType},
-			engine.Route{Path: "mfa/method/" + methodType + "/{method_id}", Help: "Not supported.", Fields: []engine.Field{methodField()}, AnyNode: true, Answers: itemResponses, Read: rejectUnsupportedType, Write: rejectUnsupportedType, Delete: rejectUnsupportedType})
+		all = append(all, engine.Route{
+			Path:    "mfa/method/" + methodType,
+			Help:    "Not supported.",
+			AnyNode: true,
+			Answers: collectionResponses,
+			Write:   rejectUnsupportedType,
+			List:    rejectUnsupportedType,
+		},
+			engine.Route{
+				Path:    "mfa/method/" + methodType + "/{method_id}",
+				Help:    "Not supported.",
+				Fields:  []engine.Field{methodField()},
+				AnyNode: true,
+				Answers: itemResponses,
+				Read:    rejectUnsupportedType,
+				Write:   rejectUnsupportedType,
+				Delete:  rejectUnsupportedType,
+			})
 	}
 	return all
 }
@@ -72,14 +90,37 @@ func (a *API) methodRoutes() []engine.Route {
 	settings := param.Fields[mfa.TOTPConfig]()
 	list := engine.Answers{engine.List: engine.Named[methodInfo]{}}
 	itemResponses := engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
+
 	return []engine.Route{
 		{Path: "mfa/method", Help: "List the MFA methods.", AnyNode: true, Answers: list, List: call.Handle(listMethods(anyType))},
-		{Path: "mfa/method/{method_id}", Help: "An MFA method of any type.", Fields: []engine.Field{methodField()}, AnyNode: true,
-			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Never{}}, Read: call.Handle(readMethod(anyType)), Write: rejectUnsupportedType},
-		{Path: "mfa/method/totp", Help: "Create or list TOTP methods.", Fields: settings, AnyNode: true,
-			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writeTOTPMethod), List: call.Handle(listMethods(mfa.TOTP))},
-		{Path: "mfa/method/totp/{method_id}", Help: "A TOTP method, which accepts codes from an authenticator app.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
-			Answers: itemResponses, Read: call.Handle(readMethod(mfa.TOTP)), Write: call.Handle(writeTOTPMethod), Delete: call.Handle(a.deleteMethod(mfa.TOTP))},
+		{
+			Path:    "mfa/method/{method_id}",
+			Help:    "An MFA method of any type.",
+			Fields:  []engine.Field{methodField()},
+			AnyNode: true,
+			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Never{}},
+			Read:    call.Handle(readMethod(anyType)),
+			Write:   rejectUnsupportedType,
+		},
+		{
+			Path:    "mfa/method/totp",
+			Help:    "Create or list TOTP methods.",
+			Fields:  settings,
+			AnyNode: true,
+			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}},
+			Write:   call.Handle(writeTOTPMethod),
+			List:    call.Handle(listMethods(mfa.TOTP)),
+		},
+		{
+			Path:    "mfa/method/totp/{method_id}",
+			Help:    "A TOTP method, which accepts codes from an authenticator app.",
+			Fields:  append([]engine.Field{methodField()}, settings...),
+			AnyNode: true,
+			Answers: itemResponses,
+			Read:    call.Handle(readMethod(mfa.TOTP)),
+			Write:   call.Handle(writeTOTPMethod),
+			Delete:  call.Handle(a.deleteMethod(mfa.TOTP)),
+		},
 	}
 }
 
@@ -95,6 +136,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if m.TOTP == nil {
 		m.TOTP = param.New[mfa.TOTPConfig]()
 	}
+
 	if err := param.Update(req.Data, m.TOTP); err != nil {
 		return nil, err
 	}
@@ -102,6 +144,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	if err := m.TOTP.Validate(); err != nil {
 		return nil, err
 	}
+
 	m.Name = m.TOTP.Name
 	return saveMethod(ctx, c, req, m)
 }
@@ -112,6 +155,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 	if id == "" {
 		return &mfa.Method{ID: uuid.NewString(), Namespace: c.Namespace}, nil
 	}
+
 	m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, id)
 	if err != nil {
 		return nil, err
@@ -158,6 +202,7 @@ func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*m
 	if id == "" {
 		return nil, engine.Invalidf("the method_id parameter is required")
 	}
+
 	m, err := mfa.FindMethod(ctx, c.Tx, c.Line(), id)
 	if err != nil {
 		return nil, err
@@ -173,6 +218,7 @@ func describeMethod(c *call.Call, m *mfa.Method) methodInfo {
 	if n := c.Tree.ByID(m.Namespace); n != nil {
 		out.Namespace = n.Path
 	}
+
 	if m.Passkeys != nil {
 		out.RelyingParty = &m.Passkeys.RelyingParty
 		return out
@@ -213,6 +259,7 @@ func listMethods(methodType string) func(context.Context, *call.Call, *engine.Re
 				}
 			}
 		}
+
 		if len(out.Keys) == 0 {
 			return nil, engine.ErrNotFound
 		}
@@ -229,15 +276,18 @@ func (a *API) deleteMethod(methodType string) call.Handler {
 		if err := checkType(m, methodType); err != nil {
 			return nil, err
 		}
+
 		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements in descendant namespaces may use the method too
 			all, err := a.guard.Enforcements(ctx, c.Tx, n.ID)
 			if err != nil {
 				return nil, err
 			}
 			if users := mfa.UsedBy(all, m.ID); len(users) > 0 {
-				return nil, engine.Invalidf("the MFA method cannot be deleted: it is used by these login enforcements: %s", strings.Join(users, ", "))
+				return nil, engine.Invalidf("the MFA method cannot be deleted: it is used by these login enforcements: %s",
+					strings.Join(users, ", "))
 			}
 		}
+
 		mfa.DeleteMethod(req, m.ID)
 		return nil, nil
 	}

@@ -20,15 +20,25 @@ type ownKey struct {
 
 func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding a passkey takes three writes. The first write returns a challenge for an existing passkey. The second write returns a challenge for creating the new passkey. The third write stores the new passkey.",
+		{
+			Path: "mfa/passkeys",
+			Help: "List or add the caller's passkeys. Adding a passkey takes three writes. The first write returns a challenge for an existing passkey. The second write returns a challenge for creating the new passkey. The third write stores the new passkey.",
 			Fields: []engine.Field{
 				methodField(),
 				{Name: "answer", Help: "The browser's response to the last challenge, as a JSON string. Omit it in the first request."},
 				{Name: "name", Help: "Name of the new passkey. Send the name with the third write, which stores the passkey."},
 			},
-			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwnPasskeys), Write: call.Handle(a.addOwnPasskey)},
-		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. The caller cannot delete their last passkey for an MFA method.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as shown in the list at identity/mfa/passkeys."}},
-			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwnPasskey)},
+			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}},
+			List:    call.Handle(listOwnPasskeys),
+			Write:   call.Handle(a.addOwnPasskey),
+		},
+		{
+			Path:    "mfa/passkeys/{id}",
+			Help:    "Delete one of the caller's passkeys. The caller cannot delete their last passkey for an MFA method.",
+			Fields:  []engine.Field{{Name: "id", Help: "ID of the passkey, as shown in the list at identity/mfa/passkeys."}},
+			Answers: engine.Answers{engine.Delete: engine.Nothing{}},
+			Delete:  call.Handle(deleteOwnPasskey),
+		},
 	}
 }
 
@@ -38,6 +48,7 @@ func listOwnPasskeys(ctx context.Context, c *call.Call, _ *engine.Request) (*eng
 	if c.Identity == nil {
 		return nil, engine.ErrNotFound
 	}
+
 	keys, err := c.Person(c.Identity.Entity).ListPasskeys(ctx)
 	if err != nil {
 		return nil, err
@@ -45,6 +56,7 @@ func listOwnPasskeys(ctx context.Context, c *call.Call, _ *engine.Request) (*eng
 	if len(keys) == 0 {
 		return nil, engine.ErrNotFound
 	}
+
 	out := engine.Named[ownKey]{Info: map[string]ownKey{}}
 	for _, k := range keys {
 		out.Keys = append(out.Keys, k.EncodedID())
@@ -76,6 +88,7 @@ func deleteOwnPasskey(ctx context.Context, c *call.Call, req *engine.Request) (*
 	if err != nil {
 		return nil, err
 	}
+
 	for _, k := range keys {
 		if k.EncodedID() == req.Data.String("id") {
 			return nil, c.Person(c.Identity.Entity).DeletePasskey(ctx, k)

@@ -12,20 +12,56 @@ import (
 
 func (a *API) passkeyRoutes() []engine.Route {
 	settings := param.Fields[mfa.PasskeyConfig]()
-	loginFields := []engine.Field{{Name: "mfa_request_id", Help: "Request ID from the login response."}, {Name: "mfa_method_id", Help: "ID of the method."}}
+	loginFields := []engine.Field{
+		{Name: "mfa_request_id", Help: "Request ID from the login response."},
+		{Name: "mfa_method_id", Help: "ID of the method."},
+	}
 	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity that owns the passkeys."}}
 	responses := engine.Answers{engine.Update: passkey.Options{}}
+
 	return []engine.Route{
-		{Path: "mfa/method/webauthn", Help: "Create or list passkey (WebAuthn) methods.", Fields: settings, AnyNode: true,
-			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}}, Write: call.Handle(writePasskeyMethod), List: call.Handle(listMethods(mfa.WebAuthn))},
-		{Path: "mfa/method/webauthn/{method_id}", Help: "A passkey (WebAuthn) method.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
+		{
+			Path:    "mfa/method/webauthn",
+			Help:    "Create or list passkey (WebAuthn) methods.",
+			Fields:  settings,
+			AnyNode: true,
+			Answers: engine.Answers{engine.Update: methodMade{}, engine.List: engine.Named[methodInfo]{}},
+			Write:   call.Handle(writePasskeyMethod),
+			List:    call.Handle(listMethods(mfa.WebAuthn)),
+		},
+		{
+			Path:    "mfa/method/webauthn/{method_id}",
+			Help:    "A passkey (WebAuthn) method.",
+			Fields:  append([]engine.Field{methodField()}, settings...),
+			AnyNode: true,
 			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    call.Handle(readMethod(mfa.WebAuthn)), Write: call.Handle(writePasskeyMethod), Delete: call.Handle(a.deleteMethod(mfa.WebAuthn))},
-		{Path: "mfa/method/webauthn/self-enroll", Help: "During a login, get a challenge to create the user's first passkey. Send the browser's response to sys/mfa/validate.",
-			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(true))},
-		{Path: "mfa/method/webauthn/challenge", Help: "Get a passkey challenge for a pending login. Send the browser's response to sys/mfa/validate.",
-			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(false))},
-		{Path: "mfa/method/webauthn/admin-destroy", Help: "Delete the passkeys of an entity.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.WebAuthn))},
+			Read:    call.Handle(readMethod(mfa.WebAuthn)),
+			Write:   call.Handle(writePasskeyMethod),
+			Delete:  call.Handle(a.deleteMethod(mfa.WebAuthn)),
+		},
+		{
+			Path:    "mfa/method/webauthn/self-enroll",
+			Help:    "During a login, get a challenge to create the user's first passkey. Send the browser's response to sys/mfa/validate.",
+			Public:  true,
+			Answers: responses,
+			Fields:  loginFields,
+			Write:   call.Handle(a.challenge(true)),
+		},
+		{
+			Path:    "mfa/method/webauthn/challenge",
+			Help:    "Get a passkey challenge for a pending login. Send the browser's response to sys/mfa/validate.",
+			Public:  true,
+			Answers: responses,
+			Fields:  loginFields,
+			Write:   call.Handle(a.challenge(false)),
+		},
+		{
+			Path:    "mfa/method/webauthn/admin-destroy",
+			Help:    "Delete the passkeys of an entity.",
+			Fields:  entityFields,
+			Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Write:   call.Handle(destroy(mfa.WebAuthn)),
+		},
 	}
 }
 
@@ -37,6 +73,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 	if m.Passkeys == nil {
 		m.Passkeys = param.New[mfa.PasskeyConfig]()
 	}
+
 	domain := m.Passkeys.ID
 	if err := param.Update(req.Data, m.Passkeys); err != nil {
 		return nil, err
@@ -47,6 +84,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 	if domain != "" && m.Passkeys.ID != domain {
 		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to that domain: create a new method for %q", domain, m.Passkeys.ID)
 	}
+
 	m.Name = m.Passkeys.Name
 	return saveMethod(ctx, c, req, m)
 }

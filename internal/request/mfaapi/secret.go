@@ -12,12 +12,40 @@ import (
 func (a *API) secretRoutes() []engine.Route {
 	responses := engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}
 	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity that owns the secret."}}
+
 	return []engine.Route{
-		{Path: "mfa/method/totp/generate", Help: "Generate a TOTP secret for the caller. A caller who already has a second factor must send a code for that factor in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
-		{Path: "mfa/method/totp/self-enroll", Help: "Generate a TOTP secret during login, for a user who has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
-			Fields: []engine.Field{{Name: "mfa_request_id", Help: "Request ID from the login response."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
-		{Path: "mfa/method/totp/admin-generate", Help: "Generate a TOTP secret for an entity.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
-		{Path: "mfa/method/totp/admin-destroy", Help: "Delete an entity's TOTP secret. Codes generated from that secret stop working.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
+		{
+			Path:    "mfa/method/totp/generate",
+			Help:    "Generate a TOTP secret for the caller. A caller who already has a second factor must send a code for that factor in X-Vault-MFA.",
+			Fields:  []engine.Field{methodField()},
+			Answers: responses,
+			Write:   call.Handle(a.generateOwn),
+		},
+		{
+			Path:    "mfa/method/totp/self-enroll",
+			Help:    "Generate a TOTP secret during login, for a user who has none yet.",
+			Public:  true,
+			Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
+			Fields: []engine.Field{
+				{Name: "mfa_request_id", Help: "Request ID from the login response."},
+				{Name: "mfa_method_id", Help: "ID of the method."},
+			},
+			Write: call.Handle(a.enrolAtLogin),
+		},
+		{
+			Path:    "mfa/method/totp/admin-generate",
+			Help:    "Generate a TOTP secret for an entity.",
+			Fields:  entityFields,
+			Answers: responses,
+			Write:   call.Handle(adminGenerate),
+		},
+		{
+			Path:    "mfa/method/totp/admin-destroy",
+			Help:    "Delete an entity's TOTP secret. Codes generated from that secret stop working.",
+			Fields:  entityFields,
+			Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Write:   call.Handle(destroy(mfa.TOTP)),
+		},
 	}
 }
 
@@ -50,11 +78,14 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 }
 
 // generate calls enrol and responds with the new secret. If p already has a secret, it only returns a warning.
-func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error)) (*engine.Response, error) {
+func generate(
+	ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error),
+) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
 	}
+
 	enrolled, err := p.HasFactor(ctx, *m)
 	if err != nil {
 		return nil, err
@@ -62,6 +93,7 @@ func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Pers
 	if enrolled {
 		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\", so nothing was changed. To replace the secret, delete it with admin-destroy first."}}, nil
 	}
+
 	enrolment, err := enrol(ctx, *m)
 	if err != nil {
 		return nil, err
@@ -86,6 +118,7 @@ func destroy(methodType string) call.Handler {
 		if err != nil {
 			return nil, err
 		}
+
 		c.Person(e).Reset(*m)
 		return nil, nil
 	}

@@ -49,6 +49,7 @@ func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Plac
 	if found, err := exists(&c.Place); found || err != nil {
 		return found, err
 	}
+
 	for _, n := range c.Tree.Below(c.Here, false) {
 		p, err := c.Reach(ctx, n.ID)
 		if err != nil {

@@ -19,7 +19,8 @@ func (a *API) LoginRoutes() []engine.Route {
 		}, Write: call.Handle(a.validate)}}
 }
 
-var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
+var errInvalidRequestID = engine.Errorf(engine.Denied,
+	"login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
 
 // validate completes a pending login under the current MFA configuration, which may have changed since the login began.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -57,6 +58,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	if id == "" {
 		return nil, engine.Invalidf("the mfa_request_id parameter is required: take it from the login response")
 	}
+
 	p, err := mfa.LoadPending(ctx, req.Storage, id)
 	if err != nil {
 		return nil, err
@@ -65,6 +67,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, errInvalidRequestID
 	}
 	mount := c.Routing.ByUUID(p.Mount).Entry
+
 	// If the alias has moved to another entity, the former entity's MFA credentials must not complete this login.
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, mount.Accessor, p.Grant.Alias)
 	if err != nil {
@@ -73,6 +76,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	if e == nil || e.ID != p.Entity {
 		return nil, engine.Errorf(engine.Denied, "login MFA: the entity or alias of this login was merged, moved or deleted: log in again")
 	}
+
 	caller, err := c.Identities.Caller(ctx, c.Tx, p.Entity)
 	if err != nil {
 		return nil, err
@@ -82,11 +86,14 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 }
 
 // updatePendingLogin calls update with the request's pending login and method, stores the login, and responds with the result.
-func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error)) (*engine.Response, error) {
+func (a *API) updatePendingLogin(
+	ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error),
+) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
+
 	id := req.Data.String("mfa_method_id")
 	if id == "" {
 		return nil, engine.Invalidf("the mfa_method_id parameter is required")
@@ -110,6 +117,7 @@ func parsePayload(raw json.RawMessage) (mfa.Codes, error) {
 			return nil, engine.Invalidf("mfa_payload must be an object: {\"METHOD_ID\": [\"123456\"]}")
 		}
 	}
+
 	codes := make(mfa.Codes, len(values))
 	for method, value := range values {
 		var list []string
