@@ -22,13 +22,19 @@ func (a *API) authenticatorRoutes() []engine.Route {
 		Path: "mfa/authenticators", Help: "List the TOTP methods that the caller has set up or may set up.", Self: true, AnyNode: true,
 		Answers: engine.Answers{engine.List: engine.Named[ownAuthenticator]{}}, List: call.Handle(listAuthenticators),
 	}, {
-		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. A request without the secret parameter returns a new secret and stores nothing.", Self: true,
+		Path: "mfa/authenticators/{method_id}",
+		Help: "Set up or replace the caller's authenticator app. " +
+			"A request without the secret parameter returns a new secret and stores nothing.",
+		Self: true,
 		Fields: []engine.Field{
 			methodField(),
-			{Name: "secret", Help: "The new secret, in base32. To get one, first call this endpoint without secret and code. The returned URL contains the secret."},
+			{Name: "secret", Help: "The new secret, in base32. To get one, first call this endpoint without secret and code. " +
+				"The returned URL contains the secret."},
 			{Name: "code", Help: "Code that the app generates from the new secret."},
-			{Name: "current_code", Help: "Code from the app being replaced. If you are adding an app for another MFA method, send a code from one of your existing apps."},
-			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. Only needed to add an app when the caller already has one for another method."},
+			{Name: "current_code", Help: "Code from the app being replaced. " +
+				"If you are adding an app for another MFA method, send a code from one of your existing apps."},
+			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. " +
+				"Only needed to add an app when the caller already has one for another method."},
 		},
 		Answers: engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}, Write: call.Handle(a.setUpAuthenticator),
 	}}
@@ -76,17 +82,24 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 		return nil, errNoEntityHere
 	}
 	if strings.HasPrefix(c.Token.Path, "auth/token/") {
-		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: use the token that your login returned")
+		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: "+
+			"use the token that your login returned")
 	}
 
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
 	}
-	p, d := c.Person(c.Identity.Entity), req.Data
-	if d.Has("secret") || d.Has("code") {
-		setup := mfa.Setup{Secret: d.String("secret"), Code: d.String("code"), CurrentMethod: d.String("current_method_id"), CurrentCode: d.String("current_code")}
-		setup.LoggedIn = time.Unix(c.Token.Created, 0)
+
+	p := c.Person(c.Identity.Entity)
+	if d := req.Data; d.Has("secret") || d.Has("code") {
+		setup := mfa.Setup{
+			Secret:        d.String("secret"),
+			Code:          d.String("code"),
+			CurrentMethod: d.String("current_method_id"),
+			CurrentCode:   d.String("current_code"),
+			LoggedIn:      time.Unix(c.Token.Created, 0),
+		}
 		return nil, a.guard.SetUpAuthenticator(ctx, p, *m, setup)
 	}
 

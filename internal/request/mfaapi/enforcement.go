@@ -50,9 +50,13 @@ func (a *API) enforcementRoutes() []engine.Route {
 // findEnforcement returns nil if the enforcement does not exist.
 func (a *API) findEnforcement(ctx context.Context, c *call.Call, name string) (*mfa.Enforcement, error) {
 	all, err := a.guard.Enforcements(ctx, c.Tx, c.Namespace)
-	i := slices.IndexFunc(all, func(e mfa.Enforcement) bool { return e.Name == name })
-	if err != nil || i < 0 {
+	if err != nil {
 		return nil, err
+	}
+
+	i := slices.IndexFunc(all, func(e mfa.Enforcement) bool { return e.Name == name })
+	if i < 0 {
+		return nil, nil
 	}
 	found := all[i]
 	return &found, nil
@@ -60,7 +64,17 @@ func (a *API) findEnforcement(ctx context.Context, c *call.Call, name string) (*
 
 func describeEnforcement(c *call.Call, e *mfa.Enforcement) enforcementInfo {
 	nonNil := func(list []string) []string { return append([]string{}, list...) }
-	return enforcementInfo{e.ID, e.Name, c.Namespace, c.Here.Path, nonNil(e.Methods), nonNil(e.Accessors), nonNil(e.Types), nonNil(e.Groups), nonNil(e.Entities)}
+	return enforcementInfo{
+		ID:          e.ID,
+		Name:        e.Name,
+		NamespaceID: c.Namespace,
+		Namespace:   c.Here.Path,
+		Methods:     nonNil(e.Methods),
+		Accessors:   nonNil(e.Accessors),
+		Types:       nonNil(e.Types),
+		Groups:      nonNil(e.Groups),
+		Entities:    nonNil(e.Entities),
+	}
 }
 
 func (a *API) readEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -82,7 +96,8 @@ func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Requ
 
 	out := engine.Named[enforcementInfo]{Keys: []string{}, Info: map[string]enforcementInfo{}}
 	for _, e := range all {
-		out.Keys, out.Info[e.Name] = append(out.Keys, e.Name), describeEnforcement(c, &e)
+		out.Keys = append(out.Keys, e.Name)
+		out.Info[e.Name] = describeEnforcement(c, &e)
 	}
 	if len(out.Keys) == 0 {
 		return nil, engine.ErrNotFound
@@ -93,7 +108,8 @@ func (a *API) listEnforcements(ctx context.Context, c *call.Call, _ *engine.Requ
 func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	if !call.ValidName(name) {
-		return nil, engine.Invalidf("the enforcement name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'")
+		return nil, engine.Invalidf("the enforcement name must be 1 to 128 letters, digits, '_', '-' or '.', " +
+			"and must not start or end with '-' or '.'")
 	}
 
 	e, err := a.findEnforcement(ctx, c, name)
@@ -147,7 +163,8 @@ func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) 
 	return nil
 }
 
-var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: its tokens are created by other tokens, not by a login")
+var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: " +
+	"its tokens are created by other tokens, not by a login")
 
 func (a *API) deleteEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return nil, a.guard.SetEnforcement(ctx, c.Tx, c.Namespace, req.Data.String("name"), nil)

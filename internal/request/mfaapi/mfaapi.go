@@ -125,7 +125,8 @@ func (a *API) methodRoutes() []engine.Route {
 }
 
 func rejectUnsupportedType(_ context.Context, req *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.Unsupported, "identity/%s: only totp and webauthn MFA methods are supported: write to identity/mfa/method/totp or identity/mfa/method/webauthn", req.Path)
+	return nil, engine.Errorf(engine.Unsupported, "identity/%s: only totp and webauthn MFA methods are supported: "+
+		"write to identity/mfa/method/totp or identity/mfa/method/webauthn", req.Path)
 }
 
 func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -179,8 +180,12 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 			}
 		}
 	}
-	if err := m.Put(c.Tx); err != nil || req.Data.String("method_id") != "" {
+
+	if err := m.Put(c.Tx); err != nil {
 		return nil, err
+	}
+	if req.Data.String("method_id") != "" {
+		return nil, nil
 	}
 	return &engine.Response{Data: methodMade{m.ID}}, nil
 }
@@ -192,7 +197,8 @@ const anyType = ""
 // from bypassing an ACL policy by putting a different type in the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
-		return engine.Invalidf("there is no MFA method %q of type %s: the method exists, but its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
+		return engine.Invalidf("there is no MFA method %q of type %s: the method exists, but its type is %s, "+
+			"so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
 	}
 	return nil
 }
@@ -255,7 +261,8 @@ func listMethods(methodType string) func(context.Context, *call.Call, *engine.Re
 			}
 			for _, m := range all {
 				if methodType == anyType || m.Type() == methodType {
-					out.Keys, out.Info[m.ID] = append(out.Keys, m.ID), describeMethod(c, &m)
+					out.Keys = append(out.Keys, m.ID)
+					out.Info[m.ID] = describeMethod(c, &m)
 				}
 			}
 		}
@@ -270,8 +277,11 @@ func listMethods(methodType string) func(context.Context, *call.Call, *engine.Re
 func (a *API) deleteMethod(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, req.Data.String("method_id"))
-		if err != nil || m == nil {
+		if err != nil {
 			return nil, err
+		}
+		if m == nil {
+			return nil, nil
 		}
 		if err := checkType(m, methodType); err != nil {
 			return nil, err

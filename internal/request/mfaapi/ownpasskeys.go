@@ -22,7 +22,9 @@ func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Path: "mfa/passkeys",
-			Help: "List or add the caller's passkeys. Adding a passkey takes three writes. The first write returns a challenge for an existing passkey. The second write returns a challenge for creating the new passkey. The third write stores the new passkey.",
+			Help: "List or add the caller's passkeys. Adding a passkey takes three writes. " +
+				"The first write returns a challenge for an existing passkey. " +
+				"The second write returns a challenge for creating the new passkey. The third write stores the new passkey.",
 			Fields: []engine.Field{
 				methodField(),
 				{Name: "answer", Help: "The browser's response to the last challenge, as a JSON string. Omit it in the first request."},
@@ -73,9 +75,14 @@ func (a *API) addOwnPasskey(ctx context.Context, c *call.Call, req *engine.Reque
 	if err != nil {
 		return nil, err
 	}
-	options, err := a.guard.AddPasskey(ctx, c.Person(c.Identity.Entity), *m, req.Data.String("answer"), strings.TrimSpace(req.Data.String("name")))
-	if err != nil || options == nil {
+
+	name := strings.TrimSpace(req.Data.String("name"))
+	options, err := a.guard.AddPasskey(ctx, c.Person(c.Identity.Entity), *m, req.Data.String("answer"), name)
+	if err != nil {
 		return nil, err
+	}
+	if options == nil {
+		return nil, nil
 	}
 	return &engine.Response{Data: options}, nil
 }

@@ -82,7 +82,8 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 		return nil, err
 	}
 	if domain != "" && m.Passkeys.ID != domain {
-		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to that domain: create a new method for %q", domain, m.Passkeys.ID)
+		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to that domain: "+
+			"create a new method for %q", domain, m.Passkeys.ID)
 	}
 
 	m.Name = m.Passkeys.Name
@@ -92,8 +93,8 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 // challenge issues a WebAuthn challenge for a pending login: to register a passkey if create is true, otherwise to use one.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Method) (any, error) {
-			return w.person.Challenge(ctx, m, w.needs, w.Pending, create)
+		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(login *loginState, m mfa.Method) (any, error) {
+			return login.person.Challenge(ctx, m, login.needs, login.Pending, create)
 		})
 	}
 }

@@ -15,8 +15,9 @@ func (a *API) secretRoutes() []engine.Route {
 
 	return []engine.Route{
 		{
-			Path:    "mfa/method/totp/generate",
-			Help:    "Generate a TOTP secret for the caller. A caller who already has a second factor must send a code for that factor in X-Vault-MFA.",
+			Path: "mfa/method/totp/generate",
+			Help: "Generate a TOTP secret for the caller. " +
+				"A caller who already has a second factor must send a code for that factor in X-Vault-MFA.",
 			Fields:  []engine.Field{methodField()},
 			Answers: responses,
 			Write:   call.Handle(a.generateOwn),
@@ -71,10 +72,13 @@ func adminGenerate(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
 	id := req.Data.String("entity_id")
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
-	if err == nil && (e == nil || e.ID != id) {
-		err = engine.Invalidf("invalid entity_id: there is no entity %q", id)
+	if err != nil {
+		return nil, err
 	}
-	return e, err
+	if e == nil || e.ID != id {
+		return nil, engine.Invalidf("invalid entity_id: there is no entity %q", id)
+	}
+	return e, nil
 }
 
 // generate calls enrol and responds with the new secret. If p already has a secret, it only returns a warning.
@@ -91,7 +95,8 @@ func generate(
 		return nil, err
 	}
 	if enrolled {
-		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\", so nothing was changed. To replace the secret, delete it with admin-destroy first."}}, nil
+		return &engine.Response{Warnings: []string{"Entity already has a secret for MFA method \"" + m.ID + "\", so nothing was changed. " +
+			"To replace the secret, delete it with admin-destroy first."}}, nil
 	}
 
 	enrolment, err := enrol(ctx, *m)
@@ -102,8 +107,8 @@ func generate(
 }
 
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Method) (any, error) {
-		return w.person.BeginTOTP(ctx, m, w.needs, w.Pending)
+	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(login *loginState, m mfa.Method) (any, error) {
+		return login.person.BeginTOTP(ctx, m, login.needs, login.Pending)
 	})
 }
 

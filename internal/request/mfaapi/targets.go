@@ -12,23 +12,27 @@ import (
 // checkTargets rejects an auth type, group or entity that does not exist, because a typo would leave logins without MFA. Values
 // that the enforcement already lists are not checked, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
-	for _, list := range []struct {
+	isAuthType := func(p *call.Place, kind string) (bool, error) { return p.Routing.IsAuthType(kind), nil }
+	isGroup := func(p *call.Place, id string) (bool, error) {
+		g, err := p.Identities.Group(ctx, c.Tx, id)
+		return g != nil, err
+	}
+	isEntity := func(p *call.Place, id string) (bool, error) {
+		entity, err := p.Identities.Entity(ctx, c.Tx, id)
+		return entity != nil, err
+	}
+
+	lists := []struct {
 		name, advice      string
 		previous, current []string
 		exists            func(p *call.Place, value string) (bool, error)
 	}{
-		{"auth_method_types", `use a type that "vault auth enable" accepts`, before.Types, e.Types, func(p *call.Place, kind string) (bool, error) {
-			return p.Routing.IsAuthType(kind), nil
-		}},
-		{"identity_group_ids", "use the group's ID, not its name", before.Groups, e.Groups, func(p *call.Place, id string) (bool, error) {
-			g, err := p.Identities.Group(ctx, c.Tx, id)
-			return g != nil, err
-		}},
-		{"identity_entity_ids", "use the entity's ID, not its name", before.Entities, e.Entities, func(p *call.Place, id string) (bool, error) {
-			entity, err := p.Identities.Entity(ctx, c.Tx, id)
-			return entity != nil, err
-		}},
-	} {
+		{"auth_method_types", `use a type that "vault auth enable" accepts`, before.Types, e.Types, isAuthType},
+		{"identity_group_ids", "use the group's ID, not its name", before.Groups, e.Groups, isGroup},
+		{"identity_entity_ids", "use the entity's ID, not its name", before.Entities, e.Entities, isEntity},
+	}
+
+	for _, list := range lists {
 		for _, value := range list.current {
 			if slices.Contains(list.previous, value) {
 				continue
@@ -46,8 +50,12 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 }
 
 func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Place) (bool, error)) (bool, error) {
-	if found, err := exists(&c.Place); found || err != nil {
-		return found, err
+	found, err := exists(&c.Place)
+	if err != nil {
+		return false, err
+	}
+	if found {
+		return true, nil
 	}
 
 	for _, n := range c.Tree.Below(c.Here, false) {
@@ -58,8 +66,13 @@ func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Plac
 		if p == nil {
 			continue
 		}
-		if found, err := exists(p); found || err != nil {
-			return found, err
+
+		found, err := exists(p)
+		if err != nil {
+			return false, err
+		}
+		if found {
+			return true, nil
 		}
 	}
 	return false, nil

@@ -12,11 +12,18 @@ import (
 
 // LoginRoutes returns the routes that complete a login, relative to sys/.
 func (a *API) LoginRoutes() []engine.Route {
-	return []engine.Route{{Path: "mfa/validate", Help: "Verify the second factor of a pending login, and return the login's token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+	return []engine.Route{{
+		Path:    "mfa/validate",
+		Help:    "Verify the second factor of a pending login, and return the login's token.",
+		Public:  true,
+		Answers: engine.Answers{engine.Update: engine.Envelope{}},
 		Fields: []engine.Field{
 			{Name: "mfa_request_id", Help: "Request ID from the login response."},
-			{Name: "mfa_payload", Type: engine.Object, Help: "Codes, keyed by method ID or name: {\"ID\": [\"123456\"]}. For a passkey, send the browser's response as a JSON string."},
-		}, Write: call.Handle(a.validate)}}
+			{Name: "mfa_payload", Type: engine.Object, Help: "Codes, keyed by method ID or name: {\"ID\": [\"123456\"]}. " +
+				"For a passkey, send the browser's response as a JSON string."},
+		},
+		Write: call.Handle(a.validate),
+	}}
 }
 
 var errInvalidRequestID = engine.Errorf(engine.Denied,
@@ -28,15 +35,18 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
-	w, err := a.loadPendingLogin(ctx, c, req)
+	login, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	if err := a.guard.Check(ctx, w.person, w.needs, codes, w.Pending); err != nil {
+
+	if err := a.guard.Check(ctx, login.person, login.needs, codes, login.Pending); err != nil {
 		return nil, err
 	}
-	mfa.DeletePending(req.Storage, w.id)
-	t, raw, warnings, err := c.Realm.Tokens.Issue(ctx, c.Tx, token.Spec{Grant: w.Grant, Path: w.Path, Mount: c.Routing.ByUUID(w.Mount).Mount, EntityID: w.Entity})
+	mfa.DeletePending(req.Storage, login.id)
+
+	spec := token.Spec{Grant: login.Grant, Path: login.Path, Mount: c.Routing.ByUUID(login.Mount).Mount, EntityID: login.Entity}
+	t, raw, warnings, err := c.Realm.Tokens.Issue(ctx, c.Tx, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +99,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 func (a *API) updatePendingLogin(
 	ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error),
 ) (*engine.Response, error) {
-	w, err := a.loadPendingLogin(ctx, c, req)
+	login, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
@@ -102,11 +112,12 @@ func (a *API) updatePendingLogin(
 	if err != nil {
 		return nil, err
 	}
-	data, err := update(w, *m)
+
+	data, err := update(login, *m)
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Response{Data: data}, w.Put(req, w.id)
+	return &engine.Response{Data: data}, login.Put(req, login.id)
 }
 
 // parsePayload parses mfa_payload. Each method's code is a string, or a list of one string.
@@ -121,14 +132,17 @@ func parsePayload(raw json.RawMessage) (mfa.Codes, error) {
 	codes := make(mfa.Codes, len(values))
 	for method, value := range values {
 		var list []string
-		if json.Unmarshal(value, &list) != nil || len(list) != 1 {
-			var code string
-			if json.Unmarshal(value, &code) != nil {
-				return nil, engine.Invalidf("mfa_payload must have exactly one code, as a string, for each method: {\"METHOD_ID\": [\"123456\"]}")
-			}
-			list = []string{code}
+		if err := json.Unmarshal(value, &list); err == nil && len(list) == 1 {
+			codes.Add(method, list[0])
+			continue
 		}
-		codes.Add(method, list[0])
+
+		var code string
+		if err := json.Unmarshal(value, &code); err != nil {
+			return nil, engine.Invalidf("mfa_payload must have exactly one code, as a string, for each method: " +
+				"{\"METHOD_ID\": [\"123456\"]}")
+		}
+		codes.Add(method, code)
 	}
 	return codes, nil
 }
