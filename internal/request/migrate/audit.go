@@ -28,6 +28,7 @@ func (r *importRun) importAuditDevices(ctx context.Context, ns *oldNamespace, w 
 		if err != nil {
 			return err
 		}
+
 		for _, d := range devices {
 			apiPath := ns.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
 			if !r.options.InPlace {
@@ -45,16 +46,27 @@ func (r *importRun) importAuditDevice(ctx context.Context, ns *oldNamespace, w *
 		r.report.Note(apiPath, "this server's configuration file defines an audit device at this path. That device replaces the old server's device, and produces different hashes")
 		return nil
 	}
+
 	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // the salt is absent until the device writes its first record
 	if err != nil {
 		return err
 	}
-	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
+
+	spec := audit.Spec{
+		Path:        d.Path,
+		Type:        d.Type,
+		Description: d.Description,
+		Options:     d.Options,
+		Local:       d.Local,
+		ID:          "imported/" + d.UUID,
+		Salt:        slices.Clone(salt),
+	}
 	err = w.runInBatch(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
 		r.report.Alert(apiPath, fmt.Sprintf("not imported: %s. This audit device will record nothing on this cluster. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
 	}
+
 	r.report.Counts["audit devices"]++
 	return err
 }
@@ -68,6 +80,7 @@ func (d *oldDevice) enableCommand() string {
 	if d.Local {
 		words = append(words, "-local")
 	}
+
 	words = append(words, shellQuote(d.Type))
 	options := audit.Spec{Options: d.Options}.Redacted().Options
 	for _, name := range slices.Sorted(maps.Keys(options)) {
@@ -90,6 +103,7 @@ func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, 
 	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		apiPath := "sys/config/auditing/request-headers/" + name
 		if ns.moved {
@@ -98,6 +112,7 @@ func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, 
 			}
 			continue
 		}
+
 		err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
 			if err == nil && hashed != headers[name].HMAC {

@@ -25,9 +25,11 @@ func (r *importRun) importCORS(ctx context.Context, ns *oldNamespace, w *batchWr
 	if _, err := r.readJSON(ns.prefix+"sys/config/cors", &old); err != nil || old.Enabled == 0 {
 		return err
 	}
+
 	cors := old.CORS
 	cors.Enabled = true
 	cors.Headers = slices.DeleteFunc(cors.Headers, func(h string) bool { return slices.Contains(browser.StandardHeaders(), h) })
+
 	return r.importBrowserSetting(ctx, ns, w, apiPath, cors.Check(), func(s *browser.Settings) bool {
 		if !s.CORS.Enabled {
 			s.CORS = cors
@@ -41,6 +43,7 @@ func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *ba
 	if _, err := r.readJSON(ns.prefix+"sys/uiconfig", &old); err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
 		apiPath, values := "sys/config/ui/headers/"+name, old.Headers[name]
 		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
@@ -61,7 +64,9 @@ func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *ba
 
 // importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function applies the setting, and returns
 // false if the cluster already has a different value.
-func (r *importRun) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
+func (r *importRun) importBrowserSetting(
+	ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool,
+) error {
 	switch {
 	case ns.moved:
 		r.report.AddLoss(apiPath, reasonClusterWide)

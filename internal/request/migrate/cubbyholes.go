@@ -42,6 +42,7 @@ func (r *importRun) importCubbyhole(ctx context.Context, ns *oldNamespace, w *ba
 	if t.Wraps {
 		return r.importWrapped(ctx, ns, w, prefix, t)
 	}
+
 	entry, _ := ns.table.Find("cubbyhole/")
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
@@ -51,6 +52,7 @@ func (r *importRun) importCubbyhole(ctx context.Context, ns *oldNamespace, w *ba
 		if err != nil {
 			return false, err
 		}
+
 		t.Cubbyhole = true
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			tx.Put(mount.DataPrefix(entry.UUID)+t.ID+"/"+strings.TrimPrefix(key, prefix), bytes.Clone(bytes.TrimSpace(value)))
@@ -72,11 +74,14 @@ func (r *importRun) importWrapped(ctx context.Context, ns *oldNamespace, w *batc
 			return false, err
 		}
 	}
+
 	payload, err := gateway.ConvertWrappedResponse([]byte(wrapped.Response))
 	if err != nil {
-		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: the response that it wraps cannot be read. Wrap the response again")
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor,
+			"the wrapping token is not imported: the response that it wraps cannot be read. Wrap the response again")
 		return false, nil
 	}
+
 	t.Path = cmp.Or(wrapped.Path, t.Path) // a rewrap changes the token's path, but clients check the original creation path
 	return true, w.runInBatch(ctx, func(tx *storage.Tx) error {
 		ns.tokens.AdoptResponse(tx, t, payload)

@@ -32,6 +32,7 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 	if h.Namespace == nil || h.Deleting {
 		return nil, engine.Invalidf("there is no namespace %q; create it first with 'vault namespace create'", path)
 	}
+
 	for _, n := range append(tree.Below(tree.Root(), false), tree.Root()) {
 		table, err := mount.Load(ctx, tx, n.ID)
 		if err != nil {

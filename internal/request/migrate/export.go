@@ -26,11 +26,17 @@ func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeov
 			r.report.Notes = append(r.report.Notes, o.Omitted.Notes...)
 		}
 
-		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{},
-			policyOptions: map[string]acl.StoredOptions{}}
+		p := &exportImporter{
+			importRun:     r,
+			mounts:        map[string]*takeover.Mount{},
+			builtinUUIDs:  map[string]string{},
+			parents:       map[string]string{},
+			policyOptions: map[string]acl.StoredOptions{},
+		}
 		if err := p.planExport(ctx, from); err != nil {
 			return err
 		}
+
 		w := &batchWriter{store: p.store}
 		if err := from(func(key string, value []byte) error { return p.importRecord(ctx, w, key, value) }); err != nil {
 			return err
@@ -38,6 +44,7 @@ func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeov
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
+
 		p.finishReport()
 		return p.saveTables(ctx)
 	})
@@ -84,12 +91,14 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	if err != nil {
 		return err
 	}
+
 	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, moved: true}}
 	old := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
 	for _, n := range tree.Namespaces {
 		if n.Root() || n.Deleting {
 			continue
 		}
+
 		n.Path = p.dest.Path + n.Path
 		ns := &oldNamespace{id: n.ID, path: n.Path, adopted: &namespace.Adopted{Namespace: n, Record: records[n.ID]}}
 		if err := p.dest.checkNamespaceAvailable(n.ID, n.Path); err != nil {
@@ -97,6 +106,7 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 		}
 		p.namespaces, old[ns] = append(p.namespaces, ns), tables[n.ID]
 	}
+
 	for _, ns := range p.namespaces {
 		if err := p.planMountTable(ctx, ns, old[ns]); err != nil {
 			return err
@@ -112,6 +122,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	if err := json.Unmarshal(value, &t); err != nil {
 		return engine.Invalidf("a token in the export is malformed")
 	}
+
 	if t.Parent != "" && !strings.Contains(t.Parent, ".") {
 		t.Parent += "." + nsID
 	}
@@ -125,11 +136,13 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 			return err
 		}
 	}
+
 	for _, e := range old.Entries {
 		if existing, ok := ns.table.Find(e.Path); ok && e.Fixed() {
 			p.builtinUUIDs[e.UUID] = existing.UUID
 			continue
 		}
+
 		if err := p.clearMountPath(ctx, ns, e); err != nil {
 			return err
 		}
@@ -156,6 +169,7 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if !found || parent == "" {
 		return !found
 	}
+
 	parentID, parentNS, _ := strings.Cut(parent, ".")
 	return p.isTokenDropped(parentID, parentNS)
 }
@@ -166,6 +180,7 @@ func (p *exportImporter) finishReport() {
 			p.report.Mounts = append(p.report.Mounts, *m)
 		}
 	}
+
 	if p.droppedTokens > 0 {
 		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the old root namespace. A token cannot move to another namespace, because its ID encodes the namespace. Clients that use these tokens must log in again", p.droppedTokens))
 	}
@@ -175,6 +190,7 @@ func (p *exportImporter) finishReport() {
 // not imported.
 func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
 	l.Quota = ""
+
 	id, ownerNS, ok := strings.Cut(l.Owner, ".")
 	if !ok {
 		ownerNS = nsID

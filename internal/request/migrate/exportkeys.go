@@ -31,6 +31,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 		m.Records++
 		return w.put(ctx, key, value)
 	}
+
 	if rest, ok := strings.CutPrefix(key, "lease/due/"); ok {
 		return p.importDueKey(ctx, w, rest)
 	}
@@ -41,6 +42,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 			return w.put(ctx, queue+id+"/"+rest, value)
 		}
 	}
+
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		nsID, rest, _ := strings.Cut(rest, "/")
 		if !slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool { return ns.id == nsID || ns.moved && nsID == namespace.RootID }) {
@@ -51,6 +53,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 		}
 		return p.importNamespaceRecord(ctx, w, nsID, rest, value)
 	}
+
 	return p.reportClusterRecord(ctx, key, value)
 }
 
@@ -136,6 +139,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		}
 		rest += suffix
 	}
+
 	return w.put(ctx, "ns/"+id+"/"+rest, value)
 }
 
@@ -166,6 +170,7 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	if name == policy.ResponseWrapping {
 		return nil
 	}
+
 	return w.runInBatch(ctx, func(tx *storage.Tx) error {
 		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, acl.Source{Text: text, Options: p.policyOptions[id+"/"+name].For(text)})
 	})
@@ -182,12 +187,14 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 		}
 		return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID, nil)
 	}
+
 	var l lease.Lease
 	if err := json.Unmarshal(value, &l); err != nil {
 		return engine.Invalidf("the lease %q in the export is malformed", leaseID)
 	}
 	p.detachLease(&l, nsID)
 	p.report.Counts["leases"]++
+
 	text, err := json.Marshal(l)
 	if err != nil {
 		return err
@@ -205,6 +212,7 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 	if err != nil {
 		return engine.Invalidf("the record %q in the export is malformed", "lease/due/"+key)
 	}
+
 	kind, item := parts[0], parts[2]
 	if name, nsID, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>
 		uuid, nsID, _ := strings.Cut(nsID, ":")
@@ -216,6 +224,7 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 			}
 			return nil
 		}
+
 		id, suffix := p.mapNamespace(nsID)
 		if kind = name + ":" + uuid + ":" + id; name == "secret" {
 			item += suffix
@@ -232,5 +241,6 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 		}
 		item = id + "/" + uuid + "/" + engineKey
 	}
+
 	return w.put(ctx, lease.DueKey(dueTime, kind, item), nil)
 }

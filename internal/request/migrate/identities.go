@@ -38,11 +38,13 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 	if err := (mfaImporter{r, w}).importConfig(ctx, ns); err != nil {
 		return err
 	}
+
 	i := slices.IndexFunc(ns.mounts, func(m *oldMount) bool { return m.mountType() == "identity" })
 	if i < 0 {
 		return w.flush(ctx)
 	}
 	prefix := ns.mounts[i].storagePrefix(ns)
+
 	members, err := r.importGroups(ctx, ns, w, prefix+"packer/group/buckets/")
 	if err != nil {
 		return err
@@ -62,6 +64,7 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 			}
 		}
 		e.Groups = members[e.ID]
+
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
 		}
@@ -69,12 +72,14 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 	}); err != nil {
 		return err
 	}
+
 	if err := r.importOIDC(ctx, ns, w, prefix); err != nil {
 		return err
 	}
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
+
 	if err := r.snapshot.Skip(prefix + "casesensitivity"); err != nil {
 		return err
 	}
@@ -101,6 +106,7 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 func (r *importRun) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
+
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
 		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled: %v. Its tokens and logins are refused. Give the entity a valid name and set disabled=false", e.Name, nameErr))
@@ -115,6 +121,7 @@ func (r *importRun) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNam
 func (r *importRun) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
 	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
+
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
 		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s because its name cannot be used: %v. The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
@@ -146,12 +153,14 @@ func (r *importRun) importGroups(ctx context.Context, ns *oldNamespace, w *batch
 	}); err != nil {
 		return nil, err
 	}
+
 	for _, g := range all { // the old server stores only each group's parents, not its member groups
 		g.Parents = slices.DeleteFunc(g.Parents, func(id string) bool { return all[id] == nil })
 		for _, id := range g.Parents {
 			all[id].Children = append(all[id].Children, g.ID)
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, all[id]) }); err != nil {
 			return nil, err
@@ -184,6 +193,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 			if err != nil || packed == nil {
 				return err
 			}
+
 			name, message, err := readPair(packed)
 			switch {
 			case err != nil:
@@ -245,6 +255,7 @@ func readEntity(b []byte) (*oldEntity, error) {
 		}
 		return err
 	})
+
 	e.Written = identity.Spelling(e.Written, e.Policies)
 	return e, err
 }
@@ -310,6 +321,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 		}
 		return err
 	})
+
 	g.Written = identity.Spelling(g.Written, g.Policies)
 	return g, members, err
 }

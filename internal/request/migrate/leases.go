@@ -20,6 +20,7 @@ func (r *importRun) importLeases(ctx context.Context, ns *oldNamespace) error {
 	}
 	w, keys := &batchWriter{store: r.store}, r.oldKeys(ns)
 	defer r.releasePrepared()
+
 	for key, err := range r.snapshot.Unread(ns.prefix + "sys/expire/id/") {
 		if err != nil {
 			return err
@@ -31,6 +32,7 @@ func (r *importRun) importLeases(ctx context.Context, ns *oldNamespace) error {
 		if old.Secret == nil { // a token's lease that the token import did not read, so its token no longer exists
 			continue
 		}
+
 		apiPath := ns.path + "sys/leases/lookup/" + old.ID
 		l, err := r.convertLease(ns, &old)
 		if err != nil {
@@ -63,8 +65,17 @@ func (r *importRun) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease,
 	if err != nil {
 		return nil, err
 	}
-	l := &lease.Lease{ID: old.ID, Mount: e.UUID, Issued: old.Issued.Unix(), Renewed: unixOrZero(old.Renewed), Expires: max(old.Expires.Unix(), 1),
-		TTL: seconds(old.Secret.TTL), Renewable: old.Secret.Renewable, Revoke: revoke}
+
+	l := &lease.Lease{
+		ID:        old.ID,
+		Mount:     e.UUID,
+		Issued:    old.Issued.Unix(),
+		Renewed:   unixOrZero(old.Renewed),
+		Expires:   max(old.Expires.Unix(), 1),
+		TTL:       seconds(old.Secret.TTL),
+		Renewable: old.Secret.Renewable,
+		Revoke:    revoke,
+	}
 	if ns.moved {
 		l.ID += lease.Suffix(ns.id)
 	}
@@ -73,11 +84,14 @@ func (r *importRun) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease,
 }
 
 // bindToToken makes l expire no later than the token raw, because the old server would have revoked both together.
-func (r *importRun) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
+func (r *importRun) bindToToken(
+	ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys,
+) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
 		capExpiry(l, expires)
 	}
+
 	switch node := r.tokenTree[r.tokenKey(raw)]; {
 	case node == nil:
 	case node.state == tokenRevoked:
@@ -116,6 +130,7 @@ func (r *importRun) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Moun
 	if m := r.prepared[e.UUID]; m != nil {
 		return m, nil
 	}
+
 	m, err := r.Mounts.Prepare(ns.id, *e)
 	if err == nil {
 		r.prepared[e.UUID] = m

@@ -39,6 +39,7 @@ func handleLeftovers(ctx context.Context, store storage.Store, h *destination, d
 		} else if disabled { // the disabled mount's leases may still need the data
 			continue
 		}
+
 		if err := mount.Erase(ctx, store, uuid); err != nil {
 			return err
 		}

@@ -36,6 +36,7 @@ func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *bat
 		if tuned := owner.mounts[i].Config.Lockout; tuned != nil {
 			duration = cmp.Or(tuned.Duration, duration)
 		}
+
 		if until := time.Unix(failed, 0).Add(duration); until.After(time.Now()) {
 			locks = append(locks, lockout.Lock{Namespace: owner.id, Accessor: accessor, Alias: alias, Until: until})
 		}
@@ -44,6 +45,7 @@ func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *bat
 	if err != nil || len(locks) == 0 {
 		return err
 	}
+
 	r.report.Counts["locked users"] += len(locks)
 	return w.runInBatch(ctx, func(tx *storage.Tx) error { return lockout.PutImported(ctx, tx, locks) })
 }

@@ -25,7 +25,10 @@ func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
 	}
-	return r.eachRecord(ns.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error { return r.importEnforcement(ctx, ns, value) })
+
+	return r.eachRecord(ns.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error {
+		return r.importEnforcement(ctx, ns, value)
+	})
 }
 
 // owner returns the imported namespace with the given old ID, or nil. If id is empty, it returns ns.
@@ -56,6 +59,7 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}); err != nil {
 		return err
 	}
+
 	if ns = r.owner(ns, namespaceID); ns == nil {
 		return nil
 	}
@@ -99,6 +103,7 @@ func readTOTP(b []byte, isMethod bool) (*mfa.TOTPConfig, error) {
 		}
 		return nil
 	})
+
 	m.MaxAttempts = cmp.Or(m.MaxAttempts, 5)
 	return m, err
 }
@@ -111,11 +116,13 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	if ns = r.owner(ns, namespaceID); ns == nil {
 		return nil
 	}
+
 	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
 		r.report.Alert(apiPath, "one of the enforcement's MFA methods is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
+
 	return r.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		guard := mfa.NewGuard()
 		existing, err := guard.Enforcements(ctx, tx, ns.id)
@@ -135,6 +142,7 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	e = new(mfa.Enforcement)
 	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
 	listFields := map[int]*[]string{3: &e.Methods, 4: &e.Accessors, 5: &e.Types, 6: &e.Groups, 7: &e.Entities}
+
 	err = takeover.EachField(b, func(f takeover.Field) error {
 		switch text, list := stringFields[f.ID], listFields[f.ID]; {
 		case text != nil:
@@ -160,6 +168,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 		if !ok {
 			continue // the method was deleted, or is already reported as not imported
 		}
+
 		var stored struct{ Key string }
 		for _, n := range r.namespaces { // the key is stored in the entity's namespace or in an ancestor
 			if stored.Key == "" && strings.HasPrefix(ns.path, n.path) {
@@ -168,6 +177,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 				}
 			}
 		}
+
 		err := r.writer.runInBatch(ctx, func(tx *storage.Tx) error { return mfa.ImportSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
 			err = engine.Invalidf("%v, so logins that need a code are refused. Generate a new secret with identity/mfa/method/totp/admin-generate", err)

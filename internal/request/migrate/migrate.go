@@ -62,6 +62,7 @@ func Run(ctx context.Context, c Config, snapshot *vaultstorage.Snapshot, o Optio
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
 	}
+
 	report, err := runAtomically(ctx, c, o, func(r *importRun) error {
 		r.snapshot = snapshot
 		if err := r.plan(ctx); err != nil {
@@ -96,6 +97,7 @@ func (r *importRun) importAll(ctx context.Context) error {
 			}
 		}
 	}
+
 	if err := r.importSettings(ctx); err != nil {
 		return err
 	}

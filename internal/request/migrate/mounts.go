@@ -19,6 +19,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 	if e.Fixed() {
 		return r.tuneBuiltin(ns, m, e)
 	}
+
 	// Remove any existing mount at this path, even if m is not imported. Otherwise, the policies, tokens and leases imported for m
 	// could apply to the existing mount.
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
@@ -52,6 +53,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 			m.lossReason = "not imported: " + err.Error()
 		}
 	}
+
 	if m.lossReason != "" {
 		report(apiPath, m.lossReason)
 	}
@@ -65,16 +67,20 @@ func unknownTuningReason(m *oldMount) string {
 // tuneBuiltin applies the settings of m to a built-in mount. Unlike a mount with a takeover.Importer, it keeps its current UUID.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
-		return engine.Invalidf("nothing was imported: the built-in mount %s%s can be neither skipped nor imported, because %s", ns.path, e.Path, unknownTuningReason(m))
+		return engine.Invalidf("nothing was imported: the built-in mount %s%s can be neither skipped nor imported, because %s",
+			ns.path, e.Path, unknownTuningReason(m))
 	}
+
 	existing, ok := ns.table.Find(e.Path)
 	if !ok {
 		return nil
 	}
+
 	defaults := mount.System()
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
+
 	// Copy the mount's accessor, unless the old root namespace becomes a non-root namespace. In that case, this cluster's root
 	// namespace may already use that accessor.
 	if existing.Config = e.Config; !ns.moved {
@@ -110,6 +116,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	if !ok || e.Fixed() {
 		return nil // built-in mounts are imported by other steps of this package, not by an engine
 	}
+
 	mounted, err := r.Mounts.Prepare(ns.id, *e)
 	if err != nil {
 		return err
@@ -119,6 +126,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	if !ok {
 		return r.withholdMount(ctx, ns, m, fmt.Sprintf("this server cannot read the data of a %q mount", e.Type))
 	}
+
 	t := &target{run: r, ns: ns, mount: mounted, mountPath: apiPath, writer: &batchWriter{store: r.store}}
 	err = importer.Import(ctx, &mountSource{r.snapshot, prefix, m.Backend}, t)
 	if withheld, ok := errors.AsType[*takeover.Withheld](err); ok {
@@ -130,6 +138,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	if err := t.writer.flush(ctx); err != nil {
 		return err
 	}
+
 	records := 0
 	for _, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
@@ -138,6 +147,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 		records++
 	}
 	r.report.Mounts = append(r.report.Mounts, takeover.Mount{Path: apiPath, Type: e.Type, Records: records})
+
 	if e.Auth() { // report unread records as dangerous, because they might contain login restrictions
 		return r.reportUnread(prefix, apiPath, r.report.Alert)
 	}

@@ -54,26 +54,31 @@ func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWr
 		return err
 	}
 	defer mounted.Release()
+
 	adopt := func(kind, name string, do func(req *engine.Request) error) error {
 		err := w.runInBatch(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, ns.id, mounted)) })
 		return r.countOrReport("OpenID "+kind+"s", ns.path+"identity/oidc/"+kind+"/"+name, err)
 	}
+
 	for key, err := range r.snapshot.ListKeys(identityPrefix + "oidc_tokens/named_keys/") {
 		if err != nil {
 			return err
 		}
+
 		name := strings.TrimPrefix(key, identityPrefix+"oidc_tokens/named_keys/")
 		k, err := r.readSigningKey(key, identityPrefix)
 		if err != nil {
 			if name == "default" { // if this key were skipped, the built-in default key would replace it and allow every client
 				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
-			r.report.AddLoss(ns.path+"identity/oidc/key/"+name, "not imported, so the roles and clients that use this key get no tokens: "+err.Error())
+			r.report.AddLoss(ns.path+"identity/oidc/key/"+name,
+				"not imported, so the roles and clients that use this key get no tokens: "+err.Error())
 			continue
 		}
 		if k == nil {
 			continue
 		}
+
 		if err := adopt("key", name, func(req *engine.Request) error { return oidcapi.ImportKey(ctx, req, name, k) }); err != nil {
 			return err
 		}
@@ -84,6 +89,7 @@ func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWr
 			if err != nil {
 				return err
 			}
+
 			name := strings.TrimPrefix(key, identityPrefix+subPrefix)
 			old, err := r.readOIDCObject(ns, kind, name, key)
 			if err != nil {
@@ -108,6 +114,7 @@ func (r *importRun) readOIDCObject(ns *oldNamespace, kind, name, key string) (*o
 			return nil, err
 		}
 	}
+
 	unknown := unknownFields[oldOIDC](fields.Drop("name", "namespace_id"))
 	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
 		unknown = append(unknown, "authorization_code=false")
@@ -138,7 +145,14 @@ func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error
 	if old.Signs == nil && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
 		return nil, nil
 	}
-	k := &oidc.Key{Algorithm: old.Algorithm, RotationPeriod: seconds(old.RotationPeriod), VerificationTTL: seconds(old.VerificationTTL), AllowedClients: old.Clients, NextRotation: old.Rotates.Unix()}
+
+	k := &oidc.Key{
+		Algorithm:       old.Algorithm,
+		RotationPeriod:  seconds(old.RotationPeriod),
+		VerificationTTL: seconds(old.VerificationTTL),
+		AllowedClients:  old.Clients,
+		NextRotation:    old.Rotates.Unix(),
+	}
 	var err error
 	if k.Current, err = convertOrGenerateKeyPair(old.Signs, old.Algorithm); err != nil {
 		return nil, err
@@ -149,16 +163,19 @@ func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error
 	if old.Signs == nil {
 		k.NextRotation = time.Now().Unix() + k.RotationPeriod
 	}
+
 	for _, previous := range old.Ring {
 		if previous.ID == k.Current.ID || previous.ID == k.Next.ID || previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
 			continue
 		}
+
 		public := new(jose.JSONWebKey)
 		if found, err := r.readJSON(identityPrefix+"oidc_tokens/public_keys/"+previous.ID, public); err != nil {
 			return nil, err
 		} else if !found {
 			continue
 		}
+
 		p, err := convertKeyPair(public, old.Algorithm)
 		if err != nil {
 			return nil, err
@@ -182,6 +199,7 @@ func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err erro
 		algorithm = k.Algorithm
 	}
 	p = oidc.Pair{ID: k.KeyID, Algorithm: algorithm}
+
 	public := k.Key
 	if private, ok := k.Key.(crypto.Signer); ok {
 		public = private.Public()
@@ -189,6 +207,7 @@ func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err erro
 			return p, errors.New("the signing key's type is not supported")
 		}
 	}
+
 	if p.Public, err = x509.MarshalPKIXPublicKey(public); err != nil {
 		return p, errors.New("the signing key's type is not supported")
 	}

@@ -94,6 +94,7 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := &storedToken{name: path.Base(key)}
 	// Four fields are safe to ignore: type (only service tokens are stored), namespace_id (the storage key
 	// identifies the namespace), external_id (the same token in a longer format) and internal_meta (informational).
@@ -102,6 +103,7 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 	}
 	t.DisplayName, t.Created = cmp.Or(t.DisplayName, t.LegacyDisplayName), cmp.Or(t.Created, t.LegacyCreated)
 	t.NumUses, t.ExplicitMaxTTL = stricterLimit(t.NumUses, t.LegacyNumUses), stricterLimit(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
+
 	id := path.Join(t.Path, t.name)
 	if ns.adopted != nil {
 		id += "." + ns.id

@@ -17,6 +17,7 @@ func (r *importRun) plan(ctx context.Context) error {
 	if err := r.readNamespaces(); err != nil {
 		return err
 	}
+
 	for _, ns := range r.namespaces {
 		if ns.adopted != nil {
 			if err := r.dest.checkNamespaceAvailable(ns.id, ns.path); err != nil {
@@ -26,6 +27,7 @@ func (r *importRun) plan(ctx context.Context) error {
 		if err := r.openNamespace(ctx, ns); err != nil {
 			return err
 		}
+
 		for _, m := range ns.mounts {
 			if err := r.planMount(ctx, ns, m); err != nil {
 				return err
@@ -52,6 +54,7 @@ func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err er
 	if err != nil {
 		return err
 	}
+
 	ns.identities = identity.Open(ns.id)
 	ns.tokens, err = token.Open(ctx, r.store, ns.id)
 	return err
@@ -94,6 +97,7 @@ func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e moun
 		} else if !empty {
 			return engine.Invalidf("nothing was imported: the mount at %s%s already contains data; disable that mount, or import into a new cluster", ns.path, e.Path)
 		}
+
 		ns.table.Entries = slices.DeleteFunc(ns.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
 	}
 	return nil
@@ -124,5 +128,6 @@ func (r *importRun) saveTables(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	return w.flush(ctx)
 }

@@ -17,6 +17,7 @@ func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath st
 	if err != nil || len(e.Versions) == 0 {
 		return nil, err
 	}
+
 	p := &mount.Plugin{Version: m.Version, Backend: m.Backend}
 	if _, same := e.Find(m.Version); same && (e.Pinned == "" || e.Pinned == m.Version) {
 		return p, nil
@@ -34,6 +35,7 @@ func pluginLease(e *mount.Entry, old *oldLease) takeover.Lease {
 		l.Internal, l.TTL, l.MaxTTL, l.Data = s.Internal, s.TTL, s.MaxTTL, old.Data
 		return l
 	}
+
 	a := old.Auth
 	l.Internal, l.TTL, l.MaxTTL, l.Period, l.DisplayName, l.Alias = a.Internal, a.TTL, a.MaxTTL, a.Period, a.DisplayName, a.Alias.Name
 	for _, group := range a.Groups {

@@ -71,6 +71,7 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 			}
 		}
 	}
+
 	if err := r.importPasswordPolicies(ctx, ns, w); err != nil {
 		return err
 	}
@@ -97,11 +98,14 @@ func (r *importRun) creatingRoutes(ns *oldNamespace) (all []gainedrights.Route) 
 // importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
 // that have the policy. If this server cannot interpret a rule, it denies access to that rule's path. If it cannot interpret a path
 // or parse the policy, the policy denies everything.
-func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []gainedrights.Route) error {
+func (r *importRun) importPolicy(
+	ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []gainedrights.Route,
+) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
 	options := policy.Options{Slashes: p.Slashes, Wildcards: p.Wildcards}
 	parsed.SetOptions(options)
+
 	switch {
 	case parsed.DeniesAll:
 		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed: %v. Until you rewrite the policy, every request by a token with this policy is denied", parseErr))
@@ -117,6 +121,7 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 			r.report.Note(apiPath, "the policy works as before, but check "+warning)
 		}
 	}
+
 	if err := r.storePolicy(ctx, tx, acl.Open(ns.id, ns.identities), name, acl.Source{Text: text, Options: options}); err != nil {
 		return err
 	}
@@ -126,6 +131,7 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	if p.CASRequired {
 		r.report.AddLoss(apiPath, "imported without cas_required, which is not supported: the policy can be updated without check-and-set")
 	}
+
 	ns.policies.stored[name] = true
 	if parsed.Templated() {
 		ns.policies.templated = append(ns.policies.templated, parsed.Policy)
@@ -149,6 +155,7 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	default:
 		return engine.Invalidf("nothing was imported: %s already has another policy named %q, and imported tokens and roles would get that policy's permissions. Rename or delete the existing policy", r.dest.displayName(), name)
 	}
+
 	r.report.Counts["policies"]++
 	return acls.Adopt(tx, name, imported)
 }
@@ -158,6 +165,7 @@ func denyPaths(p *policy.Policy) string {
 	for _, rule := range p.Rules {
 		paths[rule.Path] = map[string][]string{"capabilities": {"deny"}}
 	}
+
 	text, _ := json.MarshalIndent(map[string]any{"path": paths}, "", "  ") // cannot fail for maps of strings
 	return string(text)
 }
@@ -172,11 +180,14 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 		if _, err := r.readJSON(key, &p); err != nil {
 			return err
 		}
+
 		name := strings.TrimPrefix(key, prefix)
 		if _, err := password.Parse(p.Policy); err != nil {
-			r.report.AddLoss(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it. This server cannot parse the policy: "+err.Error())
+			r.report.AddLoss(ns.path+"sys/policies/password/"+name,
+				"not imported, so passwords cannot be generated from it. This server cannot parse the policy: "+err.Error())
 			continue
 		}
+
 		r.report.Counts["password policies"]++
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			if existing, err := r.Store.Get(ctx, password.Key(ns.id, name)); err != nil || string(existing.Value) == p.Policy {

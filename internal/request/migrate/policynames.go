@@ -19,10 +19,13 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	if err != nil {
 		return err
 	}
-	existing = slices.DeleteFunc(existing, func(name string) bool { return name == "root" || name == "default" || ns.policies.stored[name] })
+	existing = slices.DeleteFunc(existing, func(name string) bool {
+		return name == "root" || name == "default" || ns.policies.stored[name]
+	})
 	if len(existing) == 0 {
 		return nil
 	}
+
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
@@ -35,6 +38,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	if err := check("an entity or group", ns.policies.assigned); err != nil {
 		return err
 	}
+
 	holders := map[string]string{"sys/token/id/": "a token", "sys/token/roles/": "a token role"}
 	for _, m := range ns.mounts {
 		if e, ok := ns.table.Find(m.apiPath()); ok && e.Auth() && e.UUID == m.UUID {
@@ -54,6 +58,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 func grantedPolicies(record []byte) (names []string) {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies
+
 	for key, value := range fields {
 		var list []string
 		if key = strings.ToLower(key); strings.Contains(key, "policies") && !strings.HasPrefix(key, "disallowed") && json.Unmarshal(value, &list) == nil {

@@ -31,10 +31,20 @@ func (q *oldQuota) rule() quota.Rule {
 	if q.Namespace != namespace.RootID { // q.Namespace is then a namespace path that ends in a slash
 		path = q.Namespace + path
 	}
-	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: path, Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
+
+	rule := quota.Rule{
+		ID:          q.ID,
+		Type:        q.Type,
+		Name:        strings.ToLower(q.Name),
+		Path:        path,
+		Role:        q.Role,
+		Inheritable: q.Inheritable,
+		MaxLeases:   q.MaxLeases,
+	}
 	if q.Name != rule.Name {
 		rule.Spelling = q.Name
 	}
+
 	if q.Type == quota.RateLimit {
 		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
 		if rule.GroupBy == "" {
@@ -68,6 +78,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	if ns.moved {
 		return r.reportQuotas()
 	}
+
 	var all []quota.Rule
 	for _, kind := range []string{quota.RateLimit, quota.LeaseCount} {
 		for key, err := range r.snapshot.ListKeys("sys/quotas/" + kind + "/") {
@@ -82,6 +93,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 			all = append(all, q.rule())
 		}
 	}
+
 	var config struct {
 		Exempt   []string `json:"rate_limit_exempt_paths"`
 		Absolute []string `json:"absolute_rate_limit_exempt_paths"`
@@ -95,9 +107,14 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
 		return err
 	}
+
 	tx := storage.Begin(r.store)
 	if err := quota.Open(ns.id).Change(ctx, tx, func(rules *quota.Rules) error {
-		old := quota.Config{ExemptPaths: append(config.Exempt, config.Absolute...), AuditLogging: config.Audit, ResponseHeaders: config.Headers}
+		old := quota.Config{
+			ExemptPaths:     append(config.Exempt, config.Absolute...),
+			AuditLogging:    config.Audit,
+			ResponseHeaders: config.Headers,
+		}
 		switch {
 		case !configured:
 		case sameJSON(rules.Config, quota.DefaultConfig()):
@@ -105,6 +122,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		case !sameJSON(rules.Config, old):
 			r.report.AddLoss("sys/quotas/config", "not imported: this cluster keeps its existing quota settings")
 		}
+
 		for _, q := range all {
 			other := q.Name
 			if !slices.ContainsFunc(rules.All, func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }) {

@@ -10,9 +10,12 @@ import (
 
 // internalPrefixes are safe to skip. Their records describe the old servers, their keys and their usage, or duplicate other records.
 var internalPrefixes = []string{
-	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
-	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
-	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
+	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring",
+	"core/cluster/", "core/hsm/", "core/index-header-hmac-key",
+	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock",
+	"core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
+	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek",
+	"core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
 	"pki-certificate-counts/", "sys/billing/", "sys/counters/", "sys/mfa/totpkeys/", "sys/sscGenCounter", "sys/uiconfig_plaintext",
 	// When this list is applied, the import has already read or reported every enabled mount. Any other record under these two
 	// prefixes belongs to a disabled mount or to a revoked token's cubbyhole.
@@ -33,6 +36,7 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
+
 	if err := r.reportUnread("", "sys/", r.report.AddLoss); err != nil {
 		return err
 	}
@@ -80,7 +84,8 @@ func (r *importRun) reportUnsupported(_ context.Context, ns *oldNamespace, _ *ba
 			return err
 		}
 		if strings.Contains(key, "snapshot") {
-			r.report.AddLoss("sys/storage/raft/snapshot-auto/config", "not imported: create the snapshot schedules on this cluster, with a new path_prefix")
+			r.report.AddLoss("sys/storage/raft/snapshot-auto/config",
+				"not imported: create the snapshot schedules on this cluster, with a new path_prefix")
 			break
 		}
 	}
@@ -102,6 +107,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 		}
 		counts[featureName(strings.TrimPrefix(key, prefix))]++
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for the feature %q (number of records: %d). Check whether you use that feature", name, counts[name]))
 	}

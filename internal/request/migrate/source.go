@@ -96,6 +96,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	if err := errors.Join(json.Unmarshal(b, (*plain)(c)), json.Unmarshal(b, &all)); err != nil {
 		return err
 	}
+
 	// The following settings can be ignored, because they only enable features that this server does not have.
 	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
 	if c.unknown = unknownFields[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
@@ -142,6 +143,7 @@ func (m *oldMount) resolve() (kind string, options map[string]string) {
 	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
 		kind = m.Config.PluginName
 	}
+
 	switch kind {
 	case "generic":
 		return "kv", m.Options
@@ -160,19 +162,39 @@ func (m *oldMount) entry() mount.Entry {
 	c := m.Config
 	kind, options := m.resolve()
 	e := mount.Entry{
-		Path: m.apiPath(), Type: kind, Description: m.Description, Accessor: m.Accessor, UUID: m.UUID, Options: options, Local: m.Local, SealWrap: m.SealWrap, Entropy: m.Entropy,
+		Path:        m.apiPath(),
+		Type:        kind,
+		Description: m.Description,
+		Accessor:    m.Accessor,
+		UUID:        m.UUID,
+		Options:     options,
+		Local:       m.Local,
+		SealWrap:    m.SealWrap,
+		Entropy:     m.Entropy,
 		Config: mount.Config{
-			DefaultLeaseTTL: seconds(c.DefaultLeaseTTL), MaxLeaseTTL: seconds(c.MaxLeaseTTL), ForceNoCache: c.ForceNoCache, ListingVisibility: c.ListingVisibility,
-			AuditNonHMACRequestKeys: c.AuditNonHMACRequestKeys, AuditNonHMACResponseKeys: c.AuditNonHMACResponseKeys,
-			PassthroughRequestHeaders: c.PassthroughRequestHeaders, AllowedResponseHeaders: c.AllowedResponseHeaders, TrimTrailingSlashes: c.TrimTrailingSlashes,
+			DefaultLeaseTTL:           seconds(c.DefaultLeaseTTL),
+			MaxLeaseTTL:               seconds(c.MaxLeaseTTL),
+			ForceNoCache:              c.ForceNoCache,
+			ListingVisibility:         c.ListingVisibility,
+			AuditNonHMACRequestKeys:   c.AuditNonHMACRequestKeys,
+			AuditNonHMACResponseKeys:  c.AuditNonHMACResponseKeys,
+			PassthroughRequestHeaders: c.PassthroughRequestHeaders,
+			AllowedResponseHeaders:    c.AllowedResponseHeaders,
+			TrimTrailingSlashes:       c.TrimTrailingSlashes,
 		},
 		Generic: m.Type == "generic",
 	}
+
 	if c.TokenType > 0 && c.TokenType < len(tunableTokenTypes) {
 		e.Config.TokenType = tunableTokenTypes[c.TokenType]
 	}
 	if l := c.Lockout; l != nil {
-		e.Config.UserLockout = &mount.UserLockout{Disable: l.Disable, Threshold: l.Threshold, Duration: seconds(l.Duration), Reset: seconds(l.Reset)}
+		e.Config.UserLockout = &mount.UserLockout{
+			Disable:   l.Disable,
+			Threshold: l.Threshold,
+			Duration:  seconds(l.Duration),
+			Reset:     seconds(l.Reset),
+		}
 	}
 	return e
 }
@@ -191,6 +213,7 @@ func (r *source) readJSON(key string, out any) (bool, error) {
 	if err != nil || value == nil {
 		return false, err
 	}
+
 	if err := json.Unmarshal(value, out); err != nil {
 		return false, takeover.Malformed("the record at %s", key)
 	}
@@ -202,6 +225,7 @@ func (r *source) readNamespaces() error {
 	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Method{}
 	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
+
 	for i := 0; i < len(r.namespaces); i++ { // r.namespaces grows as the loop finds child namespaces
 		prefix := r.namespaces[i].prefix + "core/namespaces/"
 		for key, err := range r.snapshot.ListKeys(prefix) {
@@ -217,6 +241,7 @@ func (r *source) readNamespaces() error {
 			if _, err := r.readJSON(key, &n); err != nil {
 				return err
 			}
+
 			path := r.dest.Path + n.Path
 			child := &oldNamespace{id: n.ID, path: path, prefix: "namespaces/" + n.UUID + "/"}
 			if n.Tainted {
@@ -226,7 +251,11 @@ func (r *source) readNamespaces() error {
 				}
 				continue
 			}
-			child.adopted = &namespace.Adopted{Namespace: namespace.Namespace{ID: n.ID, Path: path}, Record: namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata}}
+
+			child.adopted = &namespace.Adopted{
+				Namespace: namespace.Namespace{ID: n.ID, Path: path},
+				Record:    namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata},
+			}
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))
 				child.adopted.Locked, child.adopted.UnlockKey = true, sum[:]
@@ -235,6 +264,7 @@ func (r *source) readNamespaces() error {
 			r.namespaces, r.byID[n.ID] = append(r.namespaces, child), child
 		}
 	}
+
 	for _, ns := range r.namespaces {
 		for _, table := range []string{"mounts", "local-mounts", "auth", "local-auth"} {
 			if err := r.readTable(ns, ns.prefix+"core/"+table); err != nil {
@@ -242,6 +272,7 @@ func (r *source) readNamespaces() error {
 			}
 		}
 	}
+
 	if err := r.requireTable("core/mounts", "logical/"); err != nil {
 		return err
 	}
@@ -256,6 +287,7 @@ func (r *source) requireTable(key, prefix string) error {
 			return err
 		}
 	}
+
 	for _, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
@@ -288,6 +320,7 @@ func readTableEntries[T any](r *source, key string) ([]*T, error) {
 	if _, err := r.readJSON(key, &table); err != nil {
 		return nil, err
 	}
+
 	for entryKey, err := range r.snapshot.ListKeys(key + "/") {
 		if err != nil {
 			return nil, err
@@ -306,6 +339,7 @@ func (r *source) readTable(ns *oldNamespace, key string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, m := range entries {
 		owner := ns
 		if n := r.byID[m.NamespaceID]; n != nil {
@@ -319,6 +353,7 @@ func (r *source) readTable(ns *oldNamespace, key string) error {
 		}
 		owner.mounts = append(owner.mounts, m)
 	}
+
 	slices.SortFunc(ns.mounts, func(a, b *oldMount) int { return strings.Compare(a.apiPath(), b.apiPath()) })
 	return nil
 }

@@ -20,6 +20,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
 	}
+
 	dest, err := findDestination(ctx, c.Store, o.Namespace)
 	if err != nil {
 		return nil, err
@@ -27,7 +28,14 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	if err := handleLeftovers(ctx, c.Store, dest, o.DryRun); err != nil {
 		return nil, err
 	}
-	r := &importRun{Config: c, source: &source{dest: dest, report: takeover.NewReport(o.DryRun)}, options: o, store: c.Store, prepared: map[string]*mount.Mounted{}}
+
+	r := &importRun{
+		Config:   c,
+		source:   &source{dest: dest, report: takeover.NewReport(o.DryRun)},
+		options:  o,
+		store:    c.Store,
+		prepared: map[string]*mount.Mounted{},
+	}
 	if c.Scratch != nil {
 		r.staging = stage.New(c.Store, c.Scratch)
 		r.store = r.staging
@@ -44,7 +52,8 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 // CheckLosses returns an error if FailOnLoss forbids an import with this report.
 func (o Options) CheckLosses(report *takeover.Report) error {
 	if o.FailOnLoss && !o.DryRun && !report.Complete() {
-		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", report.FormatLosses(maxListedLosses))
+		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s",
+			report.FormatLosses(maxListedLosses))
 	}
 	return nil
 }
@@ -60,6 +69,7 @@ func (r *importRun) commit(ctx context.Context) error {
 	if err := r.staging.Check(ctx); err != nil || r.options.DryRun {
 		return err
 	}
+
 	r.Logger.Info("the import is staged; replicating it")
 	if err := r.staging.Commit(ctx); err != nil {
 		return err
@@ -76,6 +86,7 @@ func explainError(err error, h *destination) error {
 	if full, ok := errors.AsType[*stage.DiskFullError](err); ok {
 		return engine.Invalidf("nothing was imported: %v; enlarge the server's data volume and run the import again", full)
 	}
+
 	switch {
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		text := "the active node lost leadership while committing the import, so the outcome is unknown: either everything or nothing was imported. Run the import again. If the first attempt succeeded, the second is rejected"
@@ -91,6 +102,7 @@ func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, erro
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err
 	}
+
 	if r.staging != nil {
 		r.staging.RequireEmpty(prefix)
 	}

@@ -53,6 +53,7 @@ func (w *batchWriter) runInBatch(ctx context.Context, do func(tx *storage.Tx) er
 	if err := do(w.tx); err != nil {
 		return err
 	}
+
 	if w.tx.Size() < commitBytes {
 		return nil
 	}
@@ -116,11 +117,13 @@ func (t *target) TryWrite(ctx context.Context, path string, r takeover.Record) (
 		t.ReportLoss(path, "not imported: this server has no such path")
 		return false, nil
 	}
+
 	body, unknown := r.RequestBody(route.Fields)
 	if len(unknown) > 0 {
 		t.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
 	}
+
 	err := t.Do(ctx, func(ctx context.Context, req *engine.Request) (err error) {
 		req.Operation, req.Path, req.Body = engine.Update, path, json.RawMessage(body)
 		if req.Data, _, err = engine.Decode(route.Fields, body, nil, params); err == nil {

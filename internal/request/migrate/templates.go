@@ -27,6 +27,7 @@ func (r *importRun) checkTemplates(ctx context.Context, ns *oldNamespace) error 
 		} else if err != nil {
 			return err
 		}
+
 		for _, p := range ns.policies.templated {
 			if slices.ContainsFunc(p.Fill(caller.Value).Limits, func(rule policy.Rule) bool { return rule.Capabilities&policy.Deny == 0 }) {
 				affected[p.Name]++
@@ -34,6 +35,7 @@ func (r *importRun) checkTemplates(ctx context.Context, ns *oldNamespace) error 
 			}
 		}
 	}
+
 	for _, p := range ns.policies.templated {
 		if n := affected[p.Name]; n > 0 {
 			r.report.AddLoss(ns.path+"sys/policies/acl/"+p.Name, fmt.Sprintf("a template grants nothing on this server if the substituted value is empty or contains /, * or +. Entities with such a value: %d (for example, the entity %q). "+

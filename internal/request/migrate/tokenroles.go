@@ -25,6 +25,7 @@ func (r *importRun) importTokenRoles(ctx context.Context, ns *oldNamespace, w *b
 		if err != nil {
 			return err
 		}
+
 		name := strings.TrimPrefix(key, prefix)
 		apiPath := ns.path + "auth/token/roles/" + name
 		auth.ImportToken(old.Drop("name"), "period", "period", "explicit_max_ttl", "explicit_max_ttl", "bound_cidrs", "bound_cidrs")
@@ -34,12 +35,14 @@ func (r *importRun) importTokenRoles(ctx context.Context, ns *oldNamespace, w *b
 			r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
 			continue
 		}
+
 		role, err := decodeTokenRole(fields, body)
 		if err != nil {
 			r.report.AddLoss(apiPath, "not imported: "+err.Error())
 			continue
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
+
 		r.report.Counts["token roles"]++
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) }); err != nil {
 			return err

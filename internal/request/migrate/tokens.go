@@ -30,6 +30,7 @@ func (r *importRun) importTokensAndRoles(ctx context.Context, ns *oldNamespace) 
 	if err := r.importTokenRoles(ctx, ns, w, prefix+"roles/"); err != nil {
 		return err
 	}
+
 	// Skip the old token indexes, because the import rebuilds them. Also skip the remaining cubbyholes, which
 	// belong to tokens that are not imported.
 	for _, prefix := range []string{prefix + "accessor/", prefix + "parent/", prefix + "salt", ns.cubbyholeRoot()} {
@@ -53,6 +54,7 @@ func (r *importRun) importTokens(ctx context.Context, ns *oldNamespace, w *batch
 	if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.AdoptKeys(tx, r.oldKeys(ns)) }); err != nil {
 		return err
 	}
+
 	return r.eachToken(ns, func(old *storedToken) error {
 		apiPath, node := ns.path+"auth/token/accessors/"+old.Accessor, r.tokenTree[r.tokenKey(old.ID)]
 		switch {
@@ -61,7 +63,8 @@ func (r *importRun) importTokens(ctx context.Context, ns *oldNamespace, w *batch
 		case node.state == tokenRevoked:
 			r.report.Counts["tokens that had ended"]++
 		case len(old.unknown) > 0:
-			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. The token's client must log in again")
+			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+
+				", which this server cannot enforce. The token's client must log in again")
 		default:
 			r.report.AddLoss(apiPath, "the token is not imported, because its parent is not imported. The token's client must log in again")
 		}
@@ -79,6 +82,7 @@ func (r *importRun) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *ba
 		}
 		return nil
 	})
+
 	if valid > 0 {
 		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they belong to the old root namespace, and a token cannot move to another namespace. Their clients must log in again", valid))
 	}
@@ -87,10 +91,27 @@ func (r *importRun) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *ba
 
 func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, node *tokenNode) error {
 	t := &token.Token{
-		ID: ns.tokens.IDOf(old.ID), Accessor: old.Accessor, Policies: old.Policies, Path: old.Path, DisplayName: old.DisplayName, Meta: old.Meta,
-		Role: old.Role, FollowsRole: old.Role != "", EntityID: old.EntityID, BoundCIDRs: old.BoundCIDRs, Uses: old.NumUses, MaxUses: old.NumUses,
-		Created: old.Created, Expires: unixOrZero(old.lease.Expires), Renewed: unixOrZero(old.lease.Renewed), Renewable: old.lease.Auth.Renewable,
-		TTL: seconds(old.TTL), ExplicitMaxTTL: seconds(old.ExplicitMaxTTL), Period: seconds(old.Period), Wraps: old.isWrappingToken(), HasChildren: node.hasChildren,
+		ID:             ns.tokens.IDOf(old.ID),
+		Accessor:       old.Accessor,
+		Policies:       old.Policies,
+		Path:           old.Path,
+		DisplayName:    old.DisplayName,
+		Meta:           old.Meta,
+		Role:           old.Role,
+		FollowsRole:    old.Role != "",
+		EntityID:       old.EntityID,
+		BoundCIDRs:     old.BoundCIDRs,
+		Uses:           old.NumUses,
+		MaxUses:        old.NumUses,
+		Created:        old.Created,
+		Expires:        unixOrZero(old.lease.Expires),
+		Renewed:        unixOrZero(old.lease.Renewed),
+		Renewable:      old.lease.Auth.Renewable,
+		TTL:            seconds(old.TTL),
+		ExplicitMaxTTL: seconds(old.ExplicitMaxTTL),
+		Period:         seconds(old.Period),
+		Wraps:          old.isWrappingToken(),
+		HasChildren:    node.hasChildren,
 	}
 	if !t.FollowsRole {
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
@@ -102,7 +123,8 @@ func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchW
 		}
 		if t.Renewable && !t.Wraps { // a renewal needs the token's auth method, which is not imported
 			t.Renewable = false
-			r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
+			r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor,
+				"the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
 	}
 	if t.Mount = issuer.UUID; t.Expires != 0 {
@@ -115,6 +137,7 @@ func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchW
 	if node.parent != (tokenKey{}) {
 		parent, parents = old.Parent, r.tokenTree[node.parent].ns.tokens
 	}
+
 	r.report.Counts["tokens"]++
 	return w.runInBatch(ctx, func(tx *storage.Tx) error {
 		if err := r.importProof(ctx, tx, ns, issuer, old, t); err != nil {
@@ -125,7 +148,9 @@ func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchW
 }
 
 // importProof sets t.Proof to the data that the auth method needs to renew t.
-func (r *importRun) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
+func (r *importRun) importProof(
+	ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token,
+) error {
 	if !t.Renewable || issuer.Fixed() {
 		return nil
 	}
@@ -133,11 +158,13 @@ func (r *importRun) importProof(ctx context.Context, tx *storage.Tx, ns *oldName
 	if err != nil {
 		return err
 	}
+
 	if plugin, ok := m.Engine.(takeover.LeaseImporter); ok {
 		proof, err := plugin.ImportLease(pluginLease(issuer, &old.lease))
 		t.Proof = string(proof)
 		return err
 	}
+
 	importer, ok := m.Engine.(takeover.ProofImporter)
 	if !ok {
 		return nil

@@ -57,6 +57,7 @@ func (r *source) readTokenTree() error {
 			return err
 		}
 	}
+
 	for _, n := range tree {
 		tree.resolve(n)
 	}
@@ -73,6 +74,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 		n.state = max(n.state, tokenWithheld)
 		return
 	}
+
 	n.visiting = true
 	if parent := tree[n.parent]; parent == nil {
 		n.parent = tokenKey{} // Vault accepts a token whose parent is missing, and its tidy operation makes that token an orphan
