@@ -33,7 +33,9 @@ func (r *importRun) importAuditDevices(ctx context.Context, ns *oldNamespace, w 
 			apiPath := ns.path + "sys/audit/" + strings.TrimSuffix(d.Path, "/")
 			if !r.options.InPlace {
 				r.report.Note(apiPath, "enable the audit device on this cluster: "+d.enableCommand())
-			} else if err := r.importAuditDevice(ctx, ns, w, d, apiPath); err != nil {
+				continue
+			}
+			if err := r.importAuditDevice(ctx, ns, w, d, apiPath); err != nil {
 				return err
 			}
 		}
@@ -43,7 +45,8 @@ func (r *importRun) importAuditDevices(ctx context.Context, ns *oldNamespace, w 
 
 func (r *importRun) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
-		r.report.Note(apiPath, "this server's configuration file defines an audit device at this path. That device replaces the old server's device, and produces different hashes")
+		r.report.Note(apiPath, "this server's configuration file defines an audit device at this path. "+
+			"That device replaces the old server's device, and produces different hashes")
 		return nil
 	}
 
@@ -63,7 +66,9 @@ func (r *importRun) importAuditDevice(ctx context.Context, ns *oldNamespace, w *
 	}
 	err = w.runInBatch(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
-		r.report.Alert(apiPath, fmt.Sprintf("not imported: %s. This audit device will record nothing on this cluster. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
+		problem := strings.ReplaceAll(rejection.Text, "\n", "; ")
+		r.report.Alert(apiPath, fmt.Sprintf("not imported: %s. This audit device will record nothing on this cluster. "+
+			"Fix the problem, then enable the device with this command: %s", problem, d.enableCommand()))
 		return nil
 	}
 
@@ -107,7 +112,8 @@ func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, 
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		apiPath := "sys/config/auditing/request-headers/" + name
 		if ns.moved {
-			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster already records these three headers
+			alwaysRecorded := slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name)
+			if !alwaysRecorded {
 				r.report.AddLoss(apiPath, reasonClusterWide)
 			}
 			continue
@@ -115,10 +121,13 @@ func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, 
 
 		err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
-			if err == nil && hashed != headers[name].HMAC {
+			if err != nil {
+				return err
+			}
+			if hashed != headers[name].HMAC {
 				r.report.Note(apiPath, "this cluster's audit records will show a hash of this header, not its value")
 			}
-			return err
+			return nil
 		})
 		if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
 			r.report.AddLoss(apiPath, "not imported: "+rejection.Text)

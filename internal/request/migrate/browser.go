@@ -22,8 +22,11 @@ func (r *importRun) importCORS(ctx context.Context, ns *oldNamespace, w *batchWr
 		browser.CORS
 		Enabled int `json:"enabled"`
 	}
-	if _, err := r.readJSON(ns.prefix+"sys/config/cors", &old); err != nil || old.Enabled == 0 {
+	if _, err := r.readJSON(ns.prefix+"sys/config/cors", &old); err != nil {
 		return err
+	}
+	if old.Enabled == 0 {
+		return nil
 	}
 
 	cors := old.CORS
@@ -45,17 +48,22 @@ func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *ba
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
-		apiPath, values := "sys/config/ui/headers/"+name, old.Headers[name]
-		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
-			r.report.Note(apiPath, "not imported: the header was written for the old web UI, and this server's UI has its own content security policy")
+		apiPath := "sys/config/ui/headers/" + name
+		values := old.Headers[name]
+		name = http.CanonicalHeaderKey(name)
+		if name == "Content-Security-Policy" {
+			r.report.Note(apiPath, "not imported: the header was written for the old web UI, "+
+				"and this server's UI has its own content security policy")
 			continue
 		}
-		if err := r.importBrowserSetting(ctx, ns, w, apiPath, browser.CheckHeader(name, values), func(s *browser.Settings) bool {
+
+		err := r.importBrowserSetting(ctx, ns, w, apiPath, browser.CheckHeader(name, values), func(s *browser.Settings) bool {
 			if s.UI[name] == nil {
 				s.UI[name] = values
 			}
 			return slices.Equal(s.UI[name], values)
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -75,7 +83,8 @@ func (r *importRun) importBrowserSetting(
 	default:
 		return w.runInBatch(ctx, func(tx *storage.Tx) error {
 			return browser.Change(ctx, tx, func(s *browser.Settings) {
-				if !set(s) {
+				applied := set(s)
+				if !applied {
 					r.report.AddLoss(apiPath, reasonAlreadySet)
 				}
 			})

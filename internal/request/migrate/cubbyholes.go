@@ -54,10 +54,8 @@ func (r *importRun) importCubbyhole(ctx context.Context, ns *oldNamespace, w *ba
 		}
 
 		t.Cubbyhole = true
-		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
-			tx.Put(mount.DataPrefix(entry.UUID)+t.ID+"/"+strings.TrimPrefix(key, prefix), bytes.Clone(bytes.TrimSpace(value)))
-			return nil
-		}); err != nil {
+		newKey := mount.DataPrefix(entry.UUID) + t.ID + "/" + strings.TrimPrefix(key, prefix)
+		if err := w.put(ctx, newKey, bytes.TrimSpace(value)); err != nil {
 			return false, err
 		}
 	}

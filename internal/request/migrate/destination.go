@@ -25,11 +25,13 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 	if err != nil {
 		return nil, err
 	}
-	h := &destination{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
-	if path = strings.Trim(path, "/"); path != "" {
-		h.Namespace = tree.ByPath(path + "/")
+
+	d := &destination{Namespace: tree.Root(), tree: tree, mounts: map[string]string{}}
+	path = strings.Trim(path, "/")
+	if path != "" {
+		d.Namespace = tree.ByPath(path + "/")
 	}
-	if h.Namespace == nil || h.Deleting {
+	if d.Namespace == nil || d.Deleting {
 		return nil, engine.Invalidf("there is no namespace %q; create it first with 'vault namespace create'", path)
 	}
 
@@ -39,24 +41,25 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 			return nil, err
 		}
 		for _, e := range table.Entries {
-			h.mounts[e.UUID] = n.Path + e.Path
+			d.mounts[e.UUID] = n.Path + e.Path
 		}
 	}
-	return h, nil
+	return d, nil
 }
 
-func (h *destination) displayName() string {
-	if h.Root() {
+func (d *destination) displayName() string {
+	if d.Root() {
 		return "this cluster"
 	}
-	return fmt.Sprintf("the namespace %q", strings.TrimSuffix(h.Path, "/"))
+	return fmt.Sprintf("the namespace %q", strings.TrimSuffix(d.Path, "/"))
 }
 
 // checkNamespaceAvailable returns an error if this cluster already has a namespace with that ID or path.
-func (h *destination) checkNamespaceAvailable(id, path string) error {
-	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
+func (d *destination) checkNamespaceAvailable(id, path string) error {
+	for _, other := range []*namespace.Namespace{d.tree.ByID(id), d.tree.ByPath(path)} {
 		if other != nil {
-			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; delete the existing namespace, or import into another cluster", path, other.Path)
+			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; "+
+				"delete the existing namespace, or import into another cluster", path, other.Path)
 		}
 	}
 	return nil
@@ -69,7 +72,14 @@ func describeKey(key string) string {
 		if strings.HasPrefix(rest, "token/custom/") {
 			return "a token with the same custom id as an imported token"
 		}
-		for prefix, what := range map[string]string{"policy/": "policy", "password-policy/": "password policy", "password-policy-exact/": "password policy", "token/role/": "token role"} {
+
+		kinds := map[string]string{
+			"policy/":                "policy",
+			"password-policy/":       "password policy",
+			"password-policy-exact/": "password policy",
+			"token/role/":            "token role",
+		}
+		for prefix, what := range kinds {
 			if name, ok := strings.CutPrefix(rest, prefix); ok {
 				return fmt.Sprintf("the %s %q", what, name)
 			}

@@ -63,28 +63,27 @@ type exportImporter struct {
 // planExport reads the namespaces and mount tables, and checks that they do not conflict with this cluster.
 func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	var tree struct{ Namespaces []namespace.Namespace }
-	records, tables := map[string]namespace.Record{}, map[string]mount.Table{}
+	records := map[string]namespace.Record{}
+	tables := map[string]mount.Table{}
 	err := from(func(key string, value []byte) error {
-		var into any
 		nsID, rest, _ := strings.Cut(strings.TrimPrefix(key, "ns/"), "/")
 		switch {
 		case key == namespace.Key:
-			into = &tree
+			return decodeExported(key, value, &tree)
 		case strings.HasPrefix(key, recordPrefix):
 			var r namespace.Record
-			defer func() { records[strings.TrimPrefix(key, recordPrefix)] = r }()
-			into = &r
+			if err := decodeExported(key, value, &r); err != nil {
+				return err
+			}
+			records[strings.TrimPrefix(key, recordPrefix)] = r
 		case key == mount.Key(nsID):
 			var t mount.Table
-			defer func() { tables[nsID] = t }()
-			into = &t
+			if err := decodeExported(key, value, &t); err != nil {
+				return err
+			}
+			tables[nsID] = t
 		case nsID != namespace.RootID && strings.HasPrefix(key, "ns/") && strings.HasPrefix(rest, "token/id/"):
 			return p.recordParent(nsID, value)
-		default:
-			return nil
-		}
-		if err := json.Unmarshal(value, into); err != nil {
-			return engine.Invalidf("the record %q in the export is malformed", key)
 		}
 		return nil
 	})
@@ -104,7 +103,8 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 		if err := p.dest.checkNamespaceAvailable(n.ID, n.Path); err != nil {
 			return err
 		}
-		p.namespaces, old[ns] = append(p.namespaces, ns), tables[n.ID]
+		p.namespaces = append(p.namespaces, ns)
+		old[ns] = tables[n.ID]
 	}
 
 	for _, ns := range p.namespaces {
@@ -116,6 +116,13 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 }
 
 const recordPrefix = "core/namespace/record/"
+
+func decodeExported(key string, value []byte, into any) error {
+	if err := json.Unmarshal(value, into); err != nil {
+		return engine.Invalidf("the record %q in the export is malformed", key)
+	}
+	return nil
+}
 
 func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	var t token.Token
@@ -130,7 +137,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	return nil
 }
 
-func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
+func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) error {
 	if ns.moved {
 		if err := p.openDestination(ctx, ns); err != nil {
 			return err
@@ -147,13 +154,13 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 			return err
 		}
 		if ns.moved {
-			err = ns.table.Add(e)
+			if err := ns.table.Add(e); err != nil {
+				return err
+			}
 		} else {
 			ns.table.Entries = append(ns.table.Entries, e)
 		}
-		if err != nil {
-			return err
-		}
+
 		p.uuids = append(p.uuids, e.UUID)
 		p.mounts[e.UUID] = &takeover.Mount{Path: ns.path + e.Path, Type: e.Type}
 	}
@@ -166,8 +173,11 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 		return true
 	}
 	parent, found := p.parents[id+"."+nsID]
-	if !found || parent == "" {
-		return !found
+	if !found {
+		return true
+	}
+	if parent == "" {
+		return false
 	}
 
 	parentID, parentNS, _ := strings.Cut(parent, ".")
@@ -176,13 +186,18 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 
 func (p *exportImporter) finishReport() {
 	for _, uuid := range p.uuids {
-		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {
+		m := p.mounts[uuid]
+		builtin := m.Type == "cubbyhole" || m.Type == "identity" || m.Type == "system" || m.Type == "token"
+		if m.Records > 0 || !builtin {
 			p.report.Mounts = append(p.report.Mounts, *m)
 		}
 	}
 
 	if p.droppedTokens > 0 {
-		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the old root namespace. A token cannot move to another namespace, because its ID encodes the namespace. Clients that use these tokens must log in again", p.droppedTokens))
+		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: "+
+			"they or their ancestors belong to the old root namespace. "+
+			"A token cannot move to another namespace, because its ID encodes the namespace. "+
+			"Clients that use these tokens must log in again", p.droppedTokens))
 	}
 }
 

@@ -45,7 +45,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		nsID, rest, _ := strings.Cut(rest, "/")
-		if !slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool { return ns.id == nsID || ns.moved && nsID == namespace.RootID }) {
+		if !p.importsNamespace(nsID) {
 			return nil // skip the record: its namespace was being deleted at the time of the export
 		}
 		for old, mapped := range p.builtinUUIDs { // tokens and leases refer to mounts by UUID
@@ -55,6 +55,14 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 	}
 
 	return p.reportClusterRecord(ctx, key, value)
+}
+
+// importsNamespace reports whether the plan includes the namespace that has this ID in the export.
+func (p *exportImporter) importsNamespace(nsID string) bool {
+	return slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool {
+		isOldRoot := ns.moved && nsID == namespace.RootID
+		return ns.id == nsID || isOldRoot
+	})
 }
 
 // reportClusterRecord reports a setting of the whole cluster, which an import into a namespace skips.
@@ -106,12 +114,13 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		return nil // saveTables writes the mount table; audit settings are not imported from an export
 	case "quota":
 		if name == "rules" && nsID == namespace.RootID {
-			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster, so an import into a namespace skips them. Set them in the root namespace")
+			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster, "+
+				"so an import into a namespace skips them. Set them in the root namespace")
 		}
 		return nil
 	case "policy-options": // these keys sort before those of the policies
 		var options acl.StoredOptions
-		if json.Unmarshal(value, &options) != nil {
+		if err := json.Unmarshal(value, &options); err != nil {
 			return engine.Invalidf("the options of the policy %q in the export are malformed", name)
 		}
 		p.policyOptions[id+"/"+name] = options
@@ -119,23 +128,27 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 	case "policy":
 		return p.importExportedPolicy(ctx, w, id, name, string(value))
 	case "identity":
-		for _, counter := range [][2]string{{"entity/id/", "entities"}, {"group/id/", "groups"}} {
-			if strings.HasPrefix(name, counter[0]) {
-				p.report.Counts[counter[1]]++
-			}
+		if strings.HasPrefix(name, "entity/id/") {
+			p.report.Counts["entities"]++
+		}
+		if strings.HasPrefix(name, "group/id/") {
+			p.report.Counts["groups"]++
 		}
 	case "password-policy":
 		p.report.Counts["password policies"]++
 	case "token":
-		if !p.keepsToken(nsID, name, value) {
+		keep := p.keepsToken(nsID, name, value)
+		if !keep {
 			return nil
 		}
 	case "lease":
 		if leaseID, ok := strings.CutPrefix(name, "id/"); ok {
 			return p.importLease(ctx, w, nsID, leaseID, value)
 		}
-		if owner, _, ok := strings.Cut(strings.TrimPrefix(name, "owner/"), "/"); ok && strings.HasPrefix(name, "owner/") && p.isTokenDropped(owner, nsID) {
-			return nil
+		if indexKey, ok := strings.CutPrefix(name, "owner/"); ok {
+			if owner, _, ok := strings.Cut(indexKey, "/"); ok && p.isTokenDropped(owner, nsID) {
+				return nil
+			}
 		}
 		rest += suffix
 	}
@@ -144,7 +157,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 }
 
 // keepsToken reports whether to import a record from a namespace's token store. From the old root namespace, only token roles are
-// imported.
+// imported. It also counts tokens and roles for the report.
 func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	kind, id, _ := strings.Cut(name, "/")
 	switch {
@@ -172,7 +185,8 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	}
 
 	return w.runInBatch(ctx, func(tx *storage.Tx) error {
-		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, acl.Source{Text: text, Options: p.policyOptions[id+"/"+name].For(text)})
+		source := acl.Source{Text: text, Options: p.policyOptions[id+"/"+name].For(text)}
+		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, source)
 	})
 }
 
@@ -214,19 +228,21 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 	}
 
 	kind, item := parts[0], parts[2]
-	if name, nsID, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>
-		uuid, nsID, _ := strings.Cut(nsID, ":")
-		if engineKey, ok := p.builtinUUIDs[uuid]; ok {
-			uuid = engineKey
+	if name, rest, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>
+		uuid, nsID, _ := strings.Cut(rest, ":")
+		if mapped, ok := p.builtinUUIDs[uuid]; ok {
+			uuid = mapped
 		} else if p.mounts[uuid] == nil {
 			if name == "secret" {
-				p.report.Alert(item, "nothing will revoke this lease, because the old cluster was removing its mount. Revoke the credential yourself")
+				p.report.Alert(item, "nothing will revoke this lease, because the old cluster was removing its mount. "+
+					"Revoke the credential yourself")
 			}
 			return nil
 		}
 
 		id, suffix := p.mapNamespace(nsID)
-		if kind = name + ":" + uuid + ":" + id; name == "secret" {
+		kind = name + ":" + uuid + ":" + id
+		if name == "secret" {
 			item += suffix
 		}
 	} else if kind == "token" {

@@ -35,7 +35,8 @@ type oldEntity struct {
 // skipped, its users could log in without that restriction.
 func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
-	if err := (mfaImporter{r, w}).importConfig(ctx, ns); err != nil {
+	mfaImport := mfaImporter{r, w}
+	if err := mfaImport.importConfig(ctx, ns); err != nil {
 		return err
 	}
 
@@ -53,7 +54,8 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 	if err != nil {
 		return err
 	}
-	if err := r.eachPackedItem(typeEntity, prefix+"packer/buckets/", func(_ string, message []byte) error {
+
+	err = r.eachPackedItem(typeEntity, prefix+"packer/buckets/", func(_ string, message []byte) error {
 		e, err := readEntity(message)
 		if err != nil {
 			return err
@@ -68,8 +70,9 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
 		}
-		return mfaImporter{r, w}.importSecrets(ctx, ns, e)
-	}); err != nil {
+		return mfaImport.importSecrets(ctx, ns, e)
+	})
+	if err != nil {
 		return err
 	}
 
@@ -109,8 +112,10 @@ func (r *importRun) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNam
 
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
-		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled: %v. Its tokens and logins are refused. Give the entity a valid name and set disabled=false", e.Name, nameErr))
-		e.Name, e.Disabled = "entity_"+e.ID, true
+		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled: %v. "+
+			"Its tokens and logins are refused. Give the entity a valid name and set disabled=false", e.Name, nameErr))
+		e.Name = "entity_" + e.ID
+		e.Disabled = true
 		err = ns.identities.Entities.Adopt(ctx, tx, e)
 	}
 	return refuseImport(err, "the entity "+e.ID)
@@ -124,7 +129,9 @@ func (r *importRun) importGroup(ctx context.Context, tx *storage.Tx, ns *oldName
 
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
-		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s because its name cannot be used: %v. The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
+		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s "+
+			"because its name cannot be used: %v. "+
+			"The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
 		g.Name = "group_" + g.ID
 		err = ns.identities.Groups.Adopt(ctx, tx, g)
 	}
@@ -135,22 +142,28 @@ func (r *importRun) importGroup(ctx context.Context, tx *storage.Tx, ns *oldName
 // not safe to skip.
 func refuseImport(err error, label string) error {
 	if engine.KindOf(err) == engine.Invalid {
-		return engine.Invalidf("nothing was imported, because %s is not valid on this server: %v. Change or delete it on the old server, and import again", label, err)
+		return engine.Invalidf("nothing was imported, because %s is not valid on this server: %v. "+
+			"Change or delete it on the old server, and import again", label, err)
 	}
 	return err
 }
 
 // importGroups returns the group IDs of each entity, by entity ID.
 func (r *importRun) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
-	all, members := map[string]*identity.Group{}, map[string][]string{}
-	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
+	all := map[string]*identity.Group{}
+	members := map[string][]string{}
+	err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
 		g, ids, err := readGroup(message)
+		if err != nil {
+			return err
+		}
 		all[g.ID] = g
 		for _, id := range ids {
 			members[id] = append(members[id], g.ID)
 		}
-		return err
-	}); err != nil {
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
 
@@ -176,10 +189,12 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 		r.report.AddLoss(apiPath, "not imported: "+rejection.Error())
 		return nil
 	}
-	if err == nil {
-		r.report.Counts[label]++
+	if err != nil {
+		return err
 	}
-	return err
+
+	r.report.Counts[label]++
+	return nil
 }
 
 // eachPackedItem visits each item in the buckets below prefix. All items must have the type typeURL.
@@ -190,18 +205,23 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 				return nil
 			}
 			id, packed, err := readPair(f.Bytes)
-			if err != nil || packed == nil {
+			if err != nil {
 				return err
+			}
+			if packed == nil {
+				return nil
 			}
 
 			name, message, err := readPair(packed)
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case typeURL == typeLocalAliases && string(name) == typeEntity: // skip it: a replica keeps copies of entities among its local aliases
-				return nil
-			case string(name) != typeURL:
-				return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. Skipping the record might remove an access restriction", name)
+			}
+			if typeURL == typeLocalAliases && string(name) == typeEntity {
+				return nil // a replica keeps copies of entities among its local aliases
+			}
+			if string(name) != typeURL {
+				return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. "+
+					"Skipping the record might remove an access restriction", name)
 			}
 			return visit(string(id), message)
 		})
@@ -243,7 +263,8 @@ func readEntity(b []byte) (*oldEntity, error) {
 		case 7:
 			e.Merged = append(e.Merged, string(f.Bytes))
 		case 8:
-			e.Policies, e.Written = append(e.Policies, strings.ToLower(string(f.Bytes))), append(e.Written, string(f.Bytes))
+			e.Policies = append(e.Policies, strings.ToLower(string(f.Bytes)))
+			e.Written = append(e.Written, string(f.Bytes))
 		case 10:
 			method, settings, err := readSecret(f.Bytes)
 			e.secrets[method] = settings
@@ -299,7 +320,8 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 		case 2:
 			g.Name = string(f.Bytes)
 		case 3:
-			g.Policies, g.Written = append(g.Policies, strings.ToLower(string(f.Bytes))), append(g.Written, string(f.Bytes))
+			g.Policies = append(g.Policies, strings.ToLower(string(f.Bytes)))
+			g.Written = append(g.Written, string(f.Bytes))
 		case 4:
 			g.Parents = append(g.Parents, string(f.Bytes))
 		case 5:

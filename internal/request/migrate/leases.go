@@ -18,7 +18,9 @@ func (r *importRun) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
 	}
-	w, keys := &batchWriter{store: r.store}, r.oldKeys(ns)
+
+	w := &batchWriter{store: r.store}
+	keys := r.oldKeys(ns)
 	defer r.releasePrepared()
 
 	for key, err := range r.snapshot.Unread(ns.prefix + "sys/expire/id/") {
@@ -39,12 +41,14 @@ func (r *importRun) importLeases(ctx context.Context, ns *oldNamespace) error {
 			r.report.Alert(apiPath, "nothing will revoke this lease, so revoke its secret yourself: "+err.Error())
 			continue
 		}
-		if err := r.countOrReport("leases", apiPath, w.runInBatch(ctx, func(tx *storage.Tx) error {
+
+		err = w.runInBatch(ctx, func(tx *storage.Tx) error {
 			if err := r.bindToToken(ctx, tx, ns, l, old.Token, keys); err != nil {
 				return err
 			}
 			return lease.Open(ns.id).Adopt(tx, l)
-		})); err != nil {
+		})
+		if err := r.countOrReport("leases", apiPath, err); err != nil {
 			return err
 		}
 	}
@@ -102,8 +106,9 @@ func (r *importRun) bindToToken(
 		tokens := node.ns.tokens
 		l.Owner, err = tokens.RecordLease(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)
 		if err == token.ErrInvalid { // the token expired during the import
-			l.Owner, err = "", nil
+			l.Owner = ""
 			capExpiry(l, time.Now().Unix())
+			return nil
 		}
 	}
 	return err
@@ -112,7 +117,8 @@ func (r *importRun) bindToToken(
 // capExpiry makes the lease expire no later than limit (a Unix time), even if the lease is renewed. A limit of 0 has no effect.
 func capExpiry(l *lease.Lease, limit int64) {
 	if limit != 0 {
-		l.Expires, l.Max = min(l.Expires, limit), min(l.Max, limit-l.Issued)
+		l.Expires = min(l.Expires, limit)
+		l.Max = min(l.Max, limit-l.Issued)
 	}
 }
 
@@ -132,10 +138,11 @@ func (r *importRun) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Moun
 	}
 
 	m, err := r.Mounts.Prepare(ns.id, *e)
-	if err == nil {
-		r.prepared[e.UUID] = m
+	if err != nil {
+		return nil, err
 	}
-	return m, err
+	r.prepared[e.UUID] = m
+	return m, nil
 }
 
 func (r *importRun) releasePrepared() {

@@ -22,21 +22,29 @@ type journal struct {
 // there, because the imported tokens and policies cannot be distinguished from the cluster's own. If the partial import is in a
 // namespace other than the destination, handleLeftovers deletes the data of that import's mounts. It skips mounts that are enabled
 // or still being disabled.
-func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
+func handleLeftovers(ctx context.Context, store storage.Store, dest *destination, dryRun bool) error {
 	unfinished := journal{Namespace: namespace.RootID}
-	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {
+	found, err := storage.GetJSON(ctx, store, journalKey, &unfinished)
+	if err != nil {
 		return err
 	}
-	if unfinished.Namespace == h.ID {
-		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, and that import's tokens and policies may be active; import into a new cluster or namespace", h.displayName())
+	if !found {
+		return nil
 	}
+	if unfinished.Namespace == dest.ID {
+		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, "+
+			"and that import's tokens and policies may be active; import into a new cluster or namespace", dest.displayName())
+	}
+
 	for _, uuid := range unfinished.Mounts {
-		if _, mounted := h.mounts[uuid]; mounted || dryRun {
+		if _, mounted := dest.mounts[uuid]; mounted || dryRun {
 			continue
 		}
-		if disabled, err := mount.Disabled(ctx, store, uuid); err != nil {
+		disabled, err := mount.Disabled(ctx, store, uuid)
+		if err != nil {
 			return err
-		} else if disabled { // the disabled mount's leases may still need the data
+		}
+		if disabled { // the disabled mount's leases may still need the data
 			continue
 		}
 

@@ -21,8 +21,8 @@ const defaultLockout = 15 * time.Minute
 func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var locks []lockout.Lock
 	err := r.eachRecord(ns.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
-		id, name, _ := strings.Cut(name, "/")
-		accessor, alias, _ := strings.Cut(name, "/")
+		id, rest, _ := strings.Cut(name, "/")
+		accessor, alias, _ := strings.Cut(rest, "/")
 		owner := r.byID[id]
 		if owner == nil {
 			return nil
@@ -31,8 +31,10 @@ func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *bat
 		if i < 0 {
 			return nil
 		}
-		failed, duration := time.Now().Unix(), defaultLockout
+
+		failed := time.Now().Unix()
 		_ = json.Unmarshal(value, &failed) // if the value cannot be parsed, the lockout starts now
+		duration := defaultLockout
 		if tuned := owner.mounts[i].Config.Lockout; tuned != nil {
 			duration = cmp.Or(tuned.Duration, duration)
 		}
@@ -42,8 +44,11 @@ func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *bat
 		}
 		return nil
 	})
-	if err != nil || len(locks) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(locks) == 0 {
+		return nil
 	}
 
 	r.report.Counts["locked users"] += len(locks)

@@ -22,7 +22,10 @@ type mfaImporter struct {
 
 // importConfig imports the methods and enforcements stored in ns. A record with another namespace's ID goes to that namespace.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
-	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
+	err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error {
+		return r.importMethod(ctx, ns, value)
+	})
+	if err != nil {
 		return err
 	}
 
@@ -42,7 +45,7 @@ func (r mfaImporter) owner(ns *oldNamespace, id string) *oldNamespace {
 func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value []byte) error {
 	var kind, namespaceID string
 	m := mfa.Method{TOTP: new(mfa.TOTPConfig)}
-	if err := takeover.EachField(value, func(f takeover.Field) (err error) {
+	err := takeover.EachField(value, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			kind = string(f.Bytes)
@@ -56,11 +59,13 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 			namespaceID = string(f.Bytes)
 		}
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
-	if ns = r.owner(ns, namespaceID); ns == nil {
+	ns = r.owner(ns, namespaceID)
+	if ns == nil {
 		return nil
 	}
 	apiPath := ns.path + "identity/mfa/method/" + kind + "/" + m.ID
@@ -68,14 +73,17 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 		r.report.AddLoss(apiPath, fmt.Sprintf("not imported: this server does not support %q MFA. Use TOTP or passkeys", kind))
 		return nil
 	}
-	m.Namespace, m.TOTP.Name = ns.id, m.Name
-	return r.countOrReport("MFA methods", apiPath, r.writer.runInBatch(ctx, func(tx *storage.Tx) error {
+
+	m.Namespace = ns.id
+	m.TOTP.Name = m.Name
+	err = r.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		if err := m.TOTP.CheckSupported(); err != nil {
 			return err
 		}
 		r.mfaMethods[m.ID] = m
 		return m.Put(tx)
-	}))
+	})
+	return r.countOrReport("MFA methods", apiPath, err)
 }
 
 // readTOTP parses the TOTP settings of a method or of an entity's secret. Both messages have the same first six fields.
@@ -113,13 +121,15 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	if err != nil {
 		return err
 	}
-	if ns = r.owner(ns, namespaceID); ns == nil {
+	ns = r.owner(ns, namespaceID)
+	if ns == nil {
 		return nil
 	}
 
 	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
-		r.report.Alert(apiPath, "one of the enforcement's MFA methods is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
+		r.report.Alert(apiPath, "one of the enforcement's MFA methods is not imported, "+
+			"so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
 
@@ -150,14 +160,19 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 		case list != nil:
 			*list = append(*list, string(f.Bytes))
 		default:
-			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not support; on the old server, create the enforcement again without that setting", e.Name)
+			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not support; "+
+				"on the old server, create the enforcement again without that setting", e.Name)
 		}
 		return nil
 	})
-	if err == nil && (e.Name == "" || e.ID == "") {
-		err = takeover.Malformed("an MFA login enforcement")
+	if err != nil {
+		return nil, "", err
 	}
-	return e, namespaceID, err
+
+	if e.Name == "" || e.ID == "" {
+		return nil, "", takeover.Malformed("an MFA login enforcement")
+	}
+	return e, namespaceID, nil
 }
 
 // importSecrets imports an entity's TOTP secrets. The old server's storage may still hold the TOTP keys of destroyed secrets,
@@ -180,7 +195,8 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 
 		err := r.writer.runInBatch(ctx, func(tx *storage.Tx) error { return mfa.ImportSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
-			err = engine.Invalidf("%v, so logins that need a code are refused. Generate a new secret with identity/mfa/method/totp/admin-generate", err)
+			err = engine.Invalidf("%v, so logins that need a code are refused. "+
+				"Generate a new secret with identity/mfa/method/totp/admin-generate", err)
 		}
 		if err := r.countOrReport("MFA secrets", ns.path+"identity/entity/id/"+e.ID, err); err != nil {
 			return err

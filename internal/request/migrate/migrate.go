@@ -90,8 +90,12 @@ func (r *importRun) importAll(ctx context.Context) error {
 			}
 		}
 	}
+
+	steps := []func(context.Context, *oldNamespace) error{
+		r.importPolicies, r.importIdentities, r.checkTemplates, r.importTokensAndRoles, r.importLeases, r.importQuotas,
+	}
 	for _, ns := range r.namespaces {
-		for _, step := range []func(context.Context, *oldNamespace) error{r.importPolicies, r.importIdentities, r.checkTemplates, r.importTokensAndRoles, r.importLeases, r.importQuotas} {
+		for _, step := range steps {
 			if err := step(ctx, ns); err != nil {
 				return fmt.Errorf("import the namespace %q: %w", cmp.Or(strings.TrimSuffix(ns.path, "/"), "root"), err)
 			}

@@ -15,7 +15,8 @@ import (
 
 // planMount adds m to the mount table of ns, or reports why m is not imported.
 func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
-	e, apiPath := m.entry(), ns.path+m.apiPath()
+	e := m.entry()
+	apiPath := ns.path + m.apiPath()
 	if e.Fixed() {
 		return r.tuneBuiltin(ns, m, e)
 	}
@@ -25,29 +26,46 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
 		return err
 	}
-	t, ok := r.Mounts.Type(e.Type, e.Auth())
-	if !ok && !m.Tainted {
-		var err error
-		if e.Plugin, err = registeredPlugin(ctx, r, m, apiPath); err != nil {
+
+	t, known := r.Mounts.Type(e.Type, e.Auth())
+	if !known && !m.Tainted {
+		plugin, err := registeredPlugin(ctx, r, m, apiPath)
+		if err != nil {
 			return err
 		}
-		t, ok = mount.Type{Auth: e.Auth()}, e.Plugin != nil
+		e.Plugin = plugin
+		t = mount.Type{Auth: e.Auth()}
+		known = plugin != nil
 	}
+	inAuthTable := m.Table == "auth"
+	mountable := known && !t.System && !t.Personal
+	sameKind := t.Auth == e.Auth() && t.Auth == inAuthTable
+
 	report := r.report.AddLoss
 	switch {
 	case m.Tainted:
-		m.lossReason, report = "not imported: the old server was disabling this mount", r.report.Note
-	case !ok || t.System || t.Personal || t.Auth != e.Auth() || t.Auth != (m.Table == "auth"):
-		description := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
+		m.lossReason = "not imported: the old server was disabling this mount"
+		report = r.report.Note
+	case !mountable || !sameKind:
+		description := "secrets engine"
+		if inAuthTable {
+			description = "auth method, so its clients cannot log in"
+		}
 		m.lossReason = fmt.Sprintf("not imported: this server has no %q %s", e.Type, description)
 		if !mount.IsReservedType(r.Mounts.Types(), e.Type) {
 			m.lossReason += ". To import the mount, first register its plugin, using the mount's type as the plugin name"
 		}
-		if unused, err := r.isUnusedBuiltin(ns, m); unused || err != nil {
+
+		unused, err := r.isUnusedBuiltin(ns, m)
+		if err != nil {
 			return err
 		}
+		if unused {
+			return nil
+		}
 	case len(m.Config.unknown) > 0:
-		m.lossReason, report = "not imported: "+unknownTuningReason(m), r.report.Alert
+		m.lossReason = "not imported: " + unknownTuningReason(m)
+		report = r.report.Alert
 	default:
 		if err := ns.table.Add(e); err != nil {
 			m.lossReason = "not imported: " + err.Error()
@@ -61,7 +79,8 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 }
 
 func unknownTuningReason(m *oldMount) string {
-	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
+	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. "+
+		"Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
 // tuneBuiltin applies the settings of m to a built-in mount. Unlike a mount with a takeover.Importer, it keeps its current UUID.
@@ -77,14 +96,19 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	}
 
 	defaults := mount.System()
-	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
-		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
+	untuned, _ := defaults.Find(e.Path)
+	alreadyTuned := untuned != nil && !sameJSON(existing.Config, untuned.Config)
+	if alreadyTuned && !sameJSON(existing.Config, e.Config) {
+		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. "+
+			"Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
+	existing.Config = e.Config
 
 	// Copy the mount's accessor, unless the old root namespace becomes a non-root namespace. In that case, this cluster's root
 	// namespace may already use that accessor.
-	if existing.Config = e.Config; !ns.moved {
-		existing.Accessor, existing.Description = e.Accessor, e.Description
+	if !ns.moved {
+		existing.Accessor = e.Accessor
+		existing.Description = e.Description
 	}
 	return nil
 }
@@ -108,7 +132,8 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 
 // importMount has the mount's engine import the data of m.
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
-	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
+	apiPath := ns.path + m.apiPath()
+	prefix := m.storagePrefix(ns)
 	if m.lossReason != "" {
 		return r.snapshot.Skip(prefix)
 	}

@@ -83,8 +83,16 @@ func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWr
 			return err
 		}
 	}
-	for kind, subPrefix := range map[string]string{"config": "oidc_tokens/config/", "role": "oidc_tokens/roles/", "assignment": "oidc_provider/assignment/", "scope": "oidc_provider/scope/",
-		"client": "oidc_provider/client/", "provider": "oidc_provider/provider/"} {
+
+	prefixByKind := map[string]string{
+		"config":     "oidc_tokens/config/",
+		"role":       "oidc_tokens/roles/",
+		"assignment": "oidc_provider/assignment/",
+		"scope":      "oidc_provider/scope/",
+		"client":     "oidc_provider/client/",
+		"provider":   "oidc_provider/provider/",
+	}
+	for kind, subPrefix := range prefixByKind {
 		for key, err := range r.snapshot.ListKeys(identityPrefix + subPrefix) {
 			if err != nil {
 				return err
@@ -95,10 +103,13 @@ func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWr
 			if err != nil {
 				return err
 			}
-			if old == nil || kind == "assignment" && name == "allow_all" { // built into every server
+			builtin := kind == "assignment" && name == "allow_all"
+			if old == nil || builtin {
 				continue
 			}
-			if err := adopt(kind, name, func(req *engine.Request) error { return oidcapi.Import(req.Storage, kind, name, old.ImportedRecord) }); err != nil {
+
+			store := func(req *engine.Request) error { return oidcapi.Import(req.Storage, kind, name, old.ImportedRecord) }
+			if err := adopt(kind, name, store); err != nil {
 				return err
 			}
 		}
@@ -108,7 +119,9 @@ func (r *importRun) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWr
 
 // readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object must not be imported.
 func (r *importRun) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
-	apiPath, old, fields := ns.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
+	apiPath := ns.path + "identity/oidc/" + kind + "/" + name
+	old := new(oldOIDC)
+	fields := takeover.Record{}
 	for _, into := range []any{old, &fields} {
 		if _, err := r.readJSON(key, into); err != nil {
 			return nil, err
@@ -127,8 +140,11 @@ func (r *importRun) readOIDCObject(ns *oldNamespace, kind, name, key string) (*o
 		r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
 		return nil, nil
 	}
-	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
-	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
+
+	old.Public = old.Type == 1
+	old.TTL = seconds(old.TokenTTL)
+	old.IDTokenTTL = seconds(time.Duration(old.IDTokenTTL))
+	old.AccessTokenTTL = seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
 		r.report.AddLoss(apiPath, "the client's client_credentials flow is not imported, because this server does not support that flow")
 	}
@@ -165,14 +181,19 @@ func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error
 	}
 
 	for _, previous := range old.Ring {
-		if previous.ID == k.Current.ID || previous.ID == k.Next.ID || previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
+		if previous.ID == k.Current.ID || previous.ID == k.Next.ID {
+			continue
+		}
+		if previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
 			continue
 		}
 
 		public := new(jose.JSONWebKey)
-		if found, err := r.readJSON(identityPrefix+"oidc_tokens/public_keys/"+previous.ID, public); err != nil {
+		found, err := r.readJSON(identityPrefix+"oidc_tokens/public_keys/"+previous.ID, public)
+		if err != nil {
 			return nil, err
-		} else if !found {
+		}
+		if !found {
 			continue
 		}
 

@@ -98,11 +98,15 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 	t := &storedToken{name: path.Base(key)}
 	// Four fields are safe to ignore: type (only service tokens are stored), namespace_id (the storage key
 	// identifies the namespace), external_id (the same token in a longer format) and internal_meta (informational).
-	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
+	t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta")
+	if err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
-	t.DisplayName, t.Created = cmp.Or(t.DisplayName, t.LegacyDisplayName), cmp.Or(t.Created, t.LegacyCreated)
-	t.NumUses, t.ExplicitMaxTTL = stricterLimit(t.NumUses, t.LegacyNumUses), stricterLimit(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
+
+	t.DisplayName = cmp.Or(t.DisplayName, t.LegacyDisplayName)
+	t.Created = cmp.Or(t.Created, t.LegacyCreated)
+	t.NumUses = stricterLimit(t.NumUses, t.LegacyNumUses)
+	t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
 
 	id := path.Join(t.Path, t.name)
 	if ns.adopted != nil {

@@ -44,15 +44,16 @@ func (r *importRun) plan(ctx context.Context) error {
 func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err error) {
 	ns.issuers = map[string]string{}
 	if ns.adopted == nil {
-		err = r.openDestination(ctx, ns)
+		if err := r.openDestination(ctx, ns); err != nil {
+			return err
+		}
 	} else {
 		ns.table = mount.System()
 		tx := storage.Begin(r.store)
 		token.Initialize(tx, ns.id)
-		err = tx.Commit(ctx)
-	}
-	if err != nil {
-		return err
+		if err := tx.Commit(ctx); err != nil {
+			return err
+		}
 	}
 
 	ns.identities = identity.Open(ns.id)
@@ -67,14 +68,20 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 	if ns.table, err = mount.Load(ctx, storage.Begin(r.store), ns.id); err != nil {
 		return err
 	}
-	for _, required := range []struct{ prefix, problem string }{
+
+	mustBeEmpty := []struct{ prefix, problem string }{
 		{"token/old-keys", "has received an import already; use a new cluster or namespace for another import"},
-		{"identity/entity/id/", "has identities already (see 'vault list identity/entity/id'); import into a new cluster or namespace, before anyone logs in"},
-		{"identity/group/id/", "has identities already (see 'vault list identity/group/id'); import into a new cluster or namespace, before anyone logs in"},
-	} {
-		if empty, err := r.requireEmpty(ctx, "ns/"+ns.id+"/"+required.prefix); err != nil {
+		{"identity/entity/id/", "has identities already (see 'vault list identity/entity/id'); " +
+			"import into a new cluster or namespace, before anyone logs in"},
+		{"identity/group/id/", "has identities already (see 'vault list identity/group/id'); " +
+			"import into a new cluster or namespace, before anyone logs in"},
+	}
+	for _, required := range mustBeEmpty {
+		empty, err := r.requireEmpty(ctx, "ns/"+ns.id+"/"+required.prefix)
+		if err != nil {
 			return err
-		} else if !empty {
+		}
+		if !empty {
 			return engine.Invalidf("nothing was imported: %s %s", r.dest.displayName(), required.problem)
 		}
 	}
@@ -84,22 +91,33 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 // clearMountPath removes any existing mount at e's path. It fails if that mount has data, or if e's data is already in the cluster.
 func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e mount.Entry) error {
 	if apiPath, ok := r.dest.mounts[e.UUID]; ok {
-		return engine.Invalidf("nothing was imported: the mount %s%s already exists in this cluster at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
+		return engine.Invalidf("nothing was imported: the mount %s%s already exists in this cluster at %s; "+
+			"you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
 	}
-	if disabled, err := mount.Disabled(ctx, r.Store, e.UUID); err != nil {
-		return err
-	} else if disabled { // the cleanup of the disabled mount would delete the imported data too
-		return engine.Invalidf("nothing was imported: an earlier copy of the mount %s%s is still being deleted; wait until its leases are revoked", ns.path, e.Path)
-	}
-	if existing, ok := ns.table.Find(e.Path); ok {
-		if empty, err := r.requireEmpty(ctx, mount.DataPrefix(existing.UUID)); err != nil {
-			return err
-		} else if !empty {
-			return engine.Invalidf("nothing was imported: the mount at %s%s already contains data; disable that mount, or import into a new cluster", ns.path, e.Path)
-		}
 
-		ns.table.Entries = slices.DeleteFunc(ns.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
+	disabled, err := mount.Disabled(ctx, r.Store, e.UUID)
+	if err != nil {
+		return err
 	}
+	if disabled { // the cleanup of the disabled mount would delete the imported data too
+		return engine.Invalidf("nothing was imported: an earlier copy of the mount %s%s is still being deleted; "+
+			"wait until its leases are revoked", ns.path, e.Path)
+	}
+
+	existing, ok := ns.table.Find(e.Path)
+	if !ok {
+		return nil
+	}
+	empty, err := r.requireEmpty(ctx, mount.DataPrefix(existing.UUID))
+	if err != nil {
+		return err
+	}
+	if !empty {
+		return engine.Invalidf("nothing was imported: the mount at %s%s already contains data; "+
+			"disable that mount, or import into a new cluster", ns.path, e.Path)
+	}
+
+	ns.table.Entries = slices.DeleteFunc(ns.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
 	return nil
 }
 
@@ -116,7 +134,8 @@ func (r *importRun) saveTables(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
+
+	err := w.runInBatch(ctx, func(tx *storage.Tx) error {
 		tree, err := namespace.Load(ctx, tx)
 		if err != nil {
 			return err
@@ -125,7 +144,8 @@ func (r *importRun) saveTables(ctx context.Context) error {
 			return storage.ErrConflict
 		}
 		return tree.Adopt(ctx, tx, adopted)
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 

@@ -14,30 +14,47 @@ import (
 func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
 	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)
-	if err != nil || len(e.Versions) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(e.Versions) == 0 {
+		return nil, nil
 	}
 
 	p := &mount.Plugin{Version: m.Version, Backend: m.Backend}
-	if _, same := e.Find(m.Version); same && (e.Pinned == "" || e.Pinned == m.Version) {
+	_, registered := e.Find(m.Version)
+	pinnedToOther := e.Pinned != "" && e.Pinned != m.Version
+	if registered && !pinnedToOther {
 		return p, nil
 	}
-	if p.Version, err = r.Plugins.Choose(ctx, r.Store, id, ""); err == nil && m.Version != "" {
-		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this server runs a different version; check that the new version can read the imported data", m.Version, id))
+
+	p.Version, err = r.Plugins.Choose(ctx, r.Store, id, "")
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	if m.Version != "" {
+		r.report.Note(apiPath, fmt.Sprintf("the old server ran version %s of the %s, and this server runs a different version; "+
+			"check that the new version can read the imported data", m.Version, id))
+	}
+	return p, nil
 }
 
 // pluginLease converts the lease of a secret or token into the form needed by the plugin mounted at e.
 func pluginLease(e *mount.Entry, old *oldLease) takeover.Lease {
 	l := takeover.Lease{Path: strings.TrimPrefix(old.Path, e.Path)}
 	if s := old.Secret; s != nil {
-		l.Internal, l.TTL, l.MaxTTL, l.Data = s.Internal, s.TTL, s.MaxTTL, old.Data
+		l.Internal = s.Internal
+		l.TTL, l.MaxTTL = s.TTL, s.MaxTTL
+		l.Data = old.Data
 		return l
 	}
 
 	a := old.Auth
-	l.Internal, l.TTL, l.MaxTTL, l.Period, l.DisplayName, l.Alias = a.Internal, a.TTL, a.MaxTTL, a.Period, a.DisplayName, a.Alias.Name
+	l.Internal = a.Internal
+	l.TTL, l.MaxTTL = a.TTL, a.MaxTTL
+	l.Period = a.Period
+	l.DisplayName = a.DisplayName
+	l.Alias = a.Alias.Name
 	for _, group := range a.Groups {
 		l.Groups = append(l.Groups, group.Name)
 	}

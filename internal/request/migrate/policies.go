@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -45,11 +44,15 @@ type oldPolicy struct {
 // importPolicies imports ACL and password policies.
 func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error {
 	for _, err := range r.snapshot.ListKeys(ns.prefix + "sys/policy-") {
-		return cmp.Or(err, errSentinel)
+		if err != nil {
+			return err
+		}
+		return errSentinel // any record with this prefix belongs to Sentinel
 	}
 
 	creating := r.creatingRoutes(ns)
-	w, prefix := &batchWriter{store: r.store}, ns.prefix+"sys/policy/"
+	w := &batchWriter{store: r.store}
+	prefix := ns.prefix + "sys/policy/"
 	ns.policies.stored = map[string]bool{}
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
@@ -59,16 +62,21 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 		if _, err := r.readJSON(key, &p); err != nil {
 			return err
 		}
-		name := strings.ToLower(strings.TrimPrefix(key, prefix))
-		switch {
-		case p.Type != 0:
+		if p.Type != 0 {
 			return errSentinel
-		case name == policy.ResponseWrapping || name == "root": // built into every server
-		case !p.Expiration.IsZero() && p.Expiration.Before(time.Now()) && name != "default":
-		default:
-			if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p, creating) }); err != nil {
-				return err
-			}
+		}
+
+		name := strings.ToLower(strings.TrimPrefix(key, prefix))
+		if name == policy.ResponseWrapping || name == "root" { // built into every server
+			continue
+		}
+		expired := !p.Expiration.IsZero() && p.Expiration.Before(time.Now())
+		if expired && name != "default" {
+			continue
+		}
+
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importPolicy(ctx, tx, ns, name, p, creating) }); err != nil {
+			return err
 		}
 	}
 
@@ -78,9 +86,10 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 	return w.flush(ctx)
 }
 
-var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
+var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. " +
+	"Replace them with ACL policies first")
 
-// creatingRoutes returns those of ns and its descendants.
+// creatingRoutes returns the routes in ns and its descendants that accept create or update, where Vault accepts only one.
 func (r *importRun) creatingRoutes(ns *oldNamespace) (all []gainedrights.Route) {
 	for _, other := range r.namespaces {
 		below, ok := strings.CutPrefix(other.path, ns.path)
@@ -101,21 +110,29 @@ func (r *importRun) creatingRoutes(ns *oldNamespace) (all []gainedrights.Route) 
 func (r *importRun) importPolicy(
 	ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy, creating []gainedrights.Route,
 ) error {
-	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
+	apiPath := ns.path + "sys/policies/acl/" + name
+	text := p.Raw
+	parsed := policy.Salvage(name, text)
 	_, parseErr := policy.Parse(name, text)
 	options := policy.Options{Slashes: p.Slashes, Wildcards: p.Wildcards}
 	parsed.SetOptions(options)
 
 	switch {
 	case parsed.DeniesAll:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed: %v. Until you rewrite the policy, every request by a token with this policy is denied", parseErr))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed: %v. "+
+			"Until you rewrite the policy, every request by a token with this policy is denied", parseErr))
 	case !p.Expiration.IsZero():
 		text = denyPaths(parsed.Policy)
-		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. The imported policy therefore denies every path listed in the old policy. To restore access, write the policy again without an expiry. Then delete the policy yourself when that access should end")
+		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+
+			", but policies cannot expire on this server. The imported policy therefore denies every path listed in the old policy. "+
+			"To restore access, write the policy again without an expiry. Then delete the policy yourself when that access should end")
 	case len(parsed.Denied) > 0:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce. Until you rewrite the policy, tokens that have it are denied access to %s. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce. "+
+			"Until you rewrite the policy, tokens that have it are denied access to %s. "+
+			"The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
 	case parseErr != nil:
-		r.report.Note(apiPath, fmt.Sprintf("the policy works as before, but this server will reject the same text if you write the policy again: %v", parseErr))
+		r.report.Note(apiPath, fmt.Sprintf("the policy works as before, "+
+			"but this server will reject the same text if you write the policy again: %v", parseErr))
 	case len(parsed.Rules) > 0:
 		for _, warning := range parsed.Warnings() {
 			r.report.Note(apiPath, "the policy works as before, but check "+warning)
@@ -136,7 +153,9 @@ func (r *importRun) importPolicy(
 	if parsed.Templated() {
 		ns.policies.templated = append(ns.policies.templated, parsed.Policy)
 	}
-	ns.policies.usesGroupNames = ns.policies.usesGroupNames || strings.Contains(text, "identity.groups")
+	if strings.Contains(text, "identity.groups") {
+		ns.policies.usesGroupNames = true
+	}
 	return nil
 }
 
@@ -148,12 +167,17 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	if err != nil {
 		return err
 	}
-	switch {
-	case !found || existing == imported || name == "default" && existing == acl.Source{Text: policy.Default}:
-	case name == "default":
-		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites a changed policy. First replace that policy with the old server's default policy", r.dest.displayName())
-	default:
-		return engine.Invalidf("nothing was imported: %s already has another policy named %q, and imported tokens and roles would get that policy's permissions. Rename or delete the existing policy", r.dest.displayName(), name)
+
+	unmodifiedDefault := name == "default" && existing == acl.Source{Text: policy.Default}
+	if found && existing != imported && !unmodifiedDefault {
+		if name == "default" {
+			return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, "+
+				"and an import never overwrites a changed policy. "+
+				"First replace that policy with the old server's default policy", r.dest.displayName())
+		}
+		return engine.Invalidf("nothing was imported: %s already has another policy named %q, "+
+			"and imported tokens and roles would get that policy's permissions. "+
+			"Rename or delete the existing policy", r.dest.displayName(), name)
 	}
 
 	r.report.Counts["policies"]++
@@ -189,14 +213,19 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 		}
 
 		r.report.Counts["password policies"]++
-		if err := w.runInBatch(ctx, func(tx *storage.Tx) error {
-			if existing, err := r.Store.Get(ctx, password.Key(ns.id, name)); err != nil || string(existing.Value) == p.Policy {
+		err = w.runInBatch(ctx, func(tx *storage.Tx) error {
+			existing, err := r.Store.Get(ctx, password.Key(ns.id, name))
+			if err != nil {
 				return err
+			}
+			if string(existing.Value) == p.Policy {
+				return nil
 			}
 			tx.Put(password.Key(ns.id, name), []byte(p.Policy))
 			tx.Put(password.ExactKey(ns.id, name), []byte("1"))
 			return nil
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -29,7 +29,10 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
-				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the policy's permissions, which it did not grant on the old server. First rename or delete the policy on this cluster",
+				return engine.Invalidf("nothing was imported: %s refers to the policy %q, "+
+					"which exists in %s but not on the old server. "+
+					"After the import, that reference would grant the policy's permissions, which it did not grant on the old server. "+
+					"First rename or delete the policy on this cluster",
 					holder, name, r.dest.displayName())
 			}
 		}
@@ -60,8 +63,13 @@ func grantedPolicies(record []byte) (names []string) {
 	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies
 
 	for key, value := range fields {
+		key = strings.ToLower(key)
+		if !strings.Contains(key, "policies") || strings.HasPrefix(key, "disallowed") {
+			continue
+		}
+
 		var list []string
-		if key = strings.ToLower(key); strings.Contains(key, "policies") && !strings.HasPrefix(key, "disallowed") && json.Unmarshal(value, &list) == nil {
+		if err := json.Unmarshal(value, &list); err == nil {
 			names = append(names, list...)
 		}
 	}

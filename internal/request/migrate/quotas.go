@@ -46,7 +46,11 @@ func (q *oldQuota) rule() quota.Rule {
 	}
 
 	if q.Type == quota.RateLimit {
-		rule.Rate, rule.Interval, rule.BlockInterval, rule.GroupBy, rule.SecondaryRate = q.Rate, q.Interval, q.BlockInterval, q.GroupBy, q.SecondaryRate
+		rule.Rate = q.Rate
+		rule.Interval = q.Interval
+		rule.BlockInterval = q.BlockInterval
+		rule.GroupBy = q.GroupBy
+		rule.SecondaryRate = q.SecondaryRate
 		if rule.GroupBy == "" {
 			rule.GroupBy = quota.ByIP
 		}
@@ -101,15 +105,18 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		Headers  bool     `json:"enable_rate_limit_response_headers"`
 	}
 	configured, err := r.readJSON("sys/quotas/config", &config)
-	if err != nil || !configured && len(all) == 0 {
+	if err != nil {
 		return err
+	}
+	if !configured && len(all) == 0 {
+		return nil
 	}
 	if err := r.snapshot.Skip("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
 		return err
 	}
 
 	tx := storage.Begin(r.store)
-	if err := quota.Open(ns.id).Change(ctx, tx, func(rules *quota.Rules) error {
+	err = quota.Open(ns.id).Change(ctx, tx, func(rules *quota.Rules) error {
 		old := quota.Config{
 			ExemptPaths:     append(config.Exempt, config.Absolute...),
 			AuditLogging:    config.Audit,
@@ -124,18 +131,21 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		}
 
 		for _, q := range all {
-			other := q.Name
-			if !slices.ContainsFunc(rules.All, func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }) {
-				other = rules.Put(q)
+			sameName := func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }
+			conflicting := q.Name
+			if !slices.ContainsFunc(rules.All, sameName) {
+				conflicting = rules.Put(q)
 			}
-			if other != "" {
-				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and stays in effect")
+			if conflicting != "" {
+				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name,
+					"not imported: this cluster's quota "+conflicting+" has the same name or path, and stays in effect")
 				continue
 			}
 			r.report.Counts["quotas"]++
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	return tx.Commit(ctx)

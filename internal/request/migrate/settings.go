@@ -26,8 +26,11 @@ var internalPrefixes = []string{
 // therefore run after the other records have been imported.
 func (r *importRun) importSettings(ctx context.Context) error {
 	w := &batchWriter{store: r.store}
+	steps := []func(context.Context, *oldNamespace, *batchWriter) error{
+		r.importAuditDevices, r.importAuditedHeaders, r.importCORS, r.importUIHeaders, r.importLockouts, r.reportUnsupported,
+	}
 	for _, ns := range r.namespaces {
-		for _, step := range []func(context.Context, *oldNamespace, *batchWriter) error{r.importAuditDevices, r.importAuditedHeaders, r.importCORS, r.importUIHeaders, r.importLockouts, r.reportUnsupported} {
+		for _, step := range steps {
 			if err := step(ctx, ns, w); err != nil {
 				return err
 			}
@@ -51,21 +54,46 @@ func (r *source) reportEmpty() {
 		if strings.HasPrefix(key, "sys/policy/") { // the lost policy may have had deny rules
 			report = r.report.Alert
 		}
-		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete the file if a crash left it behind")
+		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. "+
+			"Restore the file from a backup, or delete the file if a crash left it behind")
 	}
 }
 
 // reportUnsupported reports known settings that cannot be imported, and marks the records under internalPrefixes as read.
 func (r *importRun) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
-	for _, known := range []struct {
+	unsupported := []struct {
 		prefix, path, text string
 		report             func(path, text string)
 	}{
-		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin on this cluster before the import", r.report.Note},
-		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.AddLoss},
-		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.AddLoss},
-		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config", r.report.Note},
-	} {
+		{
+			prefix: "core/plugin-catalog/",
+			path:   "sys/plugins/catalog",
+			text: "plugin registrations are not imported, because they refer to files on the old server. " +
+				"Register each plugin on this cluster before the import",
+			report: r.report.Note,
+		},
+		{
+			prefix: "core/plugin-runtime-catalog/",
+			path:   "sys/plugins/runtimes/catalog",
+			text:   "not imported: this server does not run plugins in containers",
+			report: r.report.AddLoss,
+		},
+		{
+			prefix: "sys/config/ui/custom-messages/",
+			path:   "sys/config/ui/custom-messages",
+			text:   "not imported: this server's web UI does not support custom messages",
+			report: r.report.AddLoss,
+		},
+		{
+			prefix: "core/raft/autopilot/configuration",
+			path:   "sys/storage/raft/autopilot/configuration",
+			text: "the old cluster had its own autopilot settings. " +
+				"If you need them, set them with: vault operator raft autopilot set-config",
+			report: r.report.Note,
+		},
+	}
+
+	for _, known := range unsupported {
 		for _, err := range r.snapshot.ListKeys(ns.prefix + known.prefix) {
 			if err != nil {
 				return err
@@ -109,7 +137,8 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for the feature %q (number of records: %d). Check whether you use that feature", name, counts[name]))
+		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for the feature %q (number of records: %d). "+
+			"Check whether you use that feature", name, counts[name]))
 	}
 	return r.snapshot.Skip(prefix)
 }
@@ -117,8 +146,12 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 // featureName returns the first segment of a storage key that is not a UUID or a generic name such as "core".
 func featureName(key string) string {
 	const uuidLength = 36
+	isGeneric := func(segment string) bool {
+		return slices.Contains([]string{"core", "sys", "config", "namespaces"}, segment) || len(segment) == uuidLength
+	}
+
 	segments := strings.Split(key, "/")
-	for len(segments) > 1 && (slices.Contains([]string{"core", "sys", "config", "namespaces"}, segments[0]) || len(segments[0]) == uuidLength) {
+	for len(segments) > 1 && isGeneric(segments[0]) {
 		segments = segments[1:]
 	}
 	return segments[0]

@@ -99,7 +99,8 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 
 	// The following settings can be ignored, because they only enable features that this server does not have.
 	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
-	if c.unknown = unknownFields[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
+	c.unknown = unknownFields[oldConfig](all)
+	if c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
 		c.unknown = append(c.unknown, "token_type")
 	}
 	return nil
@@ -140,7 +141,8 @@ func (m *oldMount) mountType() string {
 
 // resolve returns the mount's type and options on this server. The stored type may be an alias, such as kv-v2.
 func (m *oldMount) resolve() (kind string, options map[string]string) {
-	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
+	kind = strings.TrimPrefix(m.Type, "ns_")
+	if kind == "plugin" && m.Config.PluginName != "" {
 		kind = m.Config.PluginName
 	}
 
@@ -210,8 +212,11 @@ func seconds(d time.Duration) int64 {
 // readJSON decodes the record at key into out, and reports whether the record exists.
 func (r *source) readJSON(key string, out any) (bool, error) {
 	value, err := r.snapshot.Get(key)
-	if err != nil || value == nil {
+	if err != nil {
 		return false, err
+	}
+	if value == nil {
+		return false, nil
 	}
 
 	if err := json.Unmarshal(value, out); err != nil {
@@ -224,7 +229,8 @@ func (r *source) readJSON(key string, out any) (bool, error) {
 func (r *source) readNamespaces() error {
 	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Method{}
-	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
+	r.namespaces = []*oldNamespace{root}
+	r.byID = map[string]*oldNamespace{namespace.RootID: root}
 
 	for i := 0; i < len(r.namespaces); i++ { // r.namespaces grows as the loop finds child namespaces
 		prefix := r.namespaces[i].prefix + "core/namespaces/"
@@ -258,10 +264,12 @@ func (r *source) readNamespaces() error {
 			}
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))
-				child.adopted.Locked, child.adopted.UnlockKey = true, sum[:]
+				child.adopted.Locked = true
+				child.adopted.UnlockKey = sum[:]
 				r.report.Note(path, "the namespace was locked on the old server, and stays locked. Its unlock key is unchanged")
 			}
-			r.namespaces, r.byID[n.ID] = append(r.namespaces, child), child
+			r.namespaces = append(r.namespaces, child)
+			r.byID[n.ID] = child
 		}
 	}
 
@@ -283,8 +291,11 @@ func (r *source) readNamespaces() error {
 // would be mistaken for the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
 	for name, err := range r.snapshot.ListKeys(key) {
-		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
+		if err != nil {
 			return err
+		}
+		if name == key || strings.HasPrefix(name, key+"/") {
+			return nil
 		}
 	}
 

@@ -40,10 +40,11 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 		r.staging = stage.New(c.Store, c.Scratch)
 		r.store = r.staging
 	}
-	if err = convert(r); err == nil {
-		err = r.commit(ctx)
+
+	if err := convert(r); err != nil {
+		return nil, explainError(err, dest)
 	}
-	if err != nil {
+	if err := r.commit(ctx); err != nil {
 		return nil, explainError(err, dest)
 	}
 	return r.report, nil
@@ -66,8 +67,12 @@ func (r *importRun) commit(ctx context.Context) error {
 	if r.staging == nil {
 		return nil
 	}
-	if err := r.staging.Check(ctx); err != nil || r.options.DryRun {
+
+	if err := r.staging.Check(ctx); err != nil {
 		return err
+	}
+	if r.options.DryRun {
+		return nil
 	}
 
 	r.Logger.Info("the import is staged; replicating it")
@@ -79,9 +84,10 @@ func (r *importRun) commit(ctx context.Context) error {
 }
 
 // explainError rewrites an import's storage errors to tell the user what to do.
-func explainError(err error, h *destination) error {
+func explainError(err error, dest *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
-		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete the existing item, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
+		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; "+
+			"delete the existing item, or import into a new cluster or namespace", dest.displayName(), describeKey(exists.Key))
 	}
 	if full, ok := errors.AsType[*stage.DiskFullError](err); ok {
 		return engine.Invalidf("nothing was imported: %v; enlarge the server's data volume and run the import again", full)
@@ -89,10 +95,12 @@ func explainError(err error, h *destination) error {
 
 	switch {
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		text := "the active node lost leadership while committing the import, so the outcome is unknown: either everything or nothing was imported. Run the import again. If the first attempt succeeded, the second is rejected"
+		text := "the active node lost leadership while committing the import, so the outcome is unknown: " +
+			"either everything or nothing was imported. Run the import again. If the first attempt succeeded, the second is rejected"
 		return &engine.Error{Kind: engine.Unavailable, Text: text, Err: fmt.Errorf("%v", err)}
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run the import again", h.displayName())
+		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; "+
+			"run the import again", dest.displayName())
 	}
 	return err
 }

@@ -62,7 +62,8 @@ func (w *batchWriter) runInBatch(ctx context.Context, do func(tx *storage.Tx) er
 
 func (w *batchWriter) flush(ctx context.Context) error {
 	tx := w.tx
-	if w.tx = nil; tx == nil {
+	w.tx = nil
+	if tx == nil {
 		return ctx.Err()
 	}
 	return tx.Commit(ctx)
@@ -125,10 +126,15 @@ func (t *target) TryWrite(ctx context.Context, path string, r takeover.Record) (
 	}
 
 	err := t.Do(ctx, func(ctx context.Context, req *engine.Request) (err error) {
-		req.Operation, req.Path, req.Body = engine.Update, path, json.RawMessage(body)
-		if req.Data, _, err = engine.Decode(route.Fields, body, nil, params); err == nil {
-			_, err = route.Write(ctx, req)
+		req.Operation = engine.Update
+		req.Path = path
+		req.Body = json.RawMessage(body)
+		req.Data, _, err = engine.Decode(route.Fields, body, nil, params)
+		if err != nil {
+			return err
 		}
+
+		_, err = route.Write(ctx, req)
 		return err
 	})
 	if refused, ok := errors.AsType[*engine.Error](err); ok {

@@ -19,7 +19,9 @@ func (r *importRun) importTokensAndRoles(ctx context.Context, ns *oldNamespace) 
 		return err
 	}
 	defer r.releasePrepared()
-	prefix, w := ns.prefix+"sys/token/", &batchWriter{store: r.store}
+
+	prefix := ns.prefix + "sys/token/"
+	w := &batchWriter{store: r.store}
 	importOrReport := r.importTokens
 	if ns.moved {
 		importOrReport = r.reportMovedTokens
@@ -56,7 +58,8 @@ func (r *importRun) importTokens(ctx context.Context, ns *oldNamespace, w *batch
 	}
 
 	return r.eachToken(ns, func(old *storedToken) error {
-		apiPath, node := ns.path+"auth/token/accessors/"+old.Accessor, r.tokenTree[r.tokenKey(old.ID)]
+		apiPath := ns.path + "auth/token/accessors/" + old.Accessor
+		node := r.tokenTree[r.tokenKey(old.ID)]
 		switch {
 		case node.state == tokenImported:
 			return r.importToken(ctx, ns, w, old, node)
@@ -84,7 +87,8 @@ func (r *importRun) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *ba
 	})
 
 	if valid > 0 {
-		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they belong to the old root namespace, and a token cannot move to another namespace. Their clients must log in again", valid))
+		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they belong to the old root namespace, "+
+			"and a token cannot move to another namespace. Their clients must log in again", valid))
 	}
 	return err
 }
@@ -116,26 +120,38 @@ func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchW
 	if !t.FollowsRole {
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
 	}
-	issuer, ok := ns.findMount(old.Path), true
+
+	issuer := ns.findMount(old.Path)
 	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path names the wrapped request, not the token's issuer
-		if issuer, ok = ns.table.Find("auth/token/"); !ok {
+		tokenMount, ok := ns.table.Find("auth/token/")
+		if !ok {
 			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}
+		issuer = tokenMount
 		if t.Renewable && !t.Wraps { // a renewal needs the token's auth method, which is not imported
 			t.Renewable = false
 			r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor,
 				"the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
 	}
-	if t.Mount = issuer.UUID; t.Expires != 0 {
+	t.Mount = issuer.UUID
+	if t.Expires != 0 {
 		t.Max = r.maxTTL(issuer, t.Expires-t.Created, seconds(old.lease.Auth.MaxTTL))
 	}
-	if ok, err := r.importCubbyhole(ctx, ns, w, old, t); err != nil || !ok {
+
+	usable, err := r.importCubbyhole(ctx, ns, w, old, t)
+	if err != nil {
 		return err
 	}
-	parent, parents := "", ns.tokens
+	if !usable {
+		return nil
+	}
+
+	parent := ""
+	parentStore := ns.tokens
 	if node.parent != (tokenKey{}) {
-		parent, parents = old.Parent, r.tokenTree[node.parent].ns.tokens
+		parent = old.Parent
+		parentStore = r.tokenTree[node.parent].ns.tokens
 	}
 
 	r.report.Counts["tokens"]++
@@ -143,7 +159,7 @@ func (r *importRun) importToken(ctx context.Context, ns *oldNamespace, w *batchW
 		if err := r.importProof(ctx, tx, ns, issuer, old, t); err != nil {
 			return err
 		}
-		return ns.tokens.Adopt(tx, old.ID, t, parent, parents)
+		return ns.tokens.Adopt(tx, old.ID, t, parent, parentStore)
 	})
 }
 
@@ -169,11 +185,16 @@ func (r *importRun) importProof(
 	if !ok {
 		return nil
 	}
-	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
-		t.Renewable = false
-		r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: the token's auth method cannot check that the original login is still valid")
+	t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal)
+	if err != nil {
+		return err
 	}
-	return err
+	if t.Proof == "" {
+		t.Renewable = false
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: "+
+			"the token's auth method cannot check that the original login is still valid")
+	}
+	return nil
 }
 
 // maxTTL returns the maximum lifetime, in seconds, of a token or lease issued by mount e. ownLimit is the maximum that is set

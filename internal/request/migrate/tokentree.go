@@ -40,12 +40,16 @@ func (r *source) readTokenTree() error {
 	if r.tokenTree != nil {
 		return nil
 	}
-	tree, now := tokenTree{}, time.Now()
+
+	tree := tokenTree{}
+	now := time.Now()
 	for _, ns := range r.namespaces {
 		err := r.eachToken(ns, func(t *storedToken) error {
 			n := &tokenNode{ns: ns, parent: r.tokenKey(t.Parent), expires: unixOrZero(t.lease.Expires)}
 			switch {
-			case t.revoked(now), !t.isWrappingToken() && ns.tokenWithholdReason(t.Path) != "":
+			case t.revoked(now):
+				n.state = tokenRevoked
+			case !t.isWrappingToken() && ns.tokenWithholdReason(t.Path) != "":
 				n.state = tokenRevoked
 			case ns.moved, len(t.unknown) > 0:
 				n.state = tokenWithheld
@@ -80,7 +84,8 @@ func (tree tokenTree) resolve(n *tokenNode) {
 		n.parent = tokenKey{} // Vault accepts a token whose parent is missing, and its tidy operation makes that token an orphan
 	} else {
 		tree.resolve(parent)
-		n.state, n.expires = max(n.state, parent.state), stricterLimit(n.expires, parent.expires)
+		n.state = max(n.state, parent.state)
+		n.expires = stricterLimit(n.expires, parent.expires)
 		parent.hasChildren = true
 	}
 	n.resolved = true

@@ -11,7 +11,8 @@ import "strings"
 func (ns *oldNamespace) tokenWithholdReason(path string) string {
 	for _, m := range ns.mounts {
 		if m.Tainted && m.Table == "auth" && strings.HasPrefix(path, m.apiPath()) {
-			return "not imported: the old server was disabling the auth method that issued this token, and disabling an auth method revokes its tokens"
+			return "not imported: the old server was disabling the auth method that issued this token, " +
+				"and disabling an auth method revokes its tokens"
 		}
 	}
 	return ""
