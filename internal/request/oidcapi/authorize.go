@@ -94,6 +94,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err != nil {
 		return nil, err
 	}
+
 	app, err := clientByID(ctx, req.Storage, in.ClientID)
 	if err != nil {
 		return nil, err
@@ -106,11 +107,13 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	case !app.allowsRedirect(in.RedirectURI):
 		return in.reject("", oauthError{"invalid_request", "redirect_uri is not registered for this client"})
 	}
+
 	issuer, err := a.providerIssuer(c, p, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
 	redirectWith := func(params url.Values) string { return in.redirectURL(issuer, params) }
+
 	oauthErr := in.validate(app)
 	var user *identity.Caller
 	if oauthErr == nil {
@@ -118,6 +121,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 			return nil, err
 		}
 	}
+
 	authTime, err := loginTime(ctx, c)
 	if err != nil {
 		return nil, err
@@ -135,6 +139,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 		return nil, err
 	}
 	req.Due.Add(expires+1, codePrefix+hashSecret(code))
+
 	return okResponse(authorized{code, in.State, redirectWith(url.Values{"code": {code}})})
 }
 
@@ -157,6 +162,7 @@ func (in *authRequest) redirectURL(issuer string, params url.Values) string {
 		params.Set("state", in.State)
 	}
 	params.Set("iss", issuer) // RFC 9207
+
 	separator := "?"
 	if strings.Contains(in.RedirectURI, "?") {
 		separator = "&"
@@ -234,6 +240,7 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	if err != nil {
 		return nil, &oauthError{"access_denied", err.Error()}, nil
 	}
+
 	assigned, err := app.isAssigned(ctx, req.Storage, user)
 	if err == nil && !assigned {
 		return nil, &oauthError{"access_denied", "this user is not in any of the client's assignments"}, nil
@@ -247,6 +254,7 @@ func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil
 	}
+
 	first := c.Token.CreatedAt().Unix()
 	for t, err := range c.Home.Tokens.Line(ctx, c.Tx, c.Token) {
 		if err != nil {

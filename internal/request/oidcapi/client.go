@@ -63,13 +63,44 @@ func (a *API) clientRoutes() []engine.Route {
 	responses := func(read any) engine.Answers {
 		return engine.Answers{engine.Read: read, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	}
+
 	return []engine.Route{
-		{Path: "oidc/client", Help: "List the clients.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[listedClient]{}}, List: listClients},
-		{Path: "oidc/client/{name}", Help: "A client: an application whose users sign in through this server.", Fields: withNameField("Name of the client.", param.Fields[client]()...), AnyNode: true, Exists: clients.exists,
-			Answers: responses(param.Answer[client]{}), Read: clients.read, Write: a.writeClient, Delete: deleteClient},
-		{Path: "oidc/assignment", Help: "List the assignments.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAssignments},
-		{Path: "oidc/assignment/{name}", Help: "An assignment, which lists the entities and groups that may use a client.", Fields: withNameField("Name of the assignment.", param.Fields[assignment]()...), AnyNode: true, Exists: assignments.exists,
-			Answers: responses(param.Answer[assignment]{}), Read: readAssignment, Write: writeAssignment, Delete: deleteAssignment},
+		{
+			Path:    "oidc/client",
+			Help:    "List the clients.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.List: engine.Named[listedClient]{}},
+			List:    listClients,
+		},
+		{
+			Path:    "oidc/client/{name}",
+			Help:    "A client: an application whose users sign in through this server.",
+			Fields:  withNameField("Name of the client.", param.Fields[client]()...),
+			AnyNode: true,
+			Exists:  clients.exists,
+			Answers: responses(param.Answer[client]{}),
+			Read:    clients.read,
+			Write:   a.writeClient,
+			Delete:  deleteClient,
+		},
+		{
+			Path:    "oidc/assignment",
+			Help:    "List the assignments.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    listAssignments,
+		},
+		{
+			Path:    "oidc/assignment/{name}",
+			Help:    "An assignment, which lists the entities and groups that may use a client.",
+			Fields:  withNameField("Name of the assignment.", param.Fields[assignment]()...),
+			AnyNode: true,
+			Exists:  assignments.exists,
+			Answers: responses(param.Answer[assignment]{}),
+			Read:    readAssignment,
+			Write:   writeAssignment,
+			Delete:  deleteAssignment,
+		},
 	}
 }
 
@@ -82,6 +113,7 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 	if err != nil {
 		return nil, err
 	}
+
 	c := param.New[client]()
 	if old != nil {
 		*c = *old
@@ -96,6 +128,7 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 	if err := a.checkClient(ctx, req, c); err != nil {
 		return nil, err
 	}
+
 	if old == nil {
 		c.ID = rand.Text() + rand.Text()[:6]
 		if c.Type == confidential {
@@ -115,6 +148,7 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 	case c.AccessTokenTTL <= 0 || c.IDTokenTTL <= 0:
 		return engine.Invalidf("access_token_ttl and id_token_ttl must be at least one second")
 	}
+
 	for _, uri := range c.Redirects {
 		if err := checkRedirect(uri); err != nil {
 			return err
@@ -128,6 +162,7 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 			return err
 		}
 	}
+
 	k, err := a.ensureKey(ctx, req, c.Key)
 	if err != nil {
 		return err
@@ -158,6 +193,7 @@ func (c *client) allowsRedirect(uri string) bool {
 	if len(uri) > maxParamSize {
 		return false
 	}
+
 	requested, isLoopback := stripLoopbackPort(uri)
 	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
@@ -168,6 +204,7 @@ func stripLoopbackPort(uri string) (string, bool) {
 	if err != nil || u.Scheme != "http" || u.User != nil {
 		return "", false
 	}
+
 	ip, err := netip.ParseAddr(u.Hostname())
 	if u.Hostname() != "localhost" && (err != nil || !ip.IsLoopback()) {
 		return "", false
@@ -189,6 +226,7 @@ func deleteClient(ctx context.Context, req *engine.Request) (*engine.Response, e
 	if err != nil || c == nil {
 		return nil, err
 	}
+
 	req.Storage.Delete(clientIDPrefix + c.ID)
 	req.Storage.Delete(clients.prefix + name)
 	return nil, nil
@@ -204,6 +242,7 @@ func listClients(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if err != nil {
 		return nil, err
 	}
+
 	if len(names) == 0 {
 		return nil, engine.ErrNotFound
 	}
@@ -218,6 +257,7 @@ func clientByID(ctx context.Context, v storage.View, id string) (*client, error)
 	if !call.ValidName(id) {
 		return nil, nil
 	}
+
 	name, err := v.Get(ctx, clientIDPrefix+id)
 	if err != nil || !name.Exists() {
 		return nil, err
@@ -263,6 +303,7 @@ func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response
 	if err := checkName("assignment", name); err != nil {
 		return nil, err
 	}
+
 	a, err := assignments.load(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
@@ -270,6 +311,7 @@ func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response
 	if a == nil {
 		a = new(assignment)
 	}
+
 	if err := param.Update(req.Data, a); err != nil {
 		return nil, err
 	}
@@ -282,6 +324,7 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	if name == allowAll {
 		return nil, engine.Invalidf("the assignment %q is built in and cannot be deleted", name)
 	}
+
 	var users []string
 	err := clients.forEach(ctx, req.Storage, func(user string, c *client) error {
 		if slices.Contains(c.Assignments, name) {
@@ -295,6 +338,7 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the assignment %q cannot be deleted: it is used by these clients: %s", name, strings.Join(users, ", "))
 	}
+
 	req.Storage.Delete(assignments.prefix + name)
 	return nil, nil
 }

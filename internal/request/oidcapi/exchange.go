@@ -49,15 +49,33 @@ const accessTokenPrefix = "oidc/access/"
 func (a *API) exchangeRoutes() []engine.Route {
 	info := engine.Bare{Data: engine.Either{map[string]any{}, refusal{}}}
 	return []engine.Route{
-		{Path: "oidc/provider/{name}/token", Help: "Exchange an authorization code for tokens.", Fields: withNameField("Name of the provider.", param.Fields[tokenRequest]()...), Public: true, FreeForm: true,
-			Answers: engine.Answers{engine.Update: engine.Bare{Data: engine.Either{tokens{}, refusal{}}}}, Write: call.Handle(a.exchange)},
-		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims of the user whom the access token identifies.", Public: true, FreeForm: true,
-			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "Access token. Not needed if you send it in a header."}),
-			Answers: engine.Answers{engine.Read: info, engine.Update: info}, Read: call.Handle(a.userinfo), Write: call.Handle(a.userinfo)},
+		{
+			Path:     "oidc/provider/{name}/token",
+			Help:     "Exchange an authorization code for tokens.",
+			Fields:   withNameField("Name of the provider.", param.Fields[tokenRequest]()...),
+			Public:   true,
+			FreeForm: true,
+			Answers:  engine.Answers{engine.Update: engine.Bare{Data: engine.Either{tokens{}, refusal{}}}},
+			Write:    call.Handle(a.exchange),
+		},
+		{
+			Path:     "oidc/provider/{name}/userinfo",
+			Help:     "Return the claims of the user whom the access token identifies.",
+			Public:   true,
+			FreeForm: true,
+			Fields: withNameField("Name of the provider.",
+				engine.Field{Name: "access_token", Help: "Access token. Not needed if you send it in a header."}),
+			Answers: engine.Answers{engine.Read: info, engine.Update: info},
+			Read:    call.Handle(a.userinfo),
+			Write:   call.Handle(a.userinfo),
+		},
 	}
 }
 
-var errInvalidGrant = oauthError{"invalid_grant", "the code is unknown, expired or already used, or it does not match the client, redirect_uri or code_verifier"}
+var errInvalidGrant = oauthError{
+	"invalid_grant",
+	"the code is unknown, expired or already used, or it does not match the client, redirect_uri or code_verifier",
+}
 
 func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[tokenRequest](req.Data)
@@ -68,12 +86,14 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	if err != nil {
 		return nil, err
 	}
+
 	app, basic, err := authenticateClient(ctx, req, in)
 	switch {
 	case err != nil:
 		return nil, err
 	case app == nil || !p.allows(app.ID):
-		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_client", "the client is unknown, sent the wrong secret, or may not use this provider"})
+		resp, err := errorResponse(http.StatusUnauthorized,
+			oauthError{"invalid_client", "the client is unknown, sent the wrong secret, or may not use this provider"})
 		if basic {
 			resp.Raw.Header = http.Header{"Www-Authenticate": {`Basic realm="strongroom"`}}
 		}
@@ -83,6 +103,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	case in.Grant != "authorization_code":
 		return errorResponse(http.StatusBadRequest, oauthError{"unsupported_grant_type", "grant_type must be authorization_code"})
 	}
+
 	codeKey := codePrefix + hashSecret(in.Code)
 	stored := new(authCode)
 	if _, err := storage.GetJSON(ctx, req.Storage, codeKey, stored); err != nil {
@@ -95,6 +116,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 		req.Storage.Delete(accessTokenPrefix + stored.AccessTokenHash)
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
+
 	stored.Used = true
 	allowed, err := stored.revalidate(ctx, c, req)
 	if err != nil {
@@ -106,6 +128,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 		}
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
+
 	out, err := a.issueTokens(ctx, c, req, allowed, stored, in.Code)
 	if err != nil {
 		return nil, err
@@ -141,6 +164,7 @@ func authenticateClient(ctx context.Context, req *engine.Request, in *tokenReque
 		}
 		id, secret = user, password
 	}
+
 	app, err = clientByID(ctx, req.Storage, id)
 	if err != nil || app == nil || subtle.ConstantTimeCompare([]byte(app.Secret), []byte(secret)) != 1 {
 		return nil, basic, err
@@ -148,7 +172,9 @@ func authenticateClient(ctx context.Context, req *engine.Request, in *tokenReque
 	return app, basic, nil
 }
 
-func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request, allowed *validGrant, stored *authCode, code string) (*tokens, error) {
+func (a *API) issueTokens(
+	ctx context.Context, c *call.Call, req *engine.Request, allowed *validGrant, stored *authCode, code string,
+) (*tokens, error) {
 	app, user := allowed.client, allowed.user
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, app.Key)
 	if err != nil {
@@ -161,6 +187,7 @@ func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request
 	if err != nil {
 		return nil, err
 	}
+
 	now := time.Now()
 	claims, err := scopeClaims(ctx, req, allowed.scopes, user, now)
 	if err != nil {
@@ -171,11 +198,13 @@ func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request
 	if stored.Nonce != "" {
 		claims["nonce"] = stored.Nonce
 	}
+
 	out := &tokens{Access: rand.Text() + rand.Text(), Type: "Bearer", Expires: app.AccessTokenTTL}
 	claims["at_hash"], claims["c_hash"] = halfHash(k.Current.Algorithm, out.Access), halfHash(k.Current.Algorithm, code)
 	if out.ID, err = k.Sign(claims); err != nil {
 		return nil, err
 	}
+
 	rec := accessToken{stored.grant, now.Unix() + app.AccessTokenTTL}
 	rec.Scopes = allowed.scopes
 	req.Due.Add(rec.Expires+1, accessTokenPrefix+hashSecret(out.Access))
@@ -211,6 +240,7 @@ func scopeClaims(ctx context.Context, req *engine.Request, names []string, user 
 		if s == nil {
 			continue
 		}
+
 		template, err := oidc.ParseTemplate(s.Template)
 		if err != nil {
 			return nil, err
@@ -227,15 +257,18 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 	if token == "" {
 		token = req.Data.String("access_token")
 	}
+
 	allowed, err := a.validateAccessToken(ctx, c, req, token)
 	if err != nil {
 		return nil, err
 	}
 	if allowed == nil {
-		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_token", "the access token is unknown, has expired or was revoked: sign in again"})
+		resp, err := errorResponse(http.StatusUnauthorized,
+			oauthError{"invalid_token", "the access token is unknown, has expired or was revoked: sign in again"})
 		resp.Raw.Header = http.Header{"Www-Authenticate": {`Bearer error="invalid_token"`}}
 		return resp, err
 	}
+
 	claims, err := scopeClaims(ctx, req, allowed.scopes, allowed.user, time.Now())
 	if err != nil {
 		return nil, err
@@ -250,10 +283,12 @@ func (a *API) validateAccessToken(ctx context.Context, c *call.Call, req *engine
 	if _, err := storage.GetJSON(ctx, req.Storage, accessTokenPrefix+hashSecret(token), rec); err != nil || time.Now().Unix() >= rec.Expires {
 		return nil, err
 	}
+
 	allowed, err := rec.revalidate(ctx, c, req)
 	if err != nil || allowed == nil {
 		return nil, err
 	}
+
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, allowed.client.Key)
 	if err != nil || !allowed.client.canUseKey(k) {
 		return nil, err

@@ -33,14 +33,17 @@ func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Reques
 	if g.Provider != req.Data.String("name") {
 		return nil, nil
 	}
+
 	p, err := loadProvider(ctx, req.Storage, g.Provider)
 	if err != nil || p == nil || p.ID != g.ProviderID || !p.allows(g.ClientID) {
 		return nil, err
 	}
+
 	app, err := clientByID(ctx, req.Storage, g.ClientID)
 	if err != nil || app == nil {
 		return nil, err
 	}
+
 	user, err := c.Identities.Caller(ctx, c.Tx, g.Entity)
 	if err == identity.ErrGone || err == identity.ErrDisabled {
 		return nil, nil
@@ -51,6 +54,7 @@ func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Reques
 	if admitted, err := app.isAssigned(ctx, req.Storage, user); err != nil || !admitted {
 		return nil, err
 	}
+
 	supported := slices.DeleteFunc(slices.Clone(g.Scopes), func(s string) bool { return !slices.Contains(p.Scopes, s) })
 	return &validGrant{p, app, user, supported}, nil
 }

@@ -38,6 +38,7 @@ func Import(v storage.View, kind, name string, a ImportedRecord) error {
 			return err
 		}
 	}
+
 	switch kind {
 	case "config":
 		return storage.PutJSON(v, configKey, config{a.Issuer})
@@ -50,7 +51,16 @@ func Import(v storage.View, kind, name string, a ImportedRecord) error {
 	case "provider":
 		return providers.put(v, name, &provider{Issuer: a.Issuer, AllowedClients: a.AllowedClients, Scopes: a.Scopes, ID: rand.Text()})
 	case "client":
-		c := &client{Key: a.Key, Redirects: a.Redirects, Assignments: a.Assignments, Type: confidential, IDTokenTTL: a.IDTokenTTL, AccessTokenTTL: a.AccessTokenTTL, ID: a.ClientID, Secret: a.ClientSecret}
+		c := &client{
+			Key:            a.Key,
+			Redirects:      a.Redirects,
+			Assignments:    a.Assignments,
+			Type:           confidential,
+			IDTokenTTL:     a.IDTokenTTL,
+			AccessTokenTTL: a.AccessTokenTTL,
+			ID:             a.ClientID,
+			Secret:         a.ClientSecret,
+		}
 		if a.Public {
 			c.Type, c.Secret = public, ""
 		}
@@ -68,6 +78,7 @@ func ImportKey(_ context.Context, req *engine.Request, name string, k *oidc.Key)
 	if err := k.Validate(); err != nil {
 		return err
 	}
+
 	req.Work.Add(k.NextRotation, rotationPrefix+name)
 	return k.Put(req.Storage, name)
 }

@@ -18,15 +18,36 @@ func (a *API) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. A value of 0 invalidates all tokens that the current key pair signed."}
+
 	return []engine.Route{
-		{Path: "oidc/key", Help: "List the signing keys.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}},
+		{
+			Path:    "oidc/key",
+			Help:    "List the signing keys.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.List: engine.Keys{}},
 			List: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return listResponse(oidc.ListKeys(ctx, req.Storage))
-			}},
-		{Path: "oidc/key/{name}", Help: "A key that signs tokens and rotates automatically.", Fields: fields, Answers: responses, AnyNode: true,
-			Exists: a.keyExists, VaultCreatesWith: engine.Create, Read: a.readKey, Write: a.writeKey, Delete: a.deleteKey},
-		{Path: "oidc/key/{name}/rotate", Help: "Rotate the key now.", Fields: withNameField("Name of the key.", ttlField),
-			Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: a.rotateKey},
+			},
+		},
+		{
+			Path:             "oidc/key/{name}",
+			Help:             "A key that signs tokens and rotates automatically.",
+			Fields:           fields,
+			Answers:          responses,
+			AnyNode:          true,
+			Exists:           a.keyExists,
+			VaultCreatesWith: engine.Create,
+			Read:             a.readKey,
+			Write:            a.writeKey,
+			Delete:           a.deleteKey,
+		},
+		{
+			Path:    "oidc/key/{name}/rotate",
+			Help:    "Rotate the key now.",
+			Fields:  withNameField("Name of the key.", ttlField),
+			Answers: engine.Answers{engine.Update: engine.Nothing{}},
+			Write:   a.rotateKey,
+		},
 	}
 }
 
@@ -64,6 +85,7 @@ func (a *API) writeKey(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
+
 	k := param.New[oidc.Key]()
 	if old != nil {
 		*k = *old
@@ -71,6 +93,7 @@ func (a *API) writeKey(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err := param.Update(req.Data, k); err != nil {
 		return nil, err
 	}
+
 	if err := k.Validate(); err != nil {
 		return nil, err
 	}
@@ -129,6 +152,7 @@ func (a *API) ensureKey(ctx context.Context, req *engine.Request, name string) (
 	if err != nil || k.HasPairs() {
 		return k, err
 	}
+
 	initialized := *k
 	return &initialized, a.saveKey(req, name, nil, &initialized)
 }
@@ -142,6 +166,7 @@ func (a *API) deleteKey(ctx context.Context, req *engine.Request) (*engine.Respo
 	if name == oidc.DefaultKey {
 		return nil, engine.Invalidf("the key %q is built in and cannot be deleted", name)
 	}
+
 	users, err := keyUsers(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
@@ -149,6 +174,7 @@ func (a *API) deleteKey(ctx context.Context, req *engine.Request) (*engine.Respo
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the key %q cannot be deleted: it is used by %s", name, strings.Join(users, ", "))
 	}
+
 	req.Work.Remove(k.NextRotation, rotationPrefix+name)
 	oidc.DeleteKey(req.Storage, name)
 	return nil, nil
@@ -160,10 +186,12 @@ func (a *API) rotateKey(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+
 	verificationTTL := time.Duration(k.VerificationTTL) * time.Second
 	if req.Data.Has("verification_ttl") {
 		verificationTTL = req.Data.Duration("verification_ttl")
 	}
+
 	next, err := engine.Once(req, "rotated", func() (oidc.Pair, error) { return oidc.NewPair(k.Algorithm) })
 	if err != nil {
 		return nil, err
@@ -177,6 +205,7 @@ func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verif
 	if err != nil {
 		return err
 	}
+
 	req.Work.Remove(k.NextRotation, rotationPrefix+name)
 	req.Work.Add(rotated.NextRotation, rotationPrefix+name)
 	return rotated.Put(req.Storage, name)
@@ -191,14 +220,17 @@ func (a *API) Work(ctx context.Context, committer engine.Committer, _ int64, id 
 	if !ok {
 		return nil
 	}
+
 	algorithm, err := a.algorithmIfDue(ctx, committer, name)
 	if err != nil || algorithm == "" {
 		return err
 	}
+
 	next, err := oidc.NewPair(algorithm) // key generation is slow, so it runs outside the transaction
 	if err != nil {
 		return err
 	}
+
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 		if err != nil || k == nil || k.NextRotation > time.Now().Unix() || k.Algorithm != algorithm {
@@ -240,6 +272,7 @@ func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+
 	err = clients.forEach(ctx, v, func(name string, c *client) error {
 		if c.Key == key {
 			users = append(users, "client "+name)
@@ -260,6 +293,7 @@ func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oi
 	if err != nil {
 		return err
 	}
+
 	return clients.forEach(ctx, v, func(name string, c *client) error {
 		if c.Key != key {
 			return nil

@@ -31,7 +31,8 @@ func New(addr string) *API {
 
 // Routes returns the API's routes, relative to identity/.
 func (a *API) Routes() []engine.Route {
-	return slices.Concat(a.configRoutes(), a.keyRoutes(), a.roleRoutes(), a.tokenRoutes(), a.providerRoutes(), a.clientRoutes(), a.flowRoutes(), a.exchangeRoutes())
+	return slices.Concat(a.configRoutes(), a.keyRoutes(), a.roleRoutes(), a.tokenRoutes(),
+		a.providerRoutes(), a.clientRoutes(), a.flowRoutes(), a.exchangeRoutes())
 }
 
 // collection is a set of stored records of one type, keyed by name.
@@ -66,6 +67,7 @@ func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name 
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		t, err := d.load(ctx, v, name)
 		if err == nil && t != nil {
@@ -144,6 +146,7 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	if !req.Data.Has("issuer") {
 		return nil, nil
 	}
+
 	c, err := param.Decode[config](req.Data)
 	if err != nil {
 		return nil, err
@@ -162,6 +165,7 @@ func cleanIssuer(issuer string) (string, error) {
 	if issuer == "" {
 		return "", nil
 	}
+
 	u, err := url.Parse(issuer)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.ForceQuery || strings.Contains(issuer, "#") {
 		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query or fragment")

@@ -46,20 +46,65 @@ const (
 func (a *API) providerRoutes() []engine.Route {
 	providerFields, scopeFields := withNameField("Name of the provider.", param.Fields[provider]()...), withNameField("Name of the scope.", param.Fields[scope]()...)
 	clientFilter := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
+
 	return []engine.Route{
-		{Path: "oidc/provider", Help: "List the providers.", Fields: []engine.Field{clientFilter}, Answers: engine.Answers{engine.List: engine.Named[provider]{}}, List: call.Handle(a.listProviders)},
-		{Path: "oidc/provider/{name}", Help: "An OpenID provider, which signs users in to applications.", Fields: providerFields, AnyNode: true,
-			Answers: engine.Answers{engine.Read: param.Answer[provider]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}, engine.Delete: engine.Nothing{}},
-			Exists:  providerExists, VaultCreatesWith: engine.Create,
-			Read: call.Handle(a.readProvider), Write: call.Handle(writeProvider), Delete: deleteProvider},
-		{Path: "oidc/provider/{name}/.well-known/openid-configuration", Help: "OpenID discovery document of the provider.", Public: true, Fields: withNameField("Name of the provider."),
-			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}}, Read: call.Handle(a.discoverProvider)},
-		{Path: "oidc/provider/{name}/.well-known/keys", Help: "The public keys that verify the provider's tokens.", Public: true, Fields: withNameField("Name of the provider."),
-			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: a.providerKeys},
-		{Path: "oidc/scope", Help: "List the scopes.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: scopes.list},
-		{Path: "oidc/scope/{name}", Help: "A scope: a set of claims that applications request by name.", Fields: scopeFields, AnyNode: true, Exists: scopes.exists,
+		{
+			Path:    "oidc/provider",
+			Help:    "List the providers.",
+			Fields:  []engine.Field{clientFilter},
+			Answers: engine.Answers{engine.List: engine.Named[provider]{}},
+			List:    call.Handle(a.listProviders),
+		},
+		{
+			Path:    "oidc/provider/{name}",
+			Help:    "An OpenID provider, which signs users in to applications.",
+			Fields:  providerFields,
+			AnyNode: true,
+			Answers: engine.Answers{
+				engine.Read:   param.Answer[provider]{},
+				engine.Update: engine.Maybe{Data: engine.Envelope{}},
+				engine.Delete: engine.Nothing{},
+			},
+			Exists:           providerExists,
+			VaultCreatesWith: engine.Create,
+			Read:             call.Handle(a.readProvider),
+			Write:            call.Handle(writeProvider),
+			Delete:           deleteProvider,
+		},
+		{
+			Path:    "oidc/provider/{name}/.well-known/openid-configuration",
+			Help:    "OpenID discovery document of the provider.",
+			Public:  true,
+			Fields:  withNameField("Name of the provider."),
+			Answers: engine.Answers{engine.Read: engine.Bare{Data: metadata{}}},
+			Read:    call.Handle(a.discoverProvider),
+		},
+		{
+			Path:    "oidc/provider/{name}/.well-known/keys",
+			Help:    "The public keys that verify the provider's tokens.",
+			Public:  true,
+			Fields:  withNameField("Name of the provider."),
+			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}},
+			Read:    a.providerKeys,
+		},
+		{
+			Path:    "oidc/scope",
+			Help:    "List the scopes.",
+			AnyNode: true,
+			Answers: engine.Answers{engine.List: engine.Keys{}},
+			List:    scopes.list,
+		},
+		{
+			Path:    "oidc/scope/{name}",
+			Help:    "A scope: a set of claims that applications request by name.",
+			Fields:  scopeFields,
+			AnyNode: true,
+			Exists:  scopes.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[scope]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    scopes.read, Write: writeScope, Delete: deleteScope},
+			Read:    scopes.read,
+			Write:   writeScope,
+			Delete:  deleteScope,
+		},
 	}
 }
 
@@ -111,6 +156,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if err := checkName("provider", name); err != nil {
 		return nil, err
 	}
+
 	p, err := loadProvider(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
@@ -119,6 +165,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		p = param.New[provider]()
 		p.ID = rand.Text()
 	}
+
 	if err := param.Update(req.Data, p); err != nil {
 		return nil, err
 	}
@@ -138,6 +185,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		if err != nil {
 			return nil, err
 		}
+
 		for _, claim := range template.ClaimNames() {
 			if other, taken := scopeByClaim[claim]; taken && other != name {
 				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both scopes, the scope that it lists last takes precedence.", other, name, claim))
@@ -180,6 +228,7 @@ func (a *API) listProviders(ctx context.Context, c *call.Call, req *engine.Reque
 		}
 		keys, infos[name] = append(keys, name), a.showProvider(c, p, name)
 	}
+
 	if len(keys) == 0 {
 		return nil, engine.ErrNotFound
 	}
@@ -226,15 +275,29 @@ func (a *API) discoverProvider(ctx context.Context, c *call.Call, req *engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	origin, _, _ := strings.Cut(issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name)
 	page := origin + "/ui/vault/identity/oidc/provider/" + name + "/authorize"
 	if !c.Here.Root() {
 		page += "?namespace=" + url.QueryEscape(strings.TrimSuffix(c.Here.Path, "/"))
 	}
-	return okResponse(metadata{Issuer: issuer, KeysURI: issuer + "/.well-known/keys", Authorization: page, Token: issuer + "/token", UserInfo: issuer + "/userinfo", IssParameter: true,
-		Algorithms: oidc.Algorithms(), Responses: []string{"code"}, ResponseModes: []string{"query"}, Scopes: slices.Concat(p.Scopes, []string{openid}),
-		SubjectTypes: []string{"public"}, Grants: []string{"authorization_code"}, Authentication: []string{"none", "client_secret_basic", "client_secret_post"},
-		Challenges: []string{"plain", "S256"}})
+
+	return okResponse(metadata{
+		Issuer:         issuer,
+		KeysURI:        issuer + "/.well-known/keys",
+		Authorization:  page,
+		Token:          issuer + "/token",
+		UserInfo:       issuer + "/userinfo",
+		IssParameter:   true,
+		Algorithms:     oidc.Algorithms(),
+		Responses:      []string{"code"},
+		ResponseModes:  []string{"query"},
+		Scopes:         slices.Concat(p.Scopes, []string{openid}),
+		SubjectTypes:   []string{"public"},
+		Grants:         []string{"authorization_code"},
+		Authentication: []string{"none", "client_secret_basic", "client_secret_post"},
+		Challenges:     []string{"plain", "S256"},
+	})
 }
 
 // providerKeys returns the public keys for all clients that may use the provider.
@@ -243,6 +306,7 @@ func (a *API) providerKeys(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	used := map[string]bool{}
 	err = clients.forEach(ctx, req.Storage, func(_ string, c *client) error {
 		used[c.Key] = used[c.Key] || p.allows(c.ID)
@@ -251,6 +315,7 @@ func (a *API) providerKeys(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
+
 	keys, err := a.publishedKeys(ctx, req, func(name string) bool { return used[name] })
 	if err != nil {
 		return nil, err
@@ -266,6 +331,7 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if err := checkName("scope", name); err != nil {
 		return nil, err
 	}
+
 	s, err := scopes.load(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
@@ -273,6 +339,7 @@ func writeScope(ctx context.Context, req *engine.Request) (*engine.Response, err
 	if s == nil {
 		s = new(scope)
 	}
+
 	if err := param.Update(req.Data, s); err != nil {
 		return nil, err
 	}
@@ -288,6 +355,7 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if name == openid {
 		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be deleted", openid)
 	}
+
 	var users []string
 	err := providers.forEach(ctx, req.Storage, func(user string, p *provider) error {
 		if slices.Contains(p.Scopes, name) {
@@ -301,6 +369,7 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the scope %q cannot be deleted: it is used by these providers: %s", name, strings.Join(users, ", "))
 	}
+
 	req.Storage.Delete(scopes.prefix + name)
 	return nil, nil
 }

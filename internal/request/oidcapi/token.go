@@ -29,9 +29,17 @@ var roles = collection[role]{"oidc/role/", "role"}
 func (a *API) roleRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "oidc/role", Help: "List the roles.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}}, List: roles.list},
-		{Path: "oidc/role/{name}", Help: "A role, which sets the key, claims and lifetime of identity tokens.", Fields: withNameField("Name of the role.", param.Fields[role]()...), AnyNode: true, Exists: roles.exists,
+		{
+			Path:    "oidc/role/{name}",
+			Help:    "A role, which sets the key, claims and lifetime of identity tokens.",
+			Fields:  withNameField("Name of the role.", param.Fields[role]()...),
+			AnyNode: true,
+			Exists:  roles.exists,
 			Answers: engine.Answers{engine.Read: param.Answer[role]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Read:    roles.read, Write: a.writeRole, Delete: deleteRole},
+			Read:    roles.read,
+			Write:   a.writeRole,
+			Delete:  deleteRole,
+		},
 	}
 }
 
@@ -40,6 +48,7 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err := checkName("role", name); err != nil {
 		return nil, err
 	}
+
 	r, err := roles.load(ctx, req.Storage, name)
 	if err != nil {
 		return nil, err
@@ -47,12 +56,14 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if r == nil {
 		r = param.New[role]()
 	}
+
 	if err := param.Update(req.Data, r); err != nil {
 		return nil, err
 	}
 	if r.ClientID == "" {
 		r.ClientID = rand.Text()
 	}
+
 	if r.Key == "" {
 		return nil, engine.Invalidf("the key parameter is required: it names the key that signs the tokens")
 	}
@@ -63,6 +74,7 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err := checkTokenTTL("ttl", r.TTL, k); err != nil {
 		return nil, err
 	}
+
 	if _, err := oidc.ParseTemplate(r.Template); err != nil {
 		return nil, err
 	}
@@ -82,6 +94,7 @@ func (a *API) recoverRole(ctx context.Context, req *engine.Request, from engine.
 	if err != nil || !result.Writes() {
 		return result, err
 	}
+
 	r, err := roles.require(ctx, req.Storage, name)
 	if err != nil {
 		return result, err
@@ -127,14 +140,37 @@ type keySet struct {
 
 func (a *API) tokenRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "oidc/token/{name}", Help: "Issue a signed identity token for the caller.", Fields: withNameField("Name of the role."), Answers: engine.Answers{engine.Read: issued{}}, Read: call.Handle(a.issue)},
-		{Path: "oidc/introspect", Help: "Check that an identity token is valid and that its entity is still active.",
-			Fields:  []engine.Field{{Name: "token", Help: "Identity token to check."}, {Name: "client_id", Help: "Audience that the token must have."}},
-			Answers: engine.Answers{engine.Update: engine.Bare{Data: activity{}}}, Write: call.Handle(a.introspect)},
-		{Path: "oidc/.well-known/openid-configuration", Help: "OpenID discovery document for identity tokens.", Public: true,
-			Answers: engine.Answers{engine.Read: engine.Bare{Data: discovery{}}}, Read: call.Handle(a.discover)},
-		{Path: "oidc/.well-known/keys", Help: "The public keys that verify identity tokens.", Public: true,
-			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}}, Read: call.Handle(a.publicKeys)},
+		{
+			Path:    "oidc/token/{name}",
+			Help:    "Issue a signed identity token for the caller.",
+			Fields:  withNameField("Name of the role."),
+			Answers: engine.Answers{engine.Read: issued{}},
+			Read:    call.Handle(a.issue),
+		},
+		{
+			Path: "oidc/introspect",
+			Help: "Check that an identity token is valid and that its entity is still active.",
+			Fields: []engine.Field{
+				{Name: "token", Help: "Identity token to check."},
+				{Name: "client_id", Help: "Audience that the token must have."},
+			},
+			Answers: engine.Answers{engine.Update: engine.Bare{Data: activity{}}},
+			Write:   call.Handle(a.introspect),
+		},
+		{
+			Path:    "oidc/.well-known/openid-configuration",
+			Help:    "OpenID discovery document for identity tokens.",
+			Public:  true,
+			Answers: engine.Answers{engine.Read: engine.Bare{Data: discovery{}}},
+			Read:    call.Handle(a.discover),
+		},
+		{
+			Path:    "oidc/.well-known/keys",
+			Help:    "The public keys that verify identity tokens.",
+			Public:  true,
+			Answers: engine.Answers{engine.Read: engine.Bare{Data: keySet{}}},
+			Read:    call.Handle(a.publicKeys),
+		},
 	}
 }
 
@@ -147,13 +183,16 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
+
 	k, err := a.requireKey(ctx, req, r.Key)
 	if err != nil {
 		return nil, err
 	}
 	if !k.Allows(r.ClientID) {
-		return nil, engine.Invalidf("the key %q may not sign for the role %q: add %s to the key's allowed_client_ids", r.Key, req.Data.String("name"), r.ClientID)
+		return nil, engine.Invalidf("the key %q may not sign for the role %q: add %s to the key's allowed_client_ids",
+			r.Key, req.Data.String("name"), r.ClientID)
 	}
+
 	issuer, err := a.issuer(ctx, c, req)
 	if err != nil {
 		return nil, err
@@ -162,12 +201,14 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
+
 	now := time.Now()
 	claims := map[string]any{}
 	if err := template.AddClaims(claims, caller, now); err != nil {
 		return nil, err
 	}
 	setStandardClaims(claims, issuer, caller.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
+
 	token, err := k.Sign(claims)
 	if err != nil {
 		return nil, err
@@ -190,6 +231,7 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 	if err != nil {
 		return nil, err
 	}
+
 	claims, reason, err := a.verify(ctx, req, rawToken)
 	if err != nil {
 		return nil, err
@@ -225,6 +267,7 @@ func (a *API) verify(ctx context.Context, req *engine.Request, rawToken string) 
 	if err != nil {
 		return claims, "this is not a signed token", nil
 	}
+
 	keys, err := a.publishedKeys(ctx, req, func(string) bool { return true })
 	if err != nil {
 		return claims, "", err
@@ -259,6 +302,7 @@ func (a *API) publishedKeys(ctx context.Context, req *engine.Request, include fu
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range names {
 		if !include(name) {
 			continue
@@ -270,6 +314,7 @@ func (a *API) publishedKeys(ctx context.Context, req *engine.Request, include fu
 		if k == nil { // deleted concurrently
 			return nil, storage.ErrConflict
 		}
+
 		public, err := k.PublicKeys(time.Now())
 		if err != nil {
 			return nil, err
