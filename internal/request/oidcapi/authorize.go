@@ -54,8 +54,17 @@ type refusal struct {
 func (a *API) flowRoutes() []engine.Route {
 	fields := withNameField("Name of the provider.", param.Fields[authRequest]()...)
 	response := engine.Bare{Data: engine.Either{authorized{}, refusal{}}}
-	return []engine.Route{{Path: call.OIDCAuthorize, Help: "Issue an authorization code. A client exchanges the code for an ID token that identifies the caller.", Fields: fields, Public: true, Self: true, FreeForm: true,
-		Answers: engine.Answers{engine.Read: response, engine.Update: response}, Read: call.Handle(a.authorize), Write: call.Handle(a.authorize)}}
+	return []engine.Route{{
+		Path:     call.OIDCAuthorize,
+		Help:     "Issue an authorization code. A client exchanges the code for an ID token that identifies the caller.",
+		Fields:   fields,
+		Public:   true,
+		Self:     true,
+		FreeForm: true,
+		Answers:  engine.Answers{engine.Read: response, engine.Update: response},
+		Read:     call.Handle(a.authorize),
+		Write:    call.Handle(a.authorize),
+	}}
 }
 
 // oauthError is an OAuth error code with its description. The error is passed to the client only if the redirect URI is valid.
@@ -103,7 +112,8 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	case app == nil:
 		return in.reject("", oauthError{"invalid_client", "no client has this client_id"})
 	case !p.allows(app.ID):
-		return in.reject("", oauthError{"unauthorized_client", "this client may not use the provider: list the client in the provider's allowed_client_ids"})
+		return in.reject("", oauthError{"unauthorized_client", "this client may not use the provider: " +
+			"list the client in the provider's allowed_client_ids"})
 	case !app.allowsRedirect(in.RedirectURI):
 		return in.reject("", oauthError{"invalid_request", "redirect_uri is not registered for this client"})
 	}
@@ -117,7 +127,8 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	oauthErr := in.validate(app)
 	var user *identity.Caller
 	if oauthErr == nil {
-		if user, oauthErr, err = checkAccess(ctx, c, req, app); err != nil {
+		user, oauthErr, err = checkAccess(ctx, c, req, app)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -126,15 +137,32 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err != nil {
 		return nil, err
 	}
-	if limit, _ := strconv.ParseInt(in.MaxAge, 10, 64); oauthErr == nil && in.MaxAge != "" && time.Now().Unix()-authTime > limit {
-		oauthErr = &oauthError{"login_required", "the user's last sign-in is older than max_age"}
+	if oauthErr == nil && in.MaxAge != "" {
+		maxAge, _ := strconv.ParseInt(in.MaxAge, 10, 64) // validate has checked it
+		if time.Now().Unix()-authTime > maxAge {
+			oauthErr = &oauthError{"login_required", "the user's last sign-in is older than max_age"}
+		}
 	}
 	if oauthErr != nil {
 		return in.reject(redirectWith(url.Values{"error": {oauthErr.code}, "error_description": {oauthErr.description}}), *oauthErr)
 	}
-	code, expires := rand.Text()+rand.Text(), time.Now().Add(codeTTL).Unix()
-	rec := authCode{grant: grant{Provider: req.Data.String("name"), ProviderID: p.ID, ClientID: app.ID, Entity: user.Entity.ID, Scopes: p.grantedScopes(in.Scope)},
-		Redirect: in.RedirectURI, Nonce: in.Nonce, Challenge: in.s256Challenge(), AuthTime: authTime, Expires: expires}
+
+	code := rand.Text() + rand.Text()
+	expires := time.Now().Add(codeTTL).Unix()
+	rec := authCode{
+		grant: grant{
+			Provider:   req.Data.String("name"),
+			ProviderID: p.ID,
+			ClientID:   app.ID,
+			Entity:     user.Entity.ID,
+			Scopes:     p.grantedScopes(in.Scope),
+		},
+		Redirect:  in.RedirectURI,
+		Nonce:     in.Nonce,
+		Challenge: in.s256Challenge(),
+		AuthTime:  authTime,
+		Expires:   expires,
+	}
 	if err := storage.PutJSON(req.Storage, codePrefix+hashSecret(code), rec); err != nil {
 		return nil, err
 	}
@@ -179,6 +207,8 @@ func isPKCEValue(value string) bool {
 
 func (in *authRequest) validate(app *client) *oauthError {
 	age, err := strconv.ParseInt(in.MaxAge, 10, 64)
+	validAge := err == nil && age >= 0
+
 	switch {
 	case len(in.State) > maxParamSize || len(in.Nonce) > maxParamSize || len(in.Scope) > maxParamSize:
 		return &oauthError{"invalid_request", "state, nonce and scope must each be at most 4096 bytes"}
@@ -194,14 +224,15 @@ func (in *authRequest) validate(app *client) *oauthError {
 		return &oauthError{"invalid_request", "response_mode must be query"}
 	case !slices.Contains(strings.Fields(in.Scope), openid):
 		return &oauthError{"invalid_scope", "scope must include openid"}
-	case in.MaxAge != "" && (err != nil || age < 0):
+	case in.MaxAge != "" && !validAge:
 		return &oauthError{"invalid_request", "max_age must be a non-negative number of seconds"}
 	case app.Type == public && in.Challenge == "":
 		return &oauthError{"invalid_request", "PKCE is required for public clients: code_challenge is missing"}
 	case in.Challenge == "" && in.ChallengeMethod != "":
 		return &oauthError{"invalid_request", "code_challenge is missing"}
 	case in.Challenge != "" && !isPKCEValue(in.Challenge):
-		return &oauthError{"invalid_request", "code_challenge must be 43 to 128 characters long, and contain only letters, digits, '-', '.', '_' and '~'"}
+		return &oauthError{"invalid_request", "code_challenge must be 43 to 128 characters long, " +
+			"and contain only letters, digits, '-', '.', '_' and '~'"}
 	case in.ChallengeMethod != "" && in.ChallengeMethod != "S256" && in.ChallengeMethod != "plain":
 		return &oauthError{"invalid_request", "code_challenge_method must be S256 or plain"}
 	}
@@ -233,8 +264,9 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	if c.Token == nil {
 		return nil, &oauthError{"login_required", "the user is not signed in"}, nil
 	}
-	if c.CheckPolicies() != nil {
-		return nil, &oauthError{"access_denied", "the user's policies do not allow " + string(req.Operation) + " on identity/" + req.Path}, nil
+	if err := c.CheckPolicies(); err != nil {
+		description := "the user's policies do not allow " + string(req.Operation) + " on identity/" + req.Path
+		return nil, &oauthError{"access_denied", description}, nil
 	}
 	user, err := callerIdentity(c)
 	if err != nil {
@@ -242,10 +274,13 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	}
 
 	assigned, err := app.isAssigned(ctx, req.Storage, user)
-	if err == nil && !assigned {
+	if err != nil {
+		return nil, nil, err
+	}
+	if !assigned {
 		return nil, &oauthError{"access_denied", "this user is not in any of the client's assignments"}, nil
 	}
-	return user, nil, err
+	return user, nil, nil
 }
 
 // loginTime returns the Unix time of the caller's login, or 0 without a token. For a child token, that is the

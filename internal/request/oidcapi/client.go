@@ -121,9 +121,13 @@ func (a *API) writeClient(ctx context.Context, req *engine.Request) (*engine.Res
 	if err := param.Update(req.Data, c); err != nil {
 		return nil, err
 	}
-	c.Redirects, c.Assignments = sortedSet(c.Redirects), sortedSet(c.Assignments)
-	if old != nil && (c.Key != old.Key || c.Type != old.Type) {
-		return nil, engine.Invalidf("key and client_type cannot be changed after creation: create a new client")
+	c.Redirects = sortedSet(c.Redirects)
+	c.Assignments = sortedSet(c.Assignments)
+
+	if old != nil {
+		if c.Key != old.Key || c.Type != old.Type {
+			return nil, engine.Invalidf("key and client_type cannot be changed after creation: create a new client")
+		}
 	}
 	if err := a.checkClient(ctx, req, c); err != nil {
 		return nil, err
@@ -173,15 +177,27 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 // checkRedirect rejects malformed redirect URIs, and URIs that a browser would execute or open as local content.
 func checkRedirect(uri string) error {
 	u, err := url.Parse(uri)
-	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
-	switch {
-	case err != nil, u.Scheme == "", len(uri) > 2048, strings.Contains(uri, "#"), strings.ContainsFunc(uri, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }),
-		isHTTP && u.Host == "", isHTTP && u.User != nil:
+	if err != nil || !isWellFormedRedirect(uri, u) {
 		return engine.Invalidf("redirect_uris: %q must be an absolute URI without a fragment", uri)
-	case slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about", "filesystem", "view-source"}, u.Scheme):
+	}
+	if slices.Contains([]string{"javascript", "data", "vbscript", "file", "blob", "about", "filesystem", "view-source"}, u.Scheme) {
 		return engine.Invalidf("redirect_uris: the scheme %q is not allowed", u.Scheme)
 	}
 	return nil
+}
+
+// isWellFormedRedirect checks the syntax of uri, whose parsed form is u.
+func isWellFormedRedirect(uri string, u *url.URL) bool {
+	if u.Scheme == "" || len(uri) > 2048 || strings.Contains(uri, "#") {
+		return false
+	}
+	if strings.ContainsFunc(uri, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
+		return false
+	}
+	if u.Scheme == "https" || u.Scheme == "http" {
+		return u.Host != "" && u.User == nil
+	}
+	return true
 }
 
 // allowsRedirect reports whether users may be redirected to uri. The URI must match a registered URI exactly, except that the port
@@ -195,7 +211,13 @@ func (c *client) allowsRedirect(uri string) bool {
 	}
 
 	requested, isLoopback := stripLoopbackPort(uri)
-	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
+	if !isLoopback {
+		return false
+	}
+	return slices.ContainsFunc(c.Redirects, func(registered string) bool {
+		stripped, ok := stripLoopbackPort(registered)
+		return ok && stripped == requested
+	})
 }
 
 // stripLoopbackPort reports false unless uri is an http URL on localhost or a loopback address.
@@ -206,15 +228,17 @@ func stripLoopbackPort(uri string) (string, bool) {
 	}
 
 	ip, err := netip.ParseAddr(u.Hostname())
-	if u.Hostname() != "localhost" && (err != nil || !ip.IsLoopback()) {
+	isLoopbackIP := err == nil && ip.IsLoopback()
+	if u.Hostname() != "localhost" && !isLoopbackIP {
 		return "", false
 	}
-	base, port := "http://"+u.Hostname(), u.Port()
+
+	base := "http://" + u.Hostname()
 	if ip.Is6() {
 		base = "http://[" + u.Hostname() + "]"
 	}
 	path, ok := strings.CutPrefix(uri, base)
-	if port != "" {
+	if port := u.Port(); port != "" {
 		path, ok = strings.CutPrefix(uri, base+":"+port)
 	}
 	return base + path, ok
@@ -223,8 +247,11 @@ func stripLoopbackPort(uri string) (string, bool) {
 func deleteClient(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	c, err := clients.load(ctx, req.Storage, name)
-	if err != nil || c == nil {
+	if err != nil {
 		return nil, err
+	}
+	if c == nil {
+		return nil, nil
 	}
 
 	req.Storage.Delete(clientIDPrefix + c.ID)
@@ -233,7 +260,8 @@ func deleteClient(ctx context.Context, req *engine.Request) (*engine.Response, e
 }
 
 func listClients(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	names, infos := []string{}, map[string]listedClient{}
+	names := []string{}
+	infos := map[string]listedClient{}
 	err := clients.forEach(ctx, req.Storage, func(name string, c *client) error {
 		names = append(names, name)
 		infos[name] = listedClient{c.Key, nonNil(c.Redirects), nonNil(c.Assignments), c.Type, c.IDTokenTTL, c.AccessTokenTTL, c.ID}
@@ -259,8 +287,11 @@ func clientByID(ctx context.Context, v storage.View, id string) (*client, error)
 	}
 
 	name, err := v.Get(ctx, clientIDPrefix+id)
-	if err != nil || !name.Exists() {
+	if err != nil {
 		return nil, err
+	}
+	if !name.Exists() {
+		return nil, nil
 	}
 	return clients.load(ctx, v, string(name.Value))
 }
@@ -274,11 +305,19 @@ func (c *client) isAssigned(ctx context.Context, v storage.View, caller *identit
 		if err != nil {
 			return false, err
 		}
-		if a != nil && (slices.Contains(a.Entities, caller.Entity.ID) || slices.ContainsFunc(caller.Groups, func(g *identity.Group) bool { return slices.Contains(a.Groups, g.ID) })) {
+		if a != nil && a.includes(caller) {
 			return true, nil
 		}
 	}
 	return false, nil
+}
+
+// includes reports whether the assignment lists the caller's entity or one of its groups.
+func (a *assignment) includes(caller *identity.Caller) bool {
+	if slices.Contains(a.Entities, caller.Entity.ID) {
+		return true
+	}
+	return slices.ContainsFunc(caller.Groups, func(g *identity.Group) bool { return slices.Contains(a.Groups, g.ID) })
 }
 
 func listAssignments(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -315,7 +354,8 @@ func writeAssignment(ctx context.Context, req *engine.Request) (*engine.Response
 	if err := param.Update(req.Data, a); err != nil {
 		return nil, err
 	}
-	a.Entities, a.Groups = sortedSet(a.Entities), sortedSet(a.Groups)
+	a.Entities = sortedSet(a.Entities)
+	a.Groups = sortedSet(a.Groups)
 	return nil, assignments.put(req.Storage, name, a)
 }
 

@@ -88,9 +88,10 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	}
 
 	app, basic, err := authenticateClient(ctx, req, in)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	switch {
 	case app == nil || !p.allows(app.ID):
 		resp, err := errorResponse(http.StatusUnauthorized,
 			oauthError{"invalid_client", "the client is unknown, sent the wrong secret, or may not use this provider"})
@@ -143,31 +144,46 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 // matches reports whether the request may redeem the code. The code must not have expired, and the request must have the right
 // verifier and redirect_uri. That URI must still be registered for the client.
 func (stored *authCode) matches(app *client, in *tokenRequest) bool {
+	if time.Now().Unix() > stored.Expires {
+		return false
+	}
+	if stored.Redirect != in.Redirect || !app.allowsRedirect(stored.Redirect) {
+		return false
+	}
+
 	proof := ""
 	if in.Verifier != "" {
 		proof = hashSecret(in.Verifier)
 	}
-	return time.Now().Unix() <= stored.Expires && stored.Redirect == in.Redirect && app.allowsRedirect(stored.Redirect) &&
-		subtle.ConstantTimeCompare([]byte(stored.Challenge), []byte(proof)) == 1
+	return subtle.ConstantTimeCompare([]byte(stored.Challenge), []byte(proof)) == 1
 }
 
 // authenticateClient returns the requesting client, or nil if its credentials are invalid. basic reports whether the request used
 // HTTP Basic authentication.
 func authenticateClient(ctx context.Context, req *engine.Request, in *tokenRequest) (app *client, basic bool, err error) {
 	id, secret := in.ClientID, in.Secret
-	if user, password, ok := (&http.Request{Header: req.Header}).BasicAuth(); ok {
-		basic = true
-		user, err1 := url.QueryUnescape(user) // RFC 6749, 2.3.1
-		password, err2 := url.QueryUnescape(password)
-		if err1 != nil || err2 != nil || secret != "" && secret != password || id != "" && id != user {
+	user, password, basic := (&http.Request{Header: req.Header}).BasicAuth()
+	if basic {
+		user, userErr := url.QueryUnescape(user) // RFC 6749, 2.3.1
+		password, passwordErr := url.QueryUnescape(password)
+		if userErr != nil || passwordErr != nil {
+			return nil, basic, nil
+		}
+
+		idConflicts := id != "" && id != user
+		secretConflicts := secret != "" && secret != password
+		if idConflicts || secretConflicts {
 			return nil, basic, nil
 		}
 		id, secret = user, password
 	}
 
 	app, err = clientByID(ctx, req.Storage, id)
-	if err != nil || app == nil || subtle.ConstantTimeCompare([]byte(app.Secret), []byte(secret)) != 1 {
+	if err != nil {
 		return nil, basic, err
+	}
+	if app == nil || subtle.ConstantTimeCompare([]byte(app.Secret), []byte(secret)) != 1 {
+		return nil, basic, nil
 	}
 	return app, basic, nil
 }
@@ -200,7 +216,8 @@ func (a *API) issueTokens(
 	}
 
 	out := &tokens{Access: rand.Text() + rand.Text(), Type: "Bearer", Expires: app.AccessTokenTTL}
-	claims["at_hash"], claims["c_hash"] = halfHash(k.Current.Algorithm, out.Access), halfHash(k.Current.Algorithm, code)
+	claims["at_hash"] = halfHash(k.Current.Algorithm, out.Access)
+	claims["c_hash"] = halfHash(k.Current.Algorithm, code)
 	if out.ID, err = k.Sign(claims); err != nil {
 		return nil, err
 	}
@@ -280,18 +297,27 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 // validateAccessToken returns the part of the token's grant that is still allowed, or nil if the token is not valid.
 func (a *API) validateAccessToken(ctx context.Context, c *call.Call, req *engine.Request, token string) (*validGrant, error) {
 	rec := new(accessToken)
-	if _, err := storage.GetJSON(ctx, req.Storage, accessTokenPrefix+hashSecret(token), rec); err != nil || time.Now().Unix() >= rec.Expires {
+	if _, err := storage.GetJSON(ctx, req.Storage, accessTokenPrefix+hashSecret(token), rec); err != nil {
 		return nil, err
+	}
+	if time.Now().Unix() >= rec.Expires { // also true for an unknown token, whose Expires is 0
+		return nil, nil
 	}
 
 	allowed, err := rec.revalidate(ctx, c, req)
-	if err != nil || allowed == nil {
+	if err != nil {
 		return nil, err
+	}
+	if allowed == nil {
+		return nil, nil
 	}
 
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, allowed.client.Key)
-	if err != nil || !allowed.client.canUseKey(k) {
+	if err != nil {
 		return nil, err
+	}
+	if !allowed.client.canUseKey(k) {
+		return nil, nil
 	}
 	return allowed, nil
 }

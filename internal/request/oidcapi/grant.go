@@ -35,13 +35,19 @@ func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Reques
 	}
 
 	p, err := loadProvider(ctx, req.Storage, g.Provider)
-	if err != nil || p == nil || p.ID != g.ProviderID || !p.allows(g.ClientID) {
+	if err != nil {
 		return nil, err
+	}
+	if p == nil || p.ID != g.ProviderID || !p.allows(g.ClientID) {
+		return nil, nil
 	}
 
 	app, err := clientByID(ctx, req.Storage, g.ClientID)
-	if err != nil || app == nil {
+	if err != nil {
 		return nil, err
+	}
+	if app == nil {
+		return nil, nil
 	}
 
 	user, err := c.Identities.Caller(ctx, c.Tx, g.Entity)
@@ -51,8 +57,13 @@ func (g *grant) revalidate(ctx context.Context, c *call.Call, req *engine.Reques
 	if err != nil {
 		return nil, err
 	}
-	if admitted, err := app.isAssigned(ctx, req.Storage, user); err != nil || !admitted {
+
+	assigned, err := app.isAssigned(ctx, req.Storage, user)
+	if err != nil {
 		return nil, err
+	}
+	if !assigned {
+		return nil, nil
 	}
 
 	supported := slices.DeleteFunc(slices.Clone(g.Scopes), func(s string) bool { return !slices.Contains(p.Scopes, s) })

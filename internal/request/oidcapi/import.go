@@ -62,7 +62,8 @@ func Import(v storage.View, kind, name string, a ImportedRecord) error {
 			Secret:         a.ClientSecret,
 		}
 		if a.Public {
-			c.Type, c.Secret = public, ""
+			c.Type = public
+			c.Secret = ""
 		}
 		v.Put(clientIDPrefix+c.ID, []byte(name))
 		return clients.put(v, name, c)

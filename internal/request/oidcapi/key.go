@@ -17,7 +17,12 @@ type keyInfo = oidc.Key
 func (a *API) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
-	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. A value of 0 invalidates all tokens that the current key pair signed."}
+	ttlField := engine.Field{
+		Name: "verification_ttl",
+		Type: engine.Duration,
+		Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. " +
+			"A value of 0 invalidates all tokens that the current key pair signed.",
+	}
 
 	return []engine.Route{
 		{
@@ -53,10 +58,13 @@ func (a *API) keyRoutes() []engine.Route {
 
 func (a *API) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-	if err == nil && k == nil {
-		err = engine.Invalidf("there is no key %q: create it at identity/oidc/key/%s", name, name)
+	if err != nil {
+		return nil, err
 	}
-	return k, err
+	if k == nil {
+		return nil, engine.Invalidf("there is no key %q: create it at identity/oidc/key/%s", name, name)
+	}
+	return k, nil
 }
 
 // keyExists is true for the default key even before it is stored, so that create cannot change it.
@@ -123,10 +131,12 @@ func (a *API) saveKey(req *engine.Request, name string, old, k *oidc.Key) error 
 			k.Current, k.Next = pairs[0], pairs[1]
 		}
 	}
-	if old == nil || !old.HasPairs() || old.RotationPeriod != k.RotationPeriod {
+
+	wasScheduled := old != nil && old.HasPairs()
+	if !wasScheduled || old.RotationPeriod != k.RotationPeriod {
 		k.NextRotation = time.Now().Unix() + k.RotationPeriod
 	}
-	if old != nil && old.HasPairs() {
+	if wasScheduled {
 		req.Work.Remove(old.NextRotation, rotationPrefix+name)
 	}
 	req.Work.Add(k.NextRotation, rotationPrefix+name)
@@ -134,13 +144,15 @@ func (a *API) saveKey(req *engine.Request, name string, old, k *oidc.Key) error 
 }
 
 // generateTwoPairs returns the same pairs if the server retries the request.
-func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair, err error) {
+func generateTwoPairs(req *engine.Request, algorithm string) ([2]oidc.Pair, error) {
 	return engine.Once(req, "key pairs", func() ([2]oidc.Pair, error) {
 		var generated [2]oidc.Pair
 		for i := range generated {
-			if generated[i], err = oidc.NewPair(algorithm); err != nil {
+			pair, err := oidc.NewPair(algorithm)
+			if err != nil {
 				return generated, err
 			}
+			generated[i] = pair
 		}
 		return generated, nil
 	})
@@ -149,8 +161,11 @@ func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair
 // ensureKey is like requireKey, but if the default key has no key pairs yet, ensureKey generates and stores them.
 func (a *API) ensureKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.requireKey(ctx, req, name)
-	if err != nil || k.HasPairs() {
-		return k, err
+	if err != nil {
+		return nil, err
+	}
+	if k.HasPairs() {
+		return k, nil
 	}
 
 	initialized := *k
@@ -160,8 +175,11 @@ func (a *API) ensureKey(ctx context.Context, req *engine.Request, name string) (
 func (a *API) deleteKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-	if err != nil || k == nil {
+	if err != nil {
 		return nil, err
+	}
+	if k == nil {
+		return nil, nil
 	}
 	if name == oidc.DefaultKey {
 		return nil, engine.Invalidf("the key %q is built in and cannot be deleted", name)
@@ -222,8 +240,11 @@ func (a *API) Work(ctx context.Context, committer engine.Committer, _ int64, id 
 	}
 
 	algorithm, err := a.algorithmIfDue(ctx, committer, name)
-	if err != nil || algorithm == "" {
+	if err != nil {
 		return err
+	}
+	if algorithm == "" {
+		return nil
 	}
 
 	next, err := oidc.NewPair(algorithm) // key generation is slow, so it runs outside the transaction
@@ -233,8 +254,11 @@ func (a *API) Work(ctx context.Context, committer engine.Committer, _ int64, id 
 
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-		if err != nil || k == nil || k.NextRotation > time.Now().Unix() || k.Algorithm != algorithm {
+		if err != nil {
 			return err
+		}
+		if k == nil || k.NextRotation > time.Now().Unix() || k.Algorithm != algorithm {
+			return nil // the key was deleted, rotated or changed in the meantime
 		}
 		return rotate(req, name, k, next, time.Duration(k.VerificationTTL)*time.Second)
 	})
@@ -245,10 +269,13 @@ func (a *API) algorithmIfDue(ctx context.Context, committer engine.Committer, na
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		algorithm = ""
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-		if err == nil && k != nil && k.HasPairs() && k.NextRotation <= time.Now().Unix() {
+		if err != nil {
+			return err
+		}
+		if k != nil && k.HasPairs() && k.NextRotation <= time.Now().Unix() {
 			algorithm = k.Algorithm
 		}
-		return err
+		return nil
 	})
 	return algorithm, err
 }
@@ -256,7 +283,8 @@ func (a *API) algorithmIfDue(ctx context.Context, committer engine.Committer, na
 // checkTokenTTL returns an error if tokens with this TTL could outlive the public key that verifies them.
 func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	if ttl > k.VerificationTTL {
-		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten the token TTL, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
+		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: "+
+			"shorten the token TTL, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
 	}
 	return nil
 }

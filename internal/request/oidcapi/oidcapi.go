@@ -44,18 +44,25 @@ type collection[T any] struct {
 // load returns nil if the record does not exist.
 func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
 	t := new(T)
-	if found, err := storage.GetJSON(ctx, v, d.prefix+name, t); err != nil || !found {
+	found, err := storage.GetJSON(ctx, v, d.prefix+name, t)
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 	return t, nil
 }
 
 func (d collection[T]) require(ctx context.Context, v storage.View, name string) (*T, error) {
 	t, err := d.load(ctx, v, name)
-	if err == nil && t == nil {
-		err = engine.Invalidf("there is no %s %q", d.kind, name)
+	if err != nil {
+		return nil, err
 	}
-	return t, err
+	if t == nil {
+		return nil, engine.Invalidf("there is no %s %q", d.kind, name)
+	}
+	return t, nil
 }
 
 func (d collection[T]) put(v storage.View, name string, t *T) error {
@@ -70,10 +77,13 @@ func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name 
 
 	for _, name := range names {
 		t, err := d.load(ctx, v, name)
-		if err == nil && t != nil {
-			err = f(name, t)
-		}
 		if err != nil {
+			return err
+		}
+		if t == nil {
+			continue
+		}
+		if err := f(name, t); err != nil {
 			return err
 		}
 	}
@@ -116,7 +126,8 @@ func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(sli
 
 func checkName(kind, name string) error {
 	if !call.ValidName(name) {
-		return engine.Invalidf("the %s name must be 1 to 128 letters, digits, '_', '-' or '.', and must not start or end with '-' or '.'", kind)
+		return engine.Invalidf("the %s name must be 1 to 128 letters, digits, '_', '-' or '.', "+
+			"and must not start or end with '-' or '.'", kind)
 	}
 	return nil
 }
@@ -132,8 +143,15 @@ type config struct {
 const configKey = "oidc/config"
 
 func (a *API) configRoutes() []engine.Route {
-	return []engine.Route{{Path: "oidc/config", Help: "Configure the issuer of identity tokens.", Fields: param.Fields[config](), AnyNode: true,
-		Answers: engine.Answers{engine.Read: param.Answer[config]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}}, Read: readConfig, Write: writeConfig}}
+	return []engine.Route{{
+		Path:    "oidc/config",
+		Help:    "Configure the issuer of identity tokens.",
+		Fields:  param.Fields[config](),
+		AnyNode: true,
+		Answers: engine.Answers{engine.Read: param.Answer[config]{}, engine.Update: engine.Maybe{Data: engine.Envelope{}}},
+		Read:    readConfig,
+		Write:   writeConfig,
+	}}
 }
 
 func readConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -154,10 +172,15 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	if c.Issuer, err = cleanIssuer(c.Issuer); err != nil {
 		return nil, err
 	}
-	if err := storage.PutJSON(req.Storage, configKey, c); err != nil || c.Issuer == "" {
+
+	if err := storage.PutJSON(req.Storage, configKey, c); err != nil {
 		return nil, err
 	}
-	return &engine.Response{Warnings: []string{"Services that verify identity tokens must now expect the new issuer, and must fetch the public keys from its URL. Tokens with another issuer no longer pass introspection."}}, nil
+	if c.Issuer == "" {
+		return nil, nil
+	}
+	return &engine.Response{Warnings: []string{"Services that verify identity tokens must now expect the new issuer, " +
+		"and must fetch the public keys from its URL. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
 // cleanIssuer validates issuer and removes its trailing slash.
@@ -166,11 +189,23 @@ func cleanIssuer(issuer string) (string, error) {
 		return "", nil
 	}
 
-	u, err := url.Parse(issuer)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.ForceQuery || strings.Contains(issuer, "#") {
+	if !isIssuerURL(issuer) {
 		return "", engine.Invalidf("issuer must be a URL such as https://vault.example.com:8200, without a query or fragment")
 	}
 	return strings.TrimSuffix(issuer, "/"), nil
+}
+
+// isIssuerURL reports whether issuer is an HTTP or HTTPS URL with a host, and without a user, query or fragment.
+func isIssuerURL(issuer string) bool {
+	u, err := url.Parse(issuer)
+	if err != nil {
+		return false
+	}
+
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	hasQuery := u.RawQuery != "" || u.ForceQuery
+	hasFragment := strings.Contains(issuer, "#")
+	return isHTTP && u.Host != "" && u.User == nil && !hasQuery && !hasFragment
 }
 
 // baseURL returns the URL of identity/oidc in c's namespace, based on the configured issuer or else this node's address.
@@ -179,7 +214,8 @@ func (a *API) baseURL(c *call.Call, configured string) (string, error) {
 		configured = a.addr
 	}
 	if configured == "" {
-		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: set the OIDC issuer parameter, or set api_addr in the server configuration")
+		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: "+
+			"set the OIDC issuer parameter, or set api_addr in the server configuration")
 	}
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
@@ -196,9 +232,11 @@ func (a *API) issuer(ctx context.Context, c *call.Call, req *engine.Request) (st
 func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
-		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token has no entity)")
+		return nil, engine.Invalidf("no entity associated with the request's token: " +
+			"log in with an auth method (a root token has no entity)")
 	case c.Home.Here != c.Here:
-		return nil, engine.Invalidf("the token's entity belongs to another namespace: send the request to the entity's namespace, or log in to the request's namespace")
+		return nil, engine.Invalidf("the token's entity belongs to another namespace: " +
+			"send the request to the entity's namespace, or log in to the request's namespace")
 	}
 	return c.Identity, nil
 }

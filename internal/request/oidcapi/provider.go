@@ -44,7 +44,8 @@ const (
 )
 
 func (a *API) providerRoutes() []engine.Route {
-	providerFields, scopeFields := withNameField("Name of the provider.", param.Fields[provider]()...), withNameField("Name of the scope.", param.Fields[scope]()...)
+	providerFields := withNameField("Name of the provider.", param.Fields[provider]()...)
+	scopeFields := withNameField("Name of the scope.", param.Fields[scope]()...)
 	clientFilter := engine.Field{Name: "allowed_client_id", Help: "List only providers that this client may use."}
 
 	return []engine.Route{
@@ -111,10 +112,13 @@ func (a *API) providerRoutes() []engine.Route {
 // loadProvider returns nil if the provider does not exist.
 func loadProvider(ctx context.Context, v storage.View, name string) (*provider, error) {
 	p, err := providers.load(ctx, v, name)
-	if err == nil && p == nil && name == defaultProvider {
-		p = &provider{AllowedClients: []string{"*"}}
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	if p == nil && name == defaultProvider {
+		return &provider{AllowedClients: []string{"*"}}, nil
+	}
+	return p, nil
 }
 
 // providerExists is true for the default provider even before it is stored, so that create cannot change it.
@@ -125,10 +129,13 @@ func providerExists(ctx context.Context, req *engine.Request) (bool, error) {
 
 func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
-	if err == nil && p == nil {
-		err = engine.Errorf(engine.NotFound, "there is no provider %q", req.Data.String("name"))
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	if p == nil {
+		return nil, engine.Errorf(engine.NotFound, "there is no provider %q", req.Data.String("name"))
+	}
+	return p, nil
 }
 
 func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -170,12 +177,15 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		return nil, err
 	}
 	// A read returns the issuer with the provider's path appended. A caller may send that value back, so strip the path.
-	if p.Issuer, err = cleanIssuer(strings.TrimSuffix(p.Issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name)); err != nil {
+	p.Issuer, err = cleanIssuer(strings.TrimSuffix(p.Issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name))
+	if err != nil {
 		return nil, err
 	}
 	p.AllowedClients = sortedSet(p.AllowedClients)
 	p.Scopes = slices.DeleteFunc(sortedSet(p.Scopes), func(s string) bool { return s == openid })
-	scopeByClaim, warnings := map[string]string{}, []string(nil)
+
+	var warnings []string
+	scopeByClaim := map[string]string{}
 	for _, name := range p.Scopes {
 		s, err := scopes.require(ctx, req.Storage, name)
 		if err != nil {
@@ -188,13 +198,18 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 
 		for _, claim := range template.ClaimNames() {
 			if other, taken := scopeByClaim[claim]; taken && other != name {
-				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both scopes, the scope that it lists last takes precedence.", other, name, claim))
+				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. "+
+					"If an application requests both scopes, the scope that it lists last takes precedence.", other, name, claim))
 			}
 			scopeByClaim[claim] = name
 		}
 	}
-	if err := providers.put(req.Storage, name, p); err != nil || len(warnings) == 0 {
+
+	if err := providers.put(req.Storage, name, p); err != nil {
 		return nil, err
+	}
+	if len(warnings) == 0 {
+		return nil, nil
 	}
 	return &engine.Response{Warnings: warnings}, nil
 }
@@ -217,16 +232,22 @@ func (a *API) listProviders(ctx context.Context, c *call.Call, req *engine.Reque
 		names = append(names, defaultProvider)
 		slices.Sort(names)
 	}
-	keys, infos := []string{}, map[string]any{}
+
+	keys := []string{}
+	infos := map[string]any{}
 	for _, name := range names {
 		p, err := loadProvider(ctx, req.Storage, name)
 		if err != nil {
 			return nil, err
 		}
-		if client := req.Data.String("allowed_client_id"); p == nil || client != "" && !p.allows(client) {
+		if p == nil {
 			continue
 		}
-		keys, infos[name] = append(keys, name), a.showProvider(c, p, name)
+		if client := req.Data.String("allowed_client_id"); client != "" && !p.allows(client) {
+			continue
+		}
+		keys = append(keys, name)
+		infos[name] = a.showProvider(c, p, name)
 	}
 
 	if len(keys) == 0 {

@@ -91,8 +91,11 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 func (a *API) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
-	if err != nil || !result.Writes() {
+	if err != nil {
 		return result, err
+	}
+	if !result.Writes() {
+		return result, nil
 	}
 
 	r, err := roles.require(ctx, req.Storage, name)
@@ -218,8 +221,12 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 
 // setStandardClaims must run after the template claims are added, so that a template cannot override these.
 func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
-	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
-	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
+	claims["iss"] = issuer
+	claims["sub"] = subject
+	claims["aud"] = audience
+	claims["namespace"] = ns
+	claims["iat"] = now.Unix()
+	claims["exp"] = now.Unix() + ttl
 }
 
 func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -236,25 +243,26 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 	if err != nil {
 		return nil, err
 	}
-	if reason == "" {
-		expected := jwt.Expected{Issuer: issuer, Time: time.Now()}
-		if client := req.Data.String("client_id"); client != "" {
-			expected.AnyAudience = jwt.Audience{client}
-		}
-		if err := claims.ValidateWithLeeway(expected, 0); err != nil {
-			reason = "the token is not valid: " + err.Error()
-		}
+	if reason != "" {
+		return okResponse(activity{Error: reason})
 	}
-	if reason == "" {
-		entity, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
-		if err != nil {
-			return nil, err
-		}
-		if entity == nil || entity.Disabled {
-			reason = "the entity was deleted or is disabled"
-		}
+
+	expected := jwt.Expected{Issuer: issuer, Time: time.Now()}
+	if client := req.Data.String("client_id"); client != "" {
+		expected.AnyAudience = jwt.Audience{client}
 	}
-	return okResponse(activity{reason == "", reason})
+	if err := claims.ValidateWithLeeway(expected, 0); err != nil {
+		return okResponse(activity{Error: "the token is not valid: " + err.Error()})
+	}
+
+	entity, err := c.Identities.Entity(ctx, c.Tx, claims.Subject)
+	if err != nil {
+		return nil, err
+	}
+	if entity == nil || entity.Disabled {
+		return okResponse(activity{Error: "the entity was deleted or is disabled"})
+	}
+	return okResponse(activity{Active: true})
 }
 
 // verify checks the signature against the namespace's keys. It returns the claims, or why the token is invalid.
@@ -273,7 +281,10 @@ func (a *API) verify(ctx context.Context, req *engine.Request, rawToken string) 
 		return claims, "", err
 	}
 	for _, k := range keys.Key(token.Headers[0].KeyID) {
-		if k.Algorithm == token.Headers[0].Algorithm && token.Claims(k.Key, &claims) == nil {
+		if k.Algorithm != token.Headers[0].Algorithm {
+			continue
+		}
+		if err := token.Claims(k.Key, &claims); err == nil {
 			return claims, "", nil
 		}
 	}
