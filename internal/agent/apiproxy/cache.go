@@ -130,10 +130,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if recorded.status >= 300 || recorded.tooLarge {
 		return
 	}
-	if e := c.trackLease(r, recorded); e != nil {
-		e.key = key
-		c.add(e)
-	}
+	c.trackLease(key, r, recorded)
 }
 
 // isCacheable reports whether the response to r may be stored in the cache or served from it.
@@ -240,20 +237,20 @@ func (r *recorder) Write(part []byte) (int, error) {
 // Unwrap lets http.ResponseController flush the underlying ResponseWriter.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// trackLease returns an entry for a response that contains a token or lease, and starts renewing that token or lease. It
-// returns nil for other responses. It also returns nil if the request has a token that the agent does not manage, because the
+// trackLease caches a response that contains a token or lease, and starts renewing that token or lease. It
+// ignores other responses. It also ignores a response if the request has a token that the agent does not manage, because the
 // cache would not notice when that token expires.
-func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
+func (c *cache) trackLease(key string, r *http.Request, recorded *recorder) {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil {
-		return nil
+		return
 	}
 	if secret.WrapInfo != nil {
-		return nil
+		return
 	}
 	hasToken := secret.Auth != nil && secret.Auth.ClientToken != ""
 	if secret.LeaseID == "" && !hasToken {
-		return nil
+		return
 	}
 
 	ctx, e := newEntry(cachedResponse{
@@ -267,11 +264,12 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	}, secret)
 	if e.Token != "" && !c.managesToken(e.Token) {
 		e.cancel()
-		return nil
+		return
 	}
 
+	e.key = key
+	c.add(e)
 	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
-	return e
 }
 
 // managesToken reports whether token is the auto-auth token or comes from a cached response.

@@ -58,3 +58,30 @@ func TestRenewalThatShortensALeaseEvictsItInTime(t *testing.T) {
 		}
 	})
 }
+
+// A renewal that fails before its entry is added evicts nothing, so the entry would be served forever.
+func TestRenewalStartsAfterTheEntryIsAdded(t *testing.T) {
+	counter := metrics.New(metrics.Options{}).Counter("cache")
+	client, err := api.NewClient(&api.Config{Address: "http://127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := newCache(nil, client, counter, counter, hclog.NewNullLogger())
+	c.ctx = t.Context()
+	defer c.clear(clearRequest{Type: "all"})
+
+	c.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"lease_id":"db/creds/app/1","lease_duration":60}`)
+
+		c.mu.Lock() // blocks add
+		go func() {
+			defer c.mu.Unlock()
+			select {
+			case c.started <- struct{}{}: // only renew receives
+				t.Error("renew started before the entry was added")
+			case <-time.After(50 * time.Millisecond): // synctest cannot wait for a mutex
+			}
+		}()
+	})
+	c.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/v1/db/creds/app", nil))
+}
