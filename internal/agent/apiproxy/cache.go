@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -455,9 +456,14 @@ func (w clearRequest) check() error {
 }
 
 func (w clearRequest) matches(e *entry) bool {
-	switch w.Type {
-	case "all":
+	if w.Type == "all" {
 		return true
+	}
+	if w.Value == "" { // it would match every entry that has no token or accessor
+		return false
+	}
+
+	switch w.Type {
 	case "request_path":
 		prefix := strings.TrimPrefix(strings.TrimPrefix(w.Value, "/"), "v1/")
 		return strings.HasPrefix(e.Path, prefix) && e.Namespace == strings.Trim(w.Namespace, "/")
@@ -479,6 +485,25 @@ func (c *cache) clear(request clearRequest) {
 	}
 }
 
+type revocationParams struct {
+	Token    string `json:"token"`
+	Accessor string `json:"accessor"`
+	Lease    string `json:"lease_id"`
+}
+
+// parseRevocationParams reads JSON or a form. Like the server, it ignores a byte-order mark, and white space around values.
+func parseRevocationParams(body []byte) revocationParams {
+	body = bytes.TrimPrefix(body, []byte("\ufeff"))
+
+	var p revocationParams
+	if json.Valid(body) {
+		_ = json.Unmarshal(body, &p)
+	} else if form, err := url.ParseQuery(string(body)); err == nil {
+		p = revocationParams{Token: form.Get("token"), Accessor: form.Get("accessor"), Lease: form.Get("lease_id")}
+	}
+	return revocationParams{Token: strings.TrimSpace(p.Token), Accessor: strings.TrimSpace(p.Accessor), Lease: strings.TrimSpace(p.Lease)}
+}
+
 // evictRevoked evicts the tokens and leases that a request has revoked.
 func (c *cache) evictRevoked(r *http.Request, body []byte) {
 	path := strings.TrimPrefix(r.URL.Path, "/v1/")
@@ -486,12 +511,7 @@ func (c *cache) evictRevoked(r *http.Request, body []byte) {
 		return
 	}
 
-	var params struct {
-		Token    string `json:"token"`
-		Accessor string `json:"accessor"`
-		Lease    string `json:"lease_id"`
-	}
-	_ = json.Unmarshal(body, &params)
+	params := parseRevocationParams(body)
 	pathAfter := func(prefix string) string {
 		_, after, _ := strings.Cut(path, prefix)
 		return strings.TrimPrefix(after, "/")

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -84,4 +85,48 @@ func TestRenewalStartsAfterTheEntryIsAdded(t *testing.T) {
 		}()
 	})
 	c.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/v1/db/creds/app", nil))
+}
+
+// evictedBy caches a token and a lease in each of three namespaces. It then sends r, to which the server responds with status.
+// It returns the names of the evicted entries.
+func evictedBy(r *http.Request, status int) string {
+	counter := metrics.New(metrics.Options{}).Counter("cache")
+	c := newCache(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(status)
+	}), nil, counter, counter, hclog.NewNullLogger())
+
+	var evicted []string
+	add := func(name string, response cachedResponse, secret *api.Secret) {
+		_, e := newEntry(response, secret)
+		e.key = name
+		e.cancel = func() { evicted = append(evicted, name) }
+		c.add(e)
+	}
+	for _, ns := range []struct{ id, header, path string }{{"0", "", ""}, {"1", "team", ""}, {"2", "team", "sub/"}} {
+		add("token"+ns.id, cachedResponse{Namespace: ns.header, Path: ns.path + "auth/approle/login"},
+			&api.Secret{Auth: &api.SecretAuth{ClientToken: "t" + ns.id, Accessor: "a" + ns.id}})
+		add("lease"+ns.id, cachedResponse{Namespace: ns.header, Path: ns.path + "db/creds/app", Token: "t" + ns.id},
+			&api.Secret{LeaseID: "db/creds/app/" + ns.id})
+	}
+
+	c.ServeHTTP(httptest.NewRecorder(), r)
+	slices.Sort(evicted)
+	return strings.Join(evicted, " ")
+}
+
+func TestTokenRevocationKeepsUnrelatedEntries(t *testing.T) {
+	for _, test := range []struct{ method, path, body, want string }{
+		{"PUT", "revoke", `{"token":"t0"}`, "lease0 token0"},
+		{"PUT", "revoke", "\ufeff" + `{"token":"t0"}`, "lease0 token0"},
+		{"PUT", "revoke", "token=t0\n", "lease0 token0"},
+		{"PUT", "revoke-accessor", "accessor=a0", "lease0 token0"},
+		{"PUT", "revoke", `{"token":1}`, ""},
+		{"PUT", "revoke-accessor", `{"accessor":1}`, ""},
+		{"GET", "revoke?help=1", "", ""},
+	} {
+		r := httptest.NewRequest(test.method, "/v1/auth/token/"+test.path, strings.NewReader(test.body))
+		if got := evictedBy(r, http.StatusOK); got != test.want {
+			t.Errorf("%s %q evicted %q, want %q", test.path, test.body, got, test.want)
+		}
+	}
 }
