@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -122,11 +123,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
 	c.next.ServeHTTP(recorded, r)
 
-	// Evict a lease even if its revocation failed: the server may still revoke it at any time.
-	mayRevokeLater := recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/")
-	if recorded.status < 300 || mayRevokeLater {
-		c.evictRevoked(r, body)
-	}
+	c.evictRevoked(r, body, recorded.status)
 
 	if recorded.status >= 300 || recorded.tooLarge {
 		return
@@ -475,11 +472,13 @@ func (w clearRequest) matches(e *entry) bool {
 	return e.accessor == w.Value
 }
 
-func (c *cache) clear(request clearRequest) {
+func (c *cache) clear(request clearRequest) { c.evictMatching(request.matches) }
+
+func (c *cache) evictMatching(matches func(*entry) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.entries {
-		if request.matches(e) {
+		if matches(e) {
 			c.drop(e)
 		}
 	}
@@ -505,32 +504,80 @@ func parseRevocationParams(body []byte) revocationParams {
 }
 
 // evictRevoked evicts the tokens and leases that a request has revoked.
-func (c *cache) evictRevoked(r *http.Request, body []byte) {
-	path := strings.TrimPrefix(r.URL.Path, "/v1/")
-	if !strings.Contains(path, "revoke") {
+func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
+	if r.Method == http.MethodGet || !strings.Contains(r.URL.Path, "revoke") {
+		return
+	}
+	prefix, route := cutBeforeAuthOrSys(strings.TrimPrefix(r.URL.Path, "/v1/"))
+
+	// Evict a lease even if its revocation failed: the server may still revoke it at any time.
+	mayRevokeLater := status != http.StatusForbidden && strings.HasPrefix(route, "sys/")
+	if status >= 300 && !mayRevokeLater {
 		return
 	}
 
 	params := parseRevocationParams(body)
-	pathAfter := func(prefix string) string {
-		_, after, _ := strings.Cut(path, prefix)
-		return strings.TrimPrefix(after, "/")
+	_, afterRevoke, _ := strings.Cut(route, "revoke")
+	_, inPath, _ := strings.Cut(afterRevoke, "/")
+	byPrefix := strings.HasPrefix(route, "sys/leases/revoke-") || strings.HasPrefix(route, "sys/revoke-")
+
+	var revoked clearRequest
+	switch {
+	case route == "auth/token/revoke-self":
+		revoked = clearRequest{Type: "token", Value: requestToken(r)}
+	case route == "auth/token/revoke-accessor":
+		revoked = clearRequest{Type: "token_accessor", Value: params.Accessor}
+	case route == "auth/token/revoke", route == "auth/token/revoke-orphan":
+		revoked = clearRequest{Type: "token", Value: params.Token}
+	case byPrefix:
+		revoked = clearRequest{Type: "lease", Value: inPath}
+	case strings.HasPrefix(route, "sys/leases/revoke"), strings.HasPrefix(route, "sys/revoke"):
+		revoked = clearRequest{Type: "lease", Value: params.Lease + inPath}
+	default:
+		return
+	}
+	if prefix == "" {
+		c.clear(revoked)
+		return
 	}
 
-	switch {
-	case path == "auth/token/revoke-self":
-		c.clear(clearRequest{Type: "token", Value: requestToken(r)})
-	case path == "auth/token/revoke-accessor":
-		c.clear(clearRequest{Type: "token_accessor", Value: params.Accessor})
-	case path == "auth/token/revoke", path == "auth/token/revoke-orphan":
-		c.clear(clearRequest{Type: "token", Value: params.Token})
-	case strings.HasPrefix(path, "sys/leases/revoke-"), strings.HasPrefix(path, "sys/revoke-"):
-		if _, prefix, _ := strings.Cut(pathAfter("revoke-"), "/"); prefix != "" {
-			c.clear(clearRequest{Type: "lease", Value: prefix})
+	// The prefix may be a namespace, or part of a KV secret's path. A mount cannot share a namespace's path, so a secret matches no entry.
+	namespace := joinNamespace(r.Header.Get("X-Vault-Namespace"), prefix)
+	c.evictMatching(func(e *entry) bool {
+		if !revoked.matches(e) {
+			return false
 		}
-	case strings.HasPrefix(path, "sys/leases/revoke"), strings.HasPrefix(path, "sys/revoke"):
-		if id := params.Lease + pathAfter("revoke"); id != "" {
-			c.clear(clearRequest{Type: "lease", Value: id})
+		if byPrefix { // it does not reach child namespaces
+			return e.fullNamespace() == namespace
 		}
+		return strings.HasPrefix(e.fullNamespace(), namespace)
+	})
+}
+
+// fullNamespace returns the namespace of the entry's request, including any part that is in the URL path.
+func (e *entry) fullNamespace() string {
+	// A lease ID starts with the request's path within its namespace. Tokens and unwrapped leases come from auth/ or sys/.
+	prefix, ok := strings.CutSuffix(path.Clean("/"+e.Path), "/"+path.Dir(e.leaseID))
+	if !ok {
+		prefix, _ = cutBeforeAuthOrSys(e.Path)
 	}
+	return joinNamespace(e.Namespace, prefix)
+}
+
+// cutBeforeAuthOrSys splits a path before its first auth or sys segment, which cannot be a namespace. Without one, prefix is empty.
+func cutBeforeAuthOrSys(requestPath string) (prefix, route string) {
+	segments := strings.Split(requestPath, "/")
+	i := slices.IndexFunc(segments, func(s string) bool { return s == "auth" || s == "sys" })
+	if i < 0 {
+		return "", requestPath
+	}
+	return path.Join(segments[:i]...), strings.Join(segments[i:], "/")
+}
+
+// joinNamespace joins the namespaces from a request's header and URL path. The result ends in a slash.
+func joinNamespace(header, inPath string) string {
+	if strings.Trim(header, "/") == "root" {
+		header = ""
+	}
+	return strings.Trim(path.Join(header, inPath), "/") + "/"
 }

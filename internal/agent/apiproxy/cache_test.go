@@ -130,3 +130,36 @@ func TestTokenRevocationKeepsUnrelatedEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestRevocationWithNamespaceInPath(t *testing.T) {
+	for _, test := range []struct {
+		namespace, path, body string
+		status                int
+		want                  string
+	}{
+		{"", "team/auth/token/revoke-self", "", 204, "lease1 token1"},
+		{"root", "team/auth/token/revoke", `{"token":"t2"}`, 204, "lease2 token2"},
+		{"team/", "sub/auth/token/revoke-accessor", `{"accessor":"a2"}`, 204, "lease2 token2"},
+		{"", "team/sys/leases/revoke", `{"lease_id":"db/creds/app/2"}`, 204, "lease2"},
+		{"", "team/sub/sys/revoke/db/creds/app/2", "", 500, "lease2"},
+		{"", "team/sys/leases/revoke-prefix/db", "", 204, "lease1"},
+		{"", "team/sys/leases/revoke-prefix/db", "", 403, ""},
+		{"", "team/auth/token/revoke", `{"token":"t1"}`, 500, ""},
+		{"", "team/auth/token/revoke", `{"token":"t0"}`, 204, ""},
+		{"", "sys/leases/revoke/db/creds/app/0", "", 500, "lease0"},
+
+		// These paths start with a mount.
+		{"", "secret/sys/leases/revoke-prefix/db", "", 204, ""},
+		{"", "team/secret/auth/token/revoke-self", "", 204, ""},
+		{"team", "secret/auth/token/revoke-accessor", `{"accessor":"a1"}`, 204, ""},
+		{"team", "team/sys/leases/revoke-prefix/db", "", 204, ""},
+		{"", "db/sys/leases/revoke-prefix/db", "", 404, ""},
+	} {
+		r := httptest.NewRequest(http.MethodPut, "/v1/"+test.path, strings.NewReader(test.body))
+		r.Header.Set("X-Vault-Namespace", test.namespace)
+		r.Header.Set("X-Vault-Token", "t1")
+		if got := evictedBy(r, test.status); got != test.want {
+			t.Errorf("%+v: evicted %q", test, got)
+		}
+	}
+}
