@@ -259,8 +259,8 @@ type versionedSecret struct {
 	pending          map[int64]map[string]any // the data of the live versions that the new server lacks
 }
 
-// isEarlierCopy reports whether a secret that this process has not synced is safe to update. The new server's latest live version
-// must equal the old server's version with that number.
+// isEarlierCopy reports whether a secret that this process has not synced is safe to update. The latest version that is live on
+// both servers must be equal. Later versions cannot be compared, so only their timestamps are checked.
 func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
 	if s.wasUndeleted() { // the deleted version may be a placeholder, or data that was written on the new server
 		return false, nil
@@ -276,7 +276,10 @@ func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
 			return false, err
 		}
 		if !isLive(versionMetadata(s.srcData, n)) {
-			return len(dst) == 0, nil // an interrupted copy can leave a placeholder
+			if len(dst) > 0 && s.cannotBeCopy(n) { // an interrupted copy can leave an empty placeholder
+				return false, nil
+			}
+			continue
 		}
 
 		src, err := s.readVersion(ctx, s.from, n)
@@ -286,6 +289,21 @@ func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
 		return equalJSON(src, dst), nil
 	}
 	return true, nil
+}
+
+// cannotBeCopy reports whether timestamps show that version n on the new server was not written by a sync.
+func (s *versionedSecret) cannotBeCopy(n int64) bool {
+	written := createdTime(versionMetadata(s.dstData, n))
+	if written.Equal(createdTime(s.dstData)) { // a sync creates the metadata in an earlier request
+		return true
+	}
+	return written.Before(createdTime(s.srcData)) || written.Before(createdTime(versionMetadata(s.srcData, n)))
+}
+
+// createdTime returns the creation time of a secret or version, or the zero time.
+func createdTime(metadata map[string]any) time.Time {
+	created, _ := time.Parse(time.RFC3339Nano, asString(metadata["created_time"]))
+	return created
 }
 
 // readMissingVersions fills s.pending, or reports the first unreadable version. Call it before any write, because a version cannot be

@@ -231,3 +231,30 @@ func TestMirrorReportsUnreadableLoginConfig(t *testing.T) {
 	m.restrict(m.to, "deny", "auth/ldap/config")
 	m.syncTwice(true, "auth/ldap/config")
 }
+
+func TestMirrorResumesWithoutLastCopiedVersion(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	names := []string{"deleted", "destroyed", "pruned"}
+	for _, name := range names {
+		m.put(m.from, name, "one", "two")
+	}
+	m.copyOnce()
+
+	m.put(m.from, "unrelated", "one")
+	m.put(m.to, "unrelated", "mine")
+	m.write(m.from, "secret/delete/deleted", "versions=2")
+	m.write(m.from, "secret/destroy/destroyed", "versions=2")
+	m.write(m.from, "secret/metadata/pruned", "max_versions=1")
+	m.write(m.from, "secret/metadata/unrelated", "max_versions=1")
+	for _, name := range append(names, "unrelated") {
+		m.put(m.from, name, "three")
+	}
+
+	m.syncTwice(true, "secret/metadata/unrelated")
+	m.wantVersion("unrelated", 0, "mine")
+	for _, name := range names {
+		m.wantVersion(name, 2, "")
+		m.wantVersion(name, 3, "three")
+	}
+}
