@@ -187,6 +187,11 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 				"to get the old server's data, delete the secret's metadata on the new server")
 			return nil
 		}
+		if s.wasUndeleted() { // the deleted version may hold data that was written on the new server
+			m.reportLoss(apiPath, "a version is deleted only on the new server; "+
+				"to get the old server's data, delete the secret's metadata on the new server")
+			current = syncState{version: current.version} // the next sync compares the secret again, and does not replace it
+		}
 	}
 
 	historyChanged := previous.created != current.created || s.wasUndeleted()
@@ -262,10 +267,6 @@ type versionedSecret struct {
 // isEarlierCopy reports whether a secret that this process has not synced is safe to update. The latest version that is live on
 // both servers must be equal. Later versions cannot be compared, so only their timestamps are checked.
 func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
-	if s.wasUndeleted() { // the deleted version may be a placeholder, or data that was written on the new server
-		return false, nil
-	}
-
 	for n := asInt(s.dstData["current_version"]); n > 0; n-- {
 		if !isLive(versionMetadata(s.dstData, n)) {
 			continue

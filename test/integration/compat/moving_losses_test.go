@@ -258,3 +258,16 @@ func TestMirrorResumesWithoutLastCopiedVersion(t *testing.T) {
 		m.wantVersion(name, 3, "three")
 	}
 }
+
+func TestMirrorResumesAfterUndelete(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.put(m.from, "a", "one", "two")
+	m.write(m.from, "secret/delete/a", "versions=1")
+	m.copyOnce()
+
+	m.write(m.from, "secret/undelete/a", "versions=1")
+	m.put(m.from, "a", "three")
+	m.syncTwice(true, "secret/metadata/a")
+	m.wantVersion("a", 0, "three")
+}
