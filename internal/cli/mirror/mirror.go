@@ -54,6 +54,7 @@ type syncState struct {
 	sum     [sha256.Size]byte
 	created string // created and version are set only for a KV v2 secret
 	version int64
+	partial bool // a write failed, and version is the last one known to be copied
 }
 
 const maxParallel = 8

@@ -167,6 +167,9 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
 	copied := previous.created != ""
+	if previous.partial && m.modifiedSinceCopy(dstData, previous) { // the failed write may have been applied
+		copied = false
+	}
 	baseline := current
 	if copied {
 		baseline = previous
@@ -209,7 +212,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	if err := s.copy(ctx); err != nil {
-		m.clearState(apiPath)
+		m.saveState(apiPath, syncState{created: current.created, version: s.dstVersion, partial: true})
 		if isFatal(err) {
 			return err
 		}
@@ -262,6 +265,7 @@ type versionedSecret struct {
 	name             string
 	srcData, dstData map[string]any
 	pending          map[int64]map[string]any // the data of the live versions that the new server lacks
+	dstVersion       int64                    // the new server's latest version, which copy advances
 }
 
 // isEarlierCopy reports whether a secret that this process has not synced is safe to update. The latest version that is live on
@@ -349,6 +353,8 @@ var secretSettings = []string{"cas_required", "custom_metadata", "delete_version
 // copy updates the secret on the new server. It writes the settings and any missing versions, and then deletes or destroys
 // versions to match the old server.
 func (s *versionedSecret) copy(ctx context.Context) error {
+	s.dstVersion = asInt(s.dstData["current_version"])
+
 	want := map[string]any{}
 	for _, name := range secretSettings {
 		if v := s.srcData[name]; v != nil {
@@ -368,11 +374,11 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 		s.countWrite()
 	}
 
-	dstVersion := asInt(s.dstData["current_version"])
-	for n := dstVersion + 1; n <= asInt(s.srcData["current_version"]); n++ {
+	for n := s.dstVersion + 1; n <= asInt(s.srcData["current_version"]); n++ {
 		if err := s.copyVersion(ctx, n); err != nil {
 			return err
 		}
+		s.dstVersion = n
 	}
 	return s.copyDeletions(ctx)
 }

@@ -271,3 +271,30 @@ func TestMirrorResumesAfterUndelete(t *testing.T) {
 	m.syncTwice(true, "secret/metadata/a")
 	m.wantVersion("a", 0, "three")
 }
+
+func TestMirrorRemembersCopiesAfterFailedWrite(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	putAll := func(value string) {
+		for _, name := range []string{"recreated", "deleted", "applied", "forked"} {
+			m.put(m.from, name, value)
+		}
+	}
+	putAll("one")
+	m.syncTwice(false)
+	putAll("two")
+	m.restrict(m.to, "read", "secret/data/*")
+	m.syncTwice(true, "secret/metadata/recreated")
+
+	m.unrestrict(m.to)
+	must[*api.Secret](t)(m.from.Logical().Delete("secret/metadata/deleted"))
+	must[*api.Secret](t)(m.from.Logical().Delete("secret/metadata/recreated"))
+	m.put(m.from, "recreated", "new")
+	m.put(m.to, "applied", "two")
+	m.put(m.to, "forked", "mine")
+	m.put(m.from, "forked", "three")
+	m.syncTwice(false, "secret/metadata/recreated", "secret/metadata/applied")
+	m.wantVersion("recreated", 0, "new")
+	m.wantVersion("deleted", 0, "")
+	m.wantVersion("forked", 0, "mine")
+}
