@@ -82,7 +82,7 @@ func (r *namespaceCopy) eachIdentity(ctx context.Context, kind string, fn func(i
 // names cannot be used in a URL path.
 func (r *namespaceCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
-	for apiPath, copied := range r.takeDeleted(prefix, names) {
+	for apiPath, copied := range r.takeDeleted(prefix, names, true) {
 		name := strings.TrimPrefix(apiPath, prefix)
 		onlyCaseChanged := slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
 		if onlyCaseChanged {

@@ -286,11 +286,12 @@ func (r *namespaceCopy) clearState(apiPath string) {
 	delete(r.states, r.path+apiPath)
 }
 
-// slashNames matches the path prefixes of objects whose names may contain a slash.
-var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
+// slashNames matches the path prefixes of pruned objects whose names may contain a slash.
+var slashNames = regexp.MustCompile(`^(sys/policies/acl|auth/.+/(groups|users))/$`)
 
 // takeDeleted removes and returns the states of copied objects below prefix that are missing from names, the old server's current list.
-func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
+// Unless slashInNames is set, a/b is a subpath of the object a.
+func (r *namespaceCopy) takeDeleted(prefix string, names []string, slashInNames bool) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
 		exists[name] = true
@@ -308,7 +309,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 
 		// Keep a subpath such as role-id while its role exists.
 		owner, _, nested := strings.Cut(rest, "/")
-		if nested && exists[owner] && !slashNames.MatchString(prefix) {
+		if nested && exists[owner] && !slashInNames {
 			continue
 		}
 

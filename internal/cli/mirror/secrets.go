@@ -28,7 +28,7 @@ func (m *mount) copySecrets(ctx context.Context) error {
 		return nil
 	}
 
-	for apiPath, copied := range m.takeDeleted(m.path+prefix, all) {
+	for apiPath, copied := range m.takeDeleted(m.path+prefix, all, true) {
 		m.removeSecret(ctx, apiPath, copied)
 	}
 	return nil

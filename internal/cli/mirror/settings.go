@@ -75,7 +75,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 		return
 	}
 
-	deleted := r.takeDeleted(prefix, names)
+	deleted := r.takeDeleted(prefix, names, slashNames.MatchString(prefix))
 	for apiPath, copied := range deleted {
 		role, isRoleID := strings.CutSuffix(apiPath, "/role-id")
 		if isRoleID && deleted[role] != (syncState{}) { // deleting an AppRole also deletes its role ID

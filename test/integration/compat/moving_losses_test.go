@@ -298,3 +298,24 @@ func TestMirrorRemembersCopiesAfterFailedWrite(t *testing.T) {
 	m.wantVersion("deleted", 0, "")
 	m.wantVersion("forked", 0, "mine")
 }
+
+func TestMirrorDeletesNestedNames(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "sys/mounts/kv", "type=kv")
+	for _, name := range []string{"a", "a/b"} {
+		m.put(m.from, name, "one")
+		m.write(m.from, "kv/"+name, "v=one")
+		m.write(m.from, "sys/policies/acl/"+name, "policy=#")
+	}
+	m.syncTwice(false)
+
+	for _, path := range []string{"secret/metadata/a/b", "kv/a/b", "sys/policies/acl/a/b"} {
+		must[*api.Secret](t)(m.from.Logical().Delete(path))
+		m.syncTwice(false, path)
+		if must[*api.Secret](t)(m.to.Logical().Read(path)) != nil {
+			t.Errorf("%s still exists", path)
+		}
+	}
+	m.wantVersion("a", 0, "one")
+}
