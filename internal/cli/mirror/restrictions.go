@@ -45,7 +45,10 @@ func (s *restrictions) policyCause(data map[string]any) string {
 	return ""
 }
 
-// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If there are any, it withholds the auth methods'
+// enterpriseVersion identifies older releases of Vault Enterprise, whose health response lacks the enterprise field.
+var enterpriseVersion = regexp.MustCompile(`\+(ent|prem|pro)`)
+
+// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If there may be any, it withholds the auth methods'
 // content, to prevent logins on the new server.
 func (r *namespaceCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
@@ -53,6 +56,17 @@ func (r *namespaceCopy) checkSentinel(ctx context.Context) error {
 		if isFatal(err) {
 			return err
 		}
+		if err != nil && !isNotConfigured(err) && !r.FromStrongroom {
+			health, healthErr := r.from.WithNamespace("").Sys().HealthWithContext(ctx)
+			if isFatal(healthErr) {
+				return healthErr
+			}
+			if healthErr != nil || health.Enterprise || health.Version == "" || enterpriseVersion.MatchString(health.Version) {
+				r.alert(apiPath, "cannot check for Sentinel policies on the old server: "+summarizeError(err))
+				r.missing.all = "the token cannot list " + r.path + apiPath + " on the old server"
+			}
+		}
+
 		for _, name := range names {
 			r.alert(apiPath+"/"+name, "not copied: the new server does not support Sentinel policies")
 			r.missing.all = "Sentinel policies are not copied"

@@ -4,6 +4,10 @@ package compat
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"slices"
 	"testing"
 
@@ -318,4 +322,34 @@ func TestMirrorDeletesNestedNames(t *testing.T) {
 		}
 	}
 	m.wantVersion("a", 0, "one")
+}
+
+func TestMirrorWithUnlistableSentinelPolicies(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	m.write(m.from, "sys/auth/approle", "type=approle")
+	m.write(m.from, "auth/approle/role/a", "token_ttl=1h")
+	m.restrict(m.from, "deny", "sys/policies/egp*")
+
+	for health, withheld := range map[string]bool{
+		`{"version":"2.0.1"}`:                   false,
+		`{"version":"2.4.0+hsm"}`:               false,
+		`{"version":"2.0.1","enterprise":true}`: true,
+		`{"version":"1.12.0+ent"}`:              true,
+		`{}`:                                    true,
+	} {
+		mux := http.NewServeMux()
+		mux.Handle("/", httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(m.from.Address()))))
+		mux.HandleFunc("/v1/sys/health", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, health) })
+		proxy := httptest.NewServer(mux)
+		t.Cleanup(proxy.Close)
+		if err := m.process.From.SetAddress(proxy.URL); err != nil {
+			t.Fatal(err)
+		}
+
+		m.syncTwice(withheld, "sys/policies/egp")
+		if role := must[*api.Secret](t)(m.to.Logical().Read("auth/approle/role/a")); (role == nil) != withheld {
+			t.Errorf("%s: the role is withheld: %t, want %t", health, role == nil, withheld)
+		}
+	}
 }
