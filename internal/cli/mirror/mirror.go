@@ -46,7 +46,7 @@ type Mirror struct {
 	events   *eventQueue
 
 	parameterCache sync.Map // the parameters that the new server accepts, by path
-	replaced       sync.Map // paths of the policies that this process has overwritten on the new server
+	replaced       sync.Map // alert text for each policy that this process may have overwritten on the new server, by path
 }
 
 // syncState records the data that the last sync read from one path on the old server.

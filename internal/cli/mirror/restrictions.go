@@ -139,18 +139,23 @@ func (r *namespaceCopy) copyPolicy(ctx context.Context, apiPath string) (copied 
 	}
 
 	body := policyBody(rules, data)
-	replaces := r.replacesOtherPolicy(ctx, apiPath, body)
+	replaces, readErr := r.replacesOtherPolicy(ctx, apiPath, body)
+	if isFatal(readErr) {
+		return false, readErr
+	}
 	if err := r.writeIfChanged(ctx, apiPath, body); err != nil {
 		r.alert(apiPath, "not copied; correct the policy on the old server: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
 
 	if replaces {
-		r.replaced.Store(r.path+apiPath, true)
+		r.replaced.Store(r.path+apiPath, "replaced a different policy with the same name")
+	} else if readErr != nil {
+		r.replaced.LoadOrStore(r.path+apiPath, "may have replaced a policy that the token cannot read")
 	}
 	// Only the last sync's report is printed, so repeat this alert in every sync.
-	if _, replaced := r.replaced.Load(r.path + apiPath); replaced {
-		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. "+
+	if outcome, replaced := r.replaced.Load(r.path + apiPath); replaced {
+		r.alert(apiPath, "on the new server, the copied policy "+asString(outcome)+". "+
 			"If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
 
@@ -179,20 +184,23 @@ const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d
 
 // replacesOtherPolicy reports whether writing body would overwrite a different policy on the new server. A policy that this process wrote
 // does not count, nor does the unmodified default policy.
-func (r *namespaceCopy) replacesOtherPolicy(ctx context.Context, apiPath string, body map[string]any) bool {
+func (r *namespaceCopy) replacesOtherPolicy(ctx context.Context, apiPath string, body map[string]any) (bool, error) {
 	written := r.lastState(apiPath)
 	if written == stateOf(body) {
-		return false
+		return false, nil
 	}
 
-	dstData, _ := read(ctx, r.to, apiPath) // if the token cannot read the policy, the comparison is skipped
+	dstData, err := read(ctx, r.to, apiPath)
+	if err != nil {
+		return false, err
+	}
 	existing := asString(dstData["policy"])
 	if state := stateOf(policyBody(existing, dstData)); existing == "" || state == stateOf(body) || state == written {
-		return false
+		return false, nil
 	}
 
 	isStockDefault := apiPath == "sys/policies/acl/default" && fmt.Sprintf("%x", sha256.Sum256([]byte(existing))) == defaultPolicySum
-	return !isStockDefault
+	return !isStockDefault, nil
 }
 
 // translateAccessors replaces each old mount accessor in template with the new server's accessor.

@@ -353,3 +353,13 @@ func TestMirrorWithUnlistableSentinelPolicies(t *testing.T) {
 		}
 	}
 }
+
+func TestMirrorReportsReplacingUnreadablePolicy(t *testing.T) {
+	t.Parallel()
+	m := startLimitedMirror(t)
+	const path = "sys/policies/acl/a"
+	m.write(m.from, path, "policy=# old")
+	m.write(m.to, path, "policy=# mine")
+	m.restrict(m.to, "update", path)
+	m.syncTwice(true, path)
+}
