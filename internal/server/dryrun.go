@@ -85,8 +85,8 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 
 // checkMembers dials Vault's other Raft members, because the import needs each of them. self is "" if this node's ID is unknown.
 func checkMembers(ctx context.Context, members []vaultstorage.Server, self string) error {
-	isAlone := len(members) == 1 && self == ""
-	if len(members) == 0 || isAlone {
+	assumesSoleMember := len(members) == 1 && self == ""
+	if len(members) == 0 || assumesSoleMember {
 		return nil
 	}
 	if self != "" && !slices.ContainsFunc(members, func(m vaultstorage.Server) bool { return m.ID == self }) {

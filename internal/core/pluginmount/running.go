@@ -88,8 +88,8 @@ func (r *mountInstance) withPlugin(ctx context.Context, use func(*pluginhost.Att
 	}
 
 	last := r.failure.Swap(new(err.Error()))
-	alreadyLogged := last != nil && *last == err.Error()
-	if alreadyLogged || ctx.Err() != nil || errors.Is(err, pluginhost.ErrClosed) {
+	sameAsLast := last != nil && *last == err.Error()
+	if sameAsLast || ctx.Err() != nil || errors.Is(err, pluginhost.ErrClosed) {
 		return err
 	}
 

@@ -40,7 +40,7 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 	resp, err := v.handler(ctx, v.engReq)
 	if engine.IsBadLogin(err) {
 		locked, lockedBefore := l.guard.CountFailure(name, config)
-		if lockedBefore { // by concurrent guesses, as in the cases below
+		if lockedBefore { // by concurrent guesses, as in the checks below
 			return nil, engine.ErrDenied
 		}
 		if locked {

@@ -53,7 +53,7 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 }
 
 // markCounted records that the lease-count quotas in counted are up to date.
-// A quota stays due if it has been replaced since, or if the number of quotas has changed.
+// A quota stays due if its ID has changed since, or if the number of quotas has changed.
 func (r *recounter) markCounted(ctx context.Context, counted *quota.Rules) error {
 	return retry(ctx, func() error {
 		tx := storage.Begin(r.store)

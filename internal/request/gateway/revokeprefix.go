@@ -55,20 +55,20 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		}
 
 		ns, prefix := later[0], later[1]
-		requests := lease.Open(ns)
-		request, err := requests.PrefixRequest(ctx, r.store, prefix)
+		book := lease.Open(ns)
+		request, err := book.PrefixRequest(ctx, r.store, prefix)
 		if err != nil {
 			return n, err
 		}
 
 		underPrefix := selection{ns: ns, prefix: prefix, request: &request}
 		err = underPrefix.revokeAll(ctx, r, func(tx *storage.Tx) error {
-			current, err := requests.PrefixRequest(ctx, tx, prefix)
+			current, err := book.PrefixRequest(ctx, tx, prefix)
 			if err != nil {
 				return err
 			}
 			if current.Version == request.Version { // a newer request needs a sweep of its own
-				lease.Open(ns).EndedAll(tx, prefix)
+				book.EndedAll(tx, prefix)
 			}
 			return nil
 		})

@@ -21,10 +21,10 @@ func (h *Handler) belongsInHistory(x *exchange) bool {
 		return false
 	}
 
-	isProbe := h.local[x.path] != nil || x.path == "sys/doctor"
+	isLocalOrDoctor := h.local[x.path] != nil || x.path == "sys/doctor"
 	isHistoryRead := x.path == "sys/"+sys.MetricsHistoryPath
 	isJoin := strings.HasPrefix(x.path, "sys/storage/raft/bootstrap/")
-	return !isProbe && !isHistoryRead && !isJoin
+	return !isLocalOrDoctor && !isHistoryRead && !isJoin
 }
 
 // observe counts x in the history, unless it turned out to be a stream.

@@ -57,7 +57,7 @@ func (p *Settings) declared(
 	}
 
 	plugin = catalog.Plugin{SHA256: c.SHA256, Args: c.Args, Env: c.Env}
-	nameErr := catalog.CheckName(id.Name) // reported together with any other mistake
+	nameErr := catalog.CheckName(id.Name) // reported together with a path or version error
 
 	directory, err := filepath.Abs(p.Directory)
 	if err != nil {

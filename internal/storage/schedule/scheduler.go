@@ -71,7 +71,7 @@ func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
 	})
 }
 
-// WatchChanges deletes the data's revision on each change, and takes no snapshots. Start includes it.
+// WatchChanges deletes the data's revision on each change that warrants a snapshot, but takes none. Start includes it.
 func (s *Scheduler) WatchChanges() (stop func()) {
 	if s.config.Watch == nil {
 		return func() {}
