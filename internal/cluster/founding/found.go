@@ -224,7 +224,9 @@ func (f *Founder) rollBackInit(pending *pendingCluster) {
 }
 
 // writeInitialData writes the initial data. It saves the identity last, because that commits the node as a member.
-func (f *Founder) writeInitialData(ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
+func (f *Founder) writeInitialData(
+	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, to recipients,
+) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
 		return nil, err
