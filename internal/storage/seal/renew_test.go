@@ -41,6 +41,7 @@ func TestTransitRenewal(t *testing.T) {
 	}{
 		"half its life, again and again": {[]int{200}, 3 * time.Hour, 7, 0},
 		"an outage":                      {[]int{200, 503, 503, 200}, 32 * time.Minute, 4, 2},
+		"a prompt retry":                 {[]int{200, 503, 200}, 30*time.Minute + 2*time.Second, 3, 1},
 		"a token that is not renewable":  {[]int{400}, time.Hour, 1, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -159,10 +159,10 @@ func (t *Transit) Renew(ctx context.Context, report func(error)) {
 	if t.config.DisableRenewal {
 		return
 	}
-	for wait := time.Duration(0); ; {
-		if !timing.Sleep(ctx, wait) {
-			return
-		}
+
+	var wait time.Duration
+	failures := 0
+	for timing.Sleep(ctx, wait) {
 		var out struct {
 			Auth struct {
 				Duration  int64 `json:"lease_duration"` // seconds
@@ -179,11 +179,14 @@ func (t *Transit) Renew(ctx context.Context, report func(error)) {
 			return
 		case err != nil:
 			report(fmt.Errorf("failed to renew the token (will retry): %w", err))
-			wait = timing.NextBackoff(wait, time.Second, time.Minute)
+			wait = timing.Backoff(failures, time.Second, time.Minute)
+			failures++
 			continue
 		case !out.Auth.Renewable || out.Auth.Duration <= 0:
 			return
 		}
+
+		failures = 0
 		wait = max(time.Duration(out.Auth.Duration)*time.Second/2, time.Second)
 	}
 }
