@@ -281,9 +281,14 @@ func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
 			return false, err
 		}
 		if !isLive(versionMetadata(s.srcData, n)) {
-			if len(dst) > 0 && s.cannotBeCopy(n) { // an interrupted copy can leave an empty placeholder
+			if len(dst) == 0 { // an interrupted copy can leave an empty placeholder
+				continue
+			}
+			if s.cannotBeCopy(n) {
 				return false, nil
 			}
+			s.addNote(s.path+"data/"+s.name, "versions that the old server has removed could not be compared; "+
+				"if you changed this secret on the new server, check its value")
 			continue
 		}
 

@@ -255,6 +255,11 @@ func TestMirrorResumesWithoutLastCopiedVersion(t *testing.T) {
 		m.put(m.from, name, "three")
 	}
 
+	report := must[*takeover.Report](t)(m.process.Run(t.Context()))
+	if !slices.ContainsFunc(report.Notes, func(n takeover.Note) bool { return n.Path == "secret/data/pruned" }) {
+		t.Errorf("the versions that were not compared have no note: %v", report.Notes)
+	}
+
 	m.syncTwice(true, "secret/metadata/unrelated")
 	m.wantVersion("unrelated", 0, "mine")
 	for _, name := range names {
