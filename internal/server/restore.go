@@ -83,8 +83,7 @@ func (d *decoder) warnOfRestore(c *Config) {
 		return
 	}
 
-	namesSnapshot := strings.HasSuffix(strings.TrimRight(c.Restore.URL, "/"), ".snap")
-	if !c.Restore.At.IsZero() || namesSnapshot {
+	if c.Restore.IsPinned() {
 		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. " +
 			"After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")
 	}

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"io"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
@@ -32,7 +31,7 @@ func scheduleHost(current func() *member.Member, files member.Files, block *rest
 		host.SelectRestore = block.Select
 		host.RestoreBlock = &schedule.RestoreBlock{
 			Open:      block.Open,
-			Pinned:    !block.At.IsZero() || strings.HasSuffix(block.URL, ".snap"),
+			Pinned:    block.IsPinned(),
 			ClusterID: block.ClusterID,
 		}
 	}

@@ -7,6 +7,7 @@ package restore
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -28,6 +29,11 @@ type Source struct {
 	Nodes int // how many nodes must report that they are empty, this one included; 0: all of retry_join
 
 	Getenv func(string) string // reads the AWS_* variables; nil: os.Getenv
+}
+
+// IsPinned reports whether the block names a time or a snapshot, and so ignores newer snapshots.
+func (s *Source) IsPinned() bool {
+	return !s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")
 }
 
 // Open rereads the CA file at every attempt, because it may be mounted late.
