@@ -109,7 +109,7 @@ func newOCSPChecker() *ocspChecker {
 func (m *Method) Close() { m.ocsp.client.CloseIdleConnections() }
 
 // check returns an error unless OCSP reports the first certificate of chain as good. If the status cannot be determined and the
-// role has ocsp_fail_open set, check succeeds. peer holds the certificates that the client presented.
+// role has ocsp_fail_open set, check succeeds, unless only the issuer is missing. peer holds the certificates that the client presented.
 func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, cacheSize int64) error {
 	leaf := chain[0]
 	key := ocspCacheKey{r, proof(leaf)}
@@ -119,11 +119,14 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 	a.mu.Unlock()
 
 	if !cached || time.Now().After(v.expires) {
-		issuer := findIssuer(leaf, slices.Concat(chain[1:], peer[1:], r.signers))
+		issuer := findIssuer(leaf, slices.Concat(chain[1:], r.cas, r.signers, peer[1:]))
 		var err error
 		v, err = a.queryServers(ctx, r, leaf, issuer)
 		if err != nil {
-			if r.FailOpen {
+			// A client must not be able to skip the check by omitting its issuer.
+			isSelfIssued := bytes.Equal(leaf.RawIssuer, leaf.RawSubject)
+			needsIssuer := issuer == nil && !isSelfIssued && len(r.serversFor(leaf)) > 0
+			if r.FailOpen && !needsIssuer {
 				return nil
 			}
 			return &engine.Error{
@@ -157,11 +160,18 @@ func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 
 func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
 	for _, o := range candidates {
-		if c.CheckSignatureFrom(o) == nil {
+		if bytes.Equal(c.RawIssuer, o.RawSubject) && c.CheckSignatureFrom(o) == nil {
 			return o
 		}
 	}
 	return nil
+}
+
+func (r *ocspConfig) serversFor(leaf *x509.Certificate) []string {
+	if len(r.Servers) > 0 {
+		return r.Servers
+	}
+	return leaf.OCSPServer
 }
 
 // queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it
@@ -170,10 +180,7 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
 
-	servers := r.Servers
-	if len(servers) == 0 {
-		servers = leaf.OCSPServer
-	}
+	servers := r.serversFor(leaf)
 	switch {
 	case issuer == nil:
 		return ocspResult{}, errors.New("the certificate's issuer was not found: add it to ocsp_ca_certificates")

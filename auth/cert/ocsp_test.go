@@ -1,8 +1,11 @@
 package cert
 
 import (
+	"bytes"
 	"crypto/x509"
+	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -172,5 +175,56 @@ func TestOCSPSignerIncludesItsOwnCertificate(t *testing.T) {
 	}
 	if err := login(ocsp.Good, unlisted, identity{}); err == nil {
 		t.Error("an unlisted CA may sign if it includes no certificate")
+	}
+}
+
+func TestOCSPIssuerOfPinnedLeaf(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	server := newResponder(t)
+	server.setResponse(t, ocsp.Revoked, ca, ca, nil)
+	withServer := func(c *x509.Certificate) { c.OCSPServer = []string{server.url} }
+	leaf := issue(t, &ca, 10, withServer)
+	noServer := issue(t, &ca, 11, nil)
+
+	renamed := authority(t, nil, 2, "renamed")
+	renamed.PublicKey = ca.PublicKey
+	renamed.RawSubjectPublicKeyInfo = ca.RawSubjectPublicKeyInfo
+
+	// An ECDSA signature is valid under a second public key, which has another hash.
+	rekeyed := authority(t, nil, 3, "ca")
+	rekeyed.PublicKey = ca.PublicKey
+
+	request, _ := ocsp.CreateRequest(leaf.Certificate, ca.Certificate, nil)
+	sign := server.sign
+	server.sign = func(q *ocsp.Request) []byte {
+		if der, _ := q.Marshal(); !bytes.Equal(der, request) {
+			return ocsp.UnauthorizedErrorResponse
+		}
+		return sign(q)
+	}
+
+	for name, c := range map[string]struct {
+		peer []identity
+		role object
+		want string
+	}{
+		"presented":         {[]identity{leaf, ca}, nil, "revoked"},
+		"omitted":           {[]identity{leaf}, nil, "issuer was not found"},
+		"omitted, override": {[]identity{noServer}, object{"ocsp_servers_override": server.url}, "issuer was not found"},
+		"renamed":           {[]identity{leaf, renamed}, nil, "issuer was not found"},
+		"OCSP CA first":     {[]identity{leaf, rekeyed}, object{"ocsp_ca_certificates": ca.pem()}, "revoked"},
+		"role's CA first":   {[]identity{leaf, rekeyed}, object{"certificate": leaf.pem() + ca.pem()}, "revoked"},
+		"no responder":      {[]identity{noServer}, nil, ""},
+		"self-issued":       {[]identity{issue(t, nil, 12, withServer)}, nil, ""},
+	} {
+		f := mount(t)
+		role := object{"certificate": c.peer[0].pem(), "ocsp_enabled": true, "ocsp_fail_open": true}
+		maps.Copy(role, c.role)
+		f.must(engine.Create, "certs/r", role)
+
+		_, err := f.login("r", c.peer...)
+		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v, want %q", name, err, c.want)
+		}
 	}
 }

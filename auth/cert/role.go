@@ -37,6 +37,7 @@ type role struct {
 	Token auth.Token `json:"token" old:"policies,ttl,max_ttl,period,bound_cidrs"`
 
 	roots      *x509.CertPool      // the authorities of Certificate
+	cas        []*x509.Certificate // the same, as a list
 	themselves []*x509.Certificate // the others
 	extensions []extensionRule     // of RequiredExtensions
 }
@@ -59,9 +60,11 @@ func (r *role) compile() error {
 		return err
 	}
 	r.roots, r.themselves = x509.NewCertPool(), nil
+	r.cas = nil
 	for _, c := range certs {
 		if c.IsCA {
 			r.roots.AddCert(c)
+			r.cas = append(r.cas, c)
 		} else {
 			r.themselves = append(r.themselves, c)
 		}
