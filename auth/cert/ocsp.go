@@ -305,5 +305,8 @@ func isSignedFor(resp *ocsp.Response, ca *x509.Certificate) bool {
 	if ca.CheckSignature(responder.SignatureAlgorithm, responder.RawTBSCertificate, responder.Signature) != nil {
 		return false
 	}
-	return slices.Contains(responder.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning) && time.Now().Before(responder.NotAfter)
+
+	now := time.Now()
+	isCurrent := now.Add(clockSkew).After(responder.NotBefore) && now.Before(responder.NotAfter)
+	return isCurrent && slices.Contains(responder.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning)
 }

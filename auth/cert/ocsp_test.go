@@ -228,3 +228,25 @@ func TestOCSPIssuerOfPinnedLeaf(t *testing.T) {
 		}
 	}
 }
+
+func TestOCSPDelegateNotBefore(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	leaf := issue(t, &ca, 10, nil)
+
+	for wait, valid := range map[time.Duration]bool{clockSkew / 2: true, 2 * clockSkew: false} {
+		delegate := issue(t, &ca, 11, func(c *x509.Certificate) {
+			c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning}
+			c.NotBefore = time.Now().Add(wait)
+		})
+		der := signResponse(t, ocsp.Good, leaf, ca, delegate, nil)
+		if _, err := new(ocspConfig).verifyResponse(der, leaf.Certificate, ca.Certificate); (err == nil) != valid {
+			t.Errorf("a delegate that is valid in %v: %v", wait, err)
+		}
+	}
+}
+
+func signResponse(t *testing.T, status int, leaf, ca, signer identity, edit func(*ocsp.Response)) []byte {
+	var r responder
+	r.setResponse(t, status, ca, signer, edit)
+	return r.sign(&ocsp.Request{SerialNumber: leaf.SerialNumber})
+}
