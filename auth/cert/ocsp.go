@@ -263,14 +263,13 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 // verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer or by one of the role's
 // OCSP CAs. The issuer or an OCSP CA may also delegate signing to a responder.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
-	// Given an issuer, the library rejects an intermediate CA that includes its own certificate.
-	resp, err := ocsp.ParseResponseForCert(der, leaf, nil)
+	resp, included, err := parseOCSPResponse(der, leaf, issuer)
 	if err != nil {
 		return ocspResult{}, err
 	}
 
 	trusted := slices.Concat([]*x509.Certificate{issuer}, r.signers)
-	if !slices.ContainsFunc(trusted, func(ca *x509.Certificate) bool { return isSignedFor(resp, ca) }) {
+	if !slices.ContainsFunc(trusted, func(ca *x509.Certificate) bool { return isSignedFor(resp, ca, included) }) {
 		return ocspResult{}, errors.New("the OCSP response is signed by a certificate that is not authorized to sign responses")
 	}
 
@@ -293,15 +292,15 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 }
 
 // isSignedFor reports whether ca signed resp, or delegated that to the responder whose certificate resp includes.
-func isSignedFor(resp *ocsp.Response, ca *x509.Certificate) bool {
+func isSignedFor(resp *ocsp.Response, ca *x509.Certificate, included []*x509.Certificate) bool {
 	if resp.CheckSignatureFrom(ca) == nil {
 		return true
 	}
+	return len(included) > 0 && isDelegate(included[0], ca) && resp.CheckSignatureFrom(included[0]) == nil
+}
 
-	responder := resp.Certificate
-	if responder == nil || resp.CheckSignatureFrom(responder) != nil {
-		return false
-	}
+// isDelegate reports whether ca authorizes responder to sign OCSP responses now.
+func isDelegate(responder, ca *x509.Certificate) bool {
 	if ca.CheckSignature(responder.SignatureAlgorithm, responder.RawTBSCertificate, responder.Signature) != nil {
 		return false
 	}

@@ -2,6 +2,7 @@ package cert
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/x509"
 	"fmt"
 	"io"
@@ -249,4 +250,22 @@ func signResponse(t *testing.T, status int, leaf, ca, signer identity, edit func
 	var r responder
 	r.setResponse(t, status, ca, signer, edit)
 	return r.sign(&ocsp.Request{SerialNumber: leaf.SerialNumber})
+}
+
+func TestOCSPResponseMustNameTheIssuer(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	leaf := issue(t, &ca, 10, nil)
+	signer := authority(t, nil, 2, "signer")
+	config := ocspConfig{signers: []*x509.Certificate{signer.Certificate}}
+	renamed := authority(t, nil, 3, "renamed")
+	renamed.RawSubjectPublicKeyInfo = ca.RawSubjectPublicKeyInfo
+
+	for name, issuer := range map[string]identity{"issuer": ca, "other name": renamed, "other key": authority(t, nil, 4, "ca")} {
+		for _, hash := range []crypto.Hash{crypto.SHA1, crypto.SHA256, crypto.SHA384, crypto.SHA512} {
+			der := signResponse(t, ocsp.Good, leaf, issuer, signer, func(r *ocsp.Response) { r.IssuerHash = hash })
+			if _, err := config.verifyResponse(der, leaf.Certificate, ca.Certificate); (err == nil) != (issuer == ca) {
+				t.Errorf("%s, %v: %v", name, hash, err)
+			}
+		}
+	}
 }
