@@ -296,7 +296,9 @@ func isSignedFor(resp *ocsp.Response, ca *x509.Certificate, included []*x509.Cer
 	if resp.CheckSignatureFrom(ca) == nil {
 		return true
 	}
-	return len(included) > 0 && isDelegate(included[0], ca) && resp.CheckSignatureFrom(included[0]) == nil
+	return slices.ContainsFunc(included, func(c *x509.Certificate) bool {
+		return isDelegate(c, ca) && resp.CheckSignatureFrom(c) == nil
+	})
 }
 
 // isDelegate reports whether ca authorizes responder to sign OCSP responses now.

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -266,6 +267,22 @@ func TestOCSPResponseMustNameTheIssuer(t *testing.T) {
 			if _, err := config.verifyResponse(der, leaf.Certificate, ca.Certificate); (err == nil) != (issuer == ca) {
 				t.Errorf("%s, %v: %v", name, hash, err)
 			}
+		}
+	}
+}
+
+func TestOCSPSignerNeedNotComeFirst(t *testing.T) {
+	root := authority(t, nil, 1, "root")
+	ca := authority(t, &root, 2, "ca")
+	leaf := issue(t, &ca, 10, nil)
+	delegate := issue(t, &ca, 11, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning} })
+	all := &x509.Certificate{Raw: slices.Concat(root.Raw, leaf.Raw, delegate.Raw)}
+
+	for signer, valid := range map[identity]bool{ca: true, delegate: true, root: false, leaf: false} {
+		der := signResponse(t, ocsp.Revoked, leaf, ca, signer, func(r *ocsp.Response) { r.Certificate = all })
+		got, err := new(ocspConfig).verifyResponse(der, leaf.Certificate, ca.Certificate)
+		if (err == nil) != valid || got.revoked != valid {
+			t.Errorf("signed by serial %v: %+v, %v", signer.SerialNumber, got, err)
 		}
 	}
 }
