@@ -52,9 +52,12 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 		return nil, ErrInvalid
 	}
 
-	t, err := k.open(strings.TrimSuffix(body, s.suffix))
+	t, ns, err := k.open(strings.TrimSuffix(body, s.suffix))
 	if err != nil {
 		return nil, err
+	}
+	if ns != s.ns { // the namespaces of an import share their keys, and the suffix is not authenticated
+		return nil, ErrInvalid
 	}
 
 	t.ID = s.hash(raw)
@@ -72,7 +75,7 @@ func (k OldKeys) BatchParent(raw string) (parent string, expires int64, ok bool)
 	}
 
 	body, _, _ = strings.Cut(body, ".") // its namespace
-	t, err := k.open(body)
+	t, _, err := k.open(body)
 	if err != nil {
 		return "", 0, false
 	}
@@ -80,19 +83,19 @@ func (k OldKeys) BatchParent(raw string) (parent string, expires int64, ok bool)
 }
 
 // open decrypts the body of an old batch token, or returns ErrInvalid. The record has no ID, and Parent is the raw parent token.
-func (k OldKeys) open(body string) (*Token, error) {
+func (k OldKeys) open(body string) (t *Token, ns string, err error) {
 	box, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(body, "="))
 	const head = 5 // key term and format version
 	if err != nil || len(box) < head {
-		return nil, ErrInvalid
+		return nil, "", ErrInvalid
 	}
 
 	plain, err := secret.Open(k.Keys[binary.BigEndian.Uint32(box)], box[head:], nil)
 	if err != nil {
-		return nil, ErrInvalid
+		return nil, "", ErrInvalid
 	}
 
-	t := &Token{Type: Batch, Meta: map[string]string{}}
+	t = &Token{Type: Batch, Meta: map[string]string{}}
 	var ttl time.Duration
 	err = takeover.EachField(plain, func(f takeover.Field) (err error) {
 		text := string(f.Bytes)
@@ -120,20 +123,22 @@ func (k OldKeys) open(body string) (*Token, error) {
 			t.EntityID = text
 		case 15:
 			t.BoundCIDRs = append(t.BoundCIDRs, text)
+		case 16:
+			ns = text
 		case 20, 21: // an inline policy, or no identity policies: this server cannot enforce either
 			err = ErrInvalid
 		}
 		return err
 	})
 	if err != nil {
-		return nil, ErrInvalid
+		return nil, "", ErrInvalid
 	}
 
 	t.TTL = roundUpToSeconds(ttl)
 	if t.TTL == 0 {
-		return nil, ErrInvalid
+		return nil, "", ErrInvalid
 	}
 	t.Max = t.TTL
 	t.Expires = t.Created + t.TTL
-	return t, nil
+	return t, ns, nil
 }
