@@ -2,8 +2,10 @@ package token
 
 import (
 	"context"
+	"crypto/hmac"
 	"encoding/base64"
 	"encoding/binary"
+	"maps"
 	"strings"
 	"time"
 
@@ -62,9 +64,42 @@ func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (
 
 	t.ID = s.hash(raw)
 	if t.Parent != "" {
-		t.Parent = s.hash(t.Parent)
+		t.Parent, err = s.oldParentID(ctx, tx, t.Parent, k)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return t, nil
+}
+
+// oldParentID returns the ID of an old batch token's parent raw, in the form that s stores. A tenant who supplied k can forge such
+// tokens, so the parent's namespace must have been imported with the same keys.
+func (s *Store) oldParentID(ctx context.Context, tx *storage.Tx, raw string, k OldKeys) (string, error) {
+	ns := Namespace(raw)
+	if ns == s.ns {
+		return s.hash(raw), nil
+	}
+	if strings.Contains(ns, "/") { // ns becomes part of storage keys
+		return "", ErrInvalid
+	}
+
+	var parentKeys OldKeys
+	found, err := storage.GetJSON(ctx, tx, keysOf(ns).oldKeysKey(), &parentKeys)
+	if err != nil {
+		return "", err
+	}
+	if !found || !maps.EqualFunc(k.Keys, parentKeys.Keys, hmac.Equal) {
+		return "", ErrInvalid
+	}
+
+	hashKey, err := tx.Get(ctx, HashKey(ns))
+	if err != nil {
+		return "", err
+	}
+	if !hashKey.Exists() {
+		return "", ErrInvalid
+	}
+	return keysOf(ns).idForNamespace(s.ns, newHasher(hashKey.Value).of(canonical(raw))), nil
 }
 
 // BatchParent returns the parent ("" for an orphan) and the expiry of an old batch token. ok is false if raw is not one.

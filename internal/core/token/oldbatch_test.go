@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -61,6 +62,38 @@ func TestOldBatchIsValidOnlyInItsNamespace(t *testing.T) {
 			if (err == nil) != (home == ns) {
 				t.Errorf("a token of %s in %s: %v", home, ns, err)
 			}
+		}
+	}
+}
+
+func TestOldBatchParentInAnotherNamespace(t *testing.T) {
+	store := storage.NewMem()
+	key := secret.NewKey()
+	child := openImported(t, store, "child", key)
+
+	for parents, want := range map[*Store]error{
+		child:                                            nil,
+		openImported(t, store, "root", key):              nil,
+		openImported(t, store, "team", key):              nil,
+		openImported(t, store, "native", nil):            ErrInvalid,
+		openImported(t, store, "other", secret.NewKey()): ErrInvalid,
+		openImported(t, store, "child/data", key):        ErrInvalid,
+	} {
+		parent, rawParent := parents.issue(t, store, Spec{Path: "p", Grant: engine.Grant{Policies: []string{"a"}}})
+		raw := sealOld(t, key, child.ns, rawParent) + child.suffix
+		if _, err := child.Lookup(t.Context(), storage.Begin(store), raw, everything{}); err != want {
+			t.Errorf("parent in %s: %v, want %v", parents.ns, err, want)
+		}
+
+		tx := storage.Begin(store)
+		if err := parents.Revoke(t.Context(), tx, parent); err != nil {
+			t.Fatal(err)
+		}
+		if err := tx.Commit(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := child.Lookup(t.Context(), storage.Begin(store), raw, everything{}); err != ErrInvalid {
+			t.Errorf("revoked parent in %s: %v", parents.ns, err)
 		}
 	}
 }
