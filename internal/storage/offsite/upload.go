@@ -152,7 +152,7 @@ func (c *Catalog) putAndCheckReceipt(ctx context.Context, s Snapshot, content []
 	}
 
 	stored, err := readReceipt(ctx, c.store, s)
-	differs := err == nil && !bytes.Equal(stored, content)
+	differs := err == nil && string(stored) != string(content)
 	if errors.Is(err, bucket.ErrNotFound) || differs {
 		return damagedError(s, "its upload receipt (a .json file) was missing or different when it was read back")
 	}
