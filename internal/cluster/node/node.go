@@ -122,20 +122,53 @@ func (n *Node) Go(task func(context.Context)) { n.done.Go(func() { task(n.ctx) }
 
 // New creates a node. Call Start to run it.
 func New(config Config) *Node {
-	n := &Node{config: config, logger: config.Logger, changed: make(chan struct{}, 1), failed: make(chan error, 1)}
+	n := &Node{
+		config:  config,
+		logger:  config.Logger,
+		changed: make(chan struct{}, 1),
+		failed:  make(chan error, 1),
+	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	files, lock := config.files(), member.NewLock()
-	joining := join.Config{Options: config.Join, Files: files, Volume: config.Volume, APIAddr: config.APIAddr, Trial: config.Session.Trial, Logger: n.logger}
+
+	joining := join.Config{
+		Options: config.Join,
+		Files:   files,
+		Volume:  config.Volume,
+		APIAddr: config.APIAddr,
+		Trial:   config.Session.Trial,
+		Logger:  n.logger,
+	}
 	if config.ClusterBind != "" {
 		joining.ClusterAddr = config.ClusterAddr
 	}
 	n.Joiner = join.New(n, lock, joining)
-	n.Membership = membership.New(n, membership.Config{Files: files, ClusterAddr: config.ClusterAddr, APIAddr: config.APIAddr, Version: config.Session.Version,
+
+	n.Membership = membership.New(n, membership.Config{
+		Files:        files,
+		ClusterAddr:  config.ClusterAddr,
+		APIAddr:      config.APIAddr,
+		Version:      config.Session.Version,
 		PodByAddress: config.Unseal.Peers != nil && config.Unseal.Peers.PodByAddress,
-		Rejoins:      len(config.Join.Targets) > 0, Seal: func(ctx context.Context) error { return n.Unsealer.Seal(ctx) }, Logger: n.logger})
+		Rejoins:      len(config.Join.Targets) > 0,
+		Seal:         func(ctx context.Context) error { return n.Unsealer.Seal(ctx) },
+		Logger:       n.logger,
+	})
+
 	pending := restore.NewPending(files, config.CheckSettings, n.logger.Named("restore"))
-	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
-		Restore: pending, DelaysJoin: func() bool { return n.Restorer.DelaysJoin() }, Lock: lock, Logger: n.logger})
+	n.Unsealer = unseal.New(unseal.Config{
+		Options:    config.Unseal,
+		NodeID:     config.NodeID,
+		Files:      files,
+		Node:       n,
+		Joiner:     n.Joiner,
+		Removed:    n.Membership.Departure.Removed,
+		Restore:    pending,
+		DelaysJoin: func() bool { return n.Restorer.DelaysJoin() },
+		Lock:       lock,
+		Logger:     n.logger,
+	})
+
 	n.Ceremonies = ceremony.New(n.ctx, n, n.Active, n.logger)
 	n.Snapshots = transfer.New(n.ctx, n, transfer.Config{
 		Lock:    lock,
@@ -193,7 +226,17 @@ func New(config Config) *Node {
 		n.history = peerapi.History{Node: n, NodeID: config.NodeID, Recorder: config.History}
 		n.config.Session.History = n.history.Report
 	}
-	n.checkup = checkup.New(checkup.Config{Options: config.Checkup, Node: n, Files: files, APIAddr: config.APIAddr, Version: config.Session.Version, Membership: n.Membership, Unsealer: n.Unsealer, Ceremonies: n.Ceremonies})
+
+	n.checkup = checkup.New(checkup.Config{
+		Options:    config.Checkup,
+		Node:       n,
+		Files:      files,
+		APIAddr:    config.APIAddr,
+		Version:    config.Session.Version,
+		Membership: n.Membership,
+		Unsealer:   n.Unsealer,
+		Ceremonies: n.Ceremonies,
+	})
 	n.emergency = peerapi.EmergencyToken{
 		Node:       n,
 		NodeID:     config.NodeID,
@@ -202,6 +245,7 @@ func New(config Config) *Node {
 		RecordFile: n.checkup.RecordEmergencyFile,
 		Logger:     n.logger,
 	}
+
 	n.faults = &faultMonitor{node: n, wake: make(chan struct{}, 1)}
 	n.compare = compare.New(n, config.NodeID, n.logger)
 	n.config.Session.Inspect.Doctor = n.checkup.Report
