@@ -186,7 +186,8 @@ func (s *Server) handler(l config.Listener) http.Handler {
 
 // forward sends a request to the server. Depending on use_auto_auth_token, it first sets the auto-auth token on the request.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
-	hasToken := r.Header.Get("X-Vault-Token") != "" || strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
+	_, hasBearer := bearerToken(r)
+	hasToken := r.Header.Get("X-Vault-Token") != "" || hasBearer
 	forced := s.config.UseAutoAuthToken == config.ForcedToken
 	needsFallback := s.config.UseAutoAuthToken == config.FallbackToken && !hasToken
 	useAgentToken := forced || needsFallback

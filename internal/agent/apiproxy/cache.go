@@ -290,7 +290,15 @@ func requestToken(r *http.Request) string {
 	if token := r.Header.Get("X-Vault-Token"); token != "" {
 		return token
 	}
-	return strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if token, ok := bearerToken(r); ok {
+		return token
+	}
+	return r.Header.Get("Authorization") // not a managed token, so the response is not cached
+}
+
+func bearerToken(r *http.Request) (token string, ok bool) {
+	scheme, token, found := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.TrimSpace(token), found && strings.EqualFold(scheme, "Bearer")
 }
 
 func (c *cache) find(matches func(*entry) bool) *entry {

@@ -163,3 +163,11 @@ func TestRevocationWithNamespaceInPath(t *testing.T) {
 		}
 	}
 }
+
+func TestBearerSchemeIgnoresCase(t *testing.T) {
+	for header, want := range map[string]string{"Bearer t": "t", "bearer t": "t", "BEARER  t": "t", "Basic t": "Basic t"} {
+		if got := requestToken(&http.Request{Header: http.Header{"Authorization": {header}}}); got != want {
+			t.Errorf("%q: got %q, want %q", header, got, want)
+		}
+	}
+}
