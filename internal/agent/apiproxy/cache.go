@@ -2,6 +2,7 @@ package apiproxy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -529,30 +530,31 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 	_, inPath, _ := strings.Cut(afterRevoke, "/")
 	byPrefix := strings.HasPrefix(route, "sys/leases/revoke-") || strings.HasPrefix(route, "sys/revoke-")
 
-	var revoked clearRequest
+	var revoked func(*entry) bool
 	switch {
 	case route == "auth/token/revoke-self":
-		revoked = clearRequest{Type: "token", Value: requestToken(r)}
+		revoked = clearRequest{Type: "token", Value: requestToken(r)}.matches
 	case route == "auth/token/revoke-accessor":
-		revoked = clearRequest{Type: "token_accessor", Value: params.Accessor}
+		revoked = clearRequest{Type: "token_accessor", Value: params.Accessor}.matches
 	case route == "auth/token/revoke", route == "auth/token/revoke-orphan":
-		revoked = clearRequest{Type: "token", Value: params.Token}
+		revoked = clearRequest{Type: "token", Value: params.Token}.matches
 	case byPrefix:
-		revoked = clearRequest{Type: "lease", Value: inPath}
+		revoked = clearRequest{Type: "lease", Value: inPath}.matches
 	case strings.HasPrefix(route, "sys/leases/revoke"), strings.HasPrefix(route, "sys/revoke"):
-		revoked = clearRequest{Type: "lease", Value: params.Lease + inPath}
+		id := strings.Trim(cmp.Or(params.Lease, strings.TrimSpace(inPath)), "/")
+		revoked = func(e *entry) bool { return id != "" && e.leaseID == id }
 	default:
 		return
 	}
 	if prefix == "" {
-		c.clear(revoked)
+		c.evictMatching(revoked)
 		return
 	}
 
 	// The prefix may be a namespace, or part of a KV secret's path. A mount cannot share a namespace's path, so a secret matches no entry.
 	namespace := joinNamespace(r.Header.Get("X-Vault-Namespace"), prefix)
 	c.evictMatching(func(e *entry) bool {
-		if !revoked.matches(e) {
+		if !revoked(e) {
 			return false
 		}
 		if byPrefix { // it does not reach child namespaces

@@ -131,7 +131,7 @@ func TestTokenRevocationKeepsUnrelatedEntries(t *testing.T) {
 	}
 }
 
-func TestRevocationWithNamespaceInPath(t *testing.T) {
+func TestRevocationEvictsWhatTheServerRevokes(t *testing.T) {
 	for _, test := range []struct {
 		namespace, path, body string
 		status                int
@@ -147,6 +147,9 @@ func TestRevocationWithNamespaceInPath(t *testing.T) {
 		{"", "team/auth/token/revoke", `{"token":"t1"}`, 500, ""},
 		{"", "team/auth/token/revoke", `{"token":"t0"}`, 204, ""},
 		{"", "sys/leases/revoke/db/creds/app/0", "", 500, "lease0"},
+		{"", "sys/leases/revoke/db/creds/app/1", `{"lease_id":"db/creds/app/0"}`, 204, "lease0"},
+		{"", "sys/leases/revoke", `{"lease_id":"/db/creds/app/0/"}`, 204, "lease0"},
+		{"", "sys/leases/revoke/db/creds", "", 204, ""},
 
 		// These paths start with a mount.
 		{"", "secret/sys/leases/revoke-prefix/db", "", 204, ""},
