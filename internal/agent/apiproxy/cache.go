@@ -539,15 +539,11 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 	case route == "auth/token/revoke", route == "auth/token/revoke-orphan":
 		revoked = clearRequest{Type: "token", Value: params.Token}.matches
 	case byPrefix:
-		revoked = clearRequest{Type: "lease", Value: inPath}.matches
+		revoked = func(e *entry) bool { return e.hasLeaseUnder(inPath) }
 	case strings.HasPrefix(route, "sys/leases/revoke"), strings.HasPrefix(route, "sys/revoke"):
 		id := strings.Trim(cmp.Or(params.Lease, strings.TrimSpace(inPath)), "/")
 		revoked = func(e *entry) bool { return id != "" && e.leaseID == id }
 	default:
-		return
-	}
-	if prefix == "" {
-		c.evictMatching(revoked)
 		return
 	}
 
@@ -560,8 +556,14 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 		if byPrefix { // it does not reach child namespaces
 			return e.fullNamespace() == namespace
 		}
-		return strings.HasPrefix(e.fullNamespace(), namespace)
+		return prefix == "" || strings.HasPrefix(e.fullNamespace(), namespace)
 	})
+}
+
+// hasLeaseUnder reports whether the entry's lease ID starts with prefix. Only whole path segments match.
+func (e *entry) hasLeaseUnder(prefix string) bool {
+	id := e.leaseID
+	return id != "" && strings.HasPrefix(id+"/", strings.TrimSuffix(prefix, "/")+"/")
 }
 
 // fullNamespace returns the namespace of the entry's request, including any part that is in the URL path.

@@ -150,6 +150,10 @@ func TestRevocationEvictsWhatTheServerRevokes(t *testing.T) {
 		{"", "sys/leases/revoke/db/creds/app/1", `{"lease_id":"db/creds/app/0"}`, 204, "lease0"},
 		{"", "sys/leases/revoke", `{"lease_id":"/db/creds/app/0/"}`, 204, "lease0"},
 		{"", "sys/leases/revoke/db/creds", "", 204, ""},
+		{"", "sys/leases/revoke-prefix/db/", "", 204, "lease0"},
+		{"team/sub", "sys/revoke-force/db/creds/app/2", "", 204, "lease2"},
+		{"", "sys/leases/revoke-prefix/db/creds/a", "", 204, ""},
+		{"", "sys/leases/revoke-prefix/", "", 404, ""},
 
 		// These paths start with a mount.
 		{"", "secret/sys/leases/revoke-prefix/db", "", 204, ""},
