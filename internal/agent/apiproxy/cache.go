@@ -563,6 +563,9 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 // hasLeaseUnder reports whether the entry's lease ID starts with prefix. Only whole path segments match.
 func (e *entry) hasLeaseUnder(prefix string) bool {
 	id := e.leaseID
+	if e.accessor != "" { // a service token's lease ID starts with its creation path
+		_, id = cutBeforeAuthOrSys(e.Path)
+	}
 	return id != "" && strings.HasPrefix(id+"/", strings.TrimSuffix(prefix, "/")+"/")
 }
 

@@ -154,6 +154,8 @@ func TestRevocationEvictsWhatTheServerRevokes(t *testing.T) {
 		{"team/sub", "sys/revoke-force/db/creds/app/2", "", 204, "lease2"},
 		{"", "sys/leases/revoke-prefix/db/creds/a", "", 204, ""},
 		{"", "sys/leases/revoke-prefix/", "", 404, ""},
+		{"", "sys/leases/revoke-prefix/auth/approle", "", 204, "lease0 token0"},
+		{"team/sub", "sys/leases/revoke-prefix/auth/approle/login/", "", 204, "lease2 token2"},
 
 		// These paths start with a mount.
 		{"", "secret/sys/leases/revoke-prefix/db", "", 204, ""},
