@@ -549,7 +549,7 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 
 	// The prefix may be a namespace, or part of a KV secret's path. A mount cannot share a namespace's path, so a secret matches no entry.
 	namespace := joinNamespace(r.Header.Get("X-Vault-Namespace"), prefix)
-	c.evictMatching(func(e *entry) bool {
+	matches := func(e *entry) bool {
 		if !revoked(e) {
 			return false
 		}
@@ -557,7 +557,32 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 			return e.fullNamespace() == namespace
 		}
 		return prefix == "" || strings.HasPrefix(e.fullNamespace(), namespace)
-	})
+	}
+
+	if route == "auth/token/revoke-orphan" {
+		c.orphanTokens(func(e *entry) bool { return e.Token == params.Token && matches(e) })
+	}
+	c.evictMatching(matches)
+}
+
+// orphanTokens detaches service tokens from their parent, so that they are still renewed after its eviction. Their new keys match no
+// request, because the revoked parent must not read them.
+func (c *cache) orphanTokens(matches func(*entry) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if e.accessor == "" || !matches(e) {
+			continue
+		}
+		delete(c.entries, e.key)
+		c.diskCache.Delete(e.recordName())
+
+		sum := sha256.Sum256([]byte(e.accessor))
+		e.key = string(sum[:])
+		e.Token = ""
+		c.entries[e.key] = e
+		c.diskCache.Put(e.recordName(), e.cachedResponse)
+	}
 }
 
 // hasLeaseUnder reports whether the entry's lease ID starts with prefix. Only whole path segments match.

@@ -180,3 +180,26 @@ func TestBearerSchemeIgnoresCase(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokeOrphanKeepsRenewingChildTokens(t *testing.T) {
+	c := newCache(nil, nil, nil, nil, hclog.NewNullLogger())
+	add := func(key, token string, auth *api.SecretAuth) func() error {
+		ctx, e := newEntry(cachedResponse{Token: token}, &api.Secret{Auth: auth})
+		e.key = key
+		c.add(e)
+		return ctx.Err
+	}
+	add("parent", "", &api.SecretAuth{ClientToken: "p", Accessor: "pa"})
+	add("parent's lease", "p", nil)
+	add("batch", "p", &api.SecretAuth{ClientToken: "b"})
+	childErr := add("child", "p", &api.SecretAuth{ClientToken: "c", Accessor: "ca"})
+	leaseErr := add("child's lease", "c", nil)
+
+	c.evictRevoked(httptest.NewRequest(http.MethodPut, "/v1/auth/token/revoke-orphan", nil), []byte("token=p"), http.StatusNoContent)
+	if childErr() != nil || leaseErr() != nil || len(c.entries) != 2 {
+		t.Errorf("want only the child and its lease to be renewed, got %v", c.entries)
+	}
+	if c.lookup(t.Context(), "child") != nil {
+		t.Error("the revoked parent can still read the child token")
+	}
+}
