@@ -410,7 +410,10 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 		if e.issuedToken != "" {
 			renewed, err = client.Auth().Token().RenewSelfWithContext(ctx, 0)
 		} else {
-			renewed, err = client.Sys().RenewWithContext(ctx, e.leaseID, 0)
+			err = e.tryNamespaces(client, func(client *api.Client) (err error) {
+				renewed, err = client.Sys().RenewWithContext(ctx, e.leaseID, 0)
+				return err
+			})
 		}
 		if remote.IsRejected(err) {
 			c.evict(e, err)
@@ -423,6 +426,16 @@ func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 
 		schedule.Update(lifetime(renewed))
 	}
+}
+
+// tryNamespaces calls send in the namespace from the request's header and, if that is rejected, in the one from its path.
+// The token may belong to either, and the default policy allows renewals only in the token's own namespace.
+func (e *entry) tryNamespaces(client *api.Client, send func(*api.Client) error) error {
+	err := send(client)
+	if remote.IsRejected(err) && e.fullNamespace() != joinNamespace(e.Namespace, "") {
+		return send(client.WithNamespace(e.fullNamespace()))
+	}
+	return err
 }
 
 // evict drops e, unless a newer response has replaced it. cause may be nil.

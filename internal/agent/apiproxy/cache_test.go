@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -201,5 +202,49 @@ func TestRevokeOrphanKeepsRenewingChildTokens(t *testing.T) {
 	}
 	if c.lookup(t.Context(), "child") != nil {
 		t.Error("the revoked parent can still read the child token")
+	}
+}
+
+type handlerTransport http.HandlerFunc
+
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	h(w, r)
+	response := w.Result()
+	response.Request = r
+	return response, nil
+}
+
+// cacheWithServer returns a started cache. Only the cache's own requests reach handler.
+func cacheWithServer(t *testing.T, handler http.HandlerFunc) *cache {
+	client, err := api.NewClient(&api.Config{Address: "http://127.0.0.1:0", HttpClient: &http.Client{Transport: handlerTransport(handler)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c := newCache(nil, client, nil, nil, hclog.NewNullLogger())
+	c.ctx = t.Context()
+	close(c.started)
+	return c
+}
+
+func TestRenewalWithNamespaceInPath(t *testing.T) { synctest.Test(t, testRenewalWithNamespaceInPath) }
+
+func testRenewalWithNamespaceInPath(t *testing.T) {
+	for _, tokenNamespace := range []string{"", "team"} {
+		var renewals atomic.Int32
+		c := cacheWithServer(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.Trim(r.Header.Get("X-Vault-Namespace"), "/") != tokenNamespace || renewals.Add(1) > 1 {
+				w.WriteHeader(http.StatusForbidden)
+				return
+			}
+			io.WriteString(w, `{"lease_duration":1,"renewable":true}`)
+		})
+
+		body := []byte(`{"lease_id":"db/creds/app/1","renewable":true}`)
+		c.restoreEntry("key", cachedResponse{Path: "team/db/creds/app", Token: "t", Body: body}, func() {})
+		if got := renewals.Load(); got != 2 {
+			t.Errorf("namespace %q got %d renewals, want one at the restart and one on schedule", tokenNamespace, got)
+		}
 	}
 }

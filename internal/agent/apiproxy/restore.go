@@ -96,7 +96,7 @@ func (c *cache) restoreEntry(key string, response cachedResponse, markChecked fu
 	record := lease.Record{Secret: secret, At: e.At}
 	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
 	for {
-		err := record.Resume(c.ctx, client)
+		err := e.tryNamespaces(client, func(client *api.Client) error { return record.Resume(c.ctx, client) })
 		if err == nil {
 			break
 		}
