@@ -576,6 +576,11 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 		c.orphanTokens(func(e *entry) bool { return e.Token == params.Token && matches(e) })
 	}
 	c.evictMatching(matches)
+
+	// A token can also revoke itself in a child namespace. Only the server can tell that from a KV write.
+	if token := requestToken(r); route == "auth/token/revoke-self" && token != "" {
+		c.evictIfInvalid(r.Context(), token)
+	}
 }
 
 // orphanTokens detaches service tokens from their parent, so that they are still renewed after its eviction. Their new keys match no

@@ -92,9 +92,10 @@ func TestRenewalStartsAfterTheEntryIsAdded(t *testing.T) {
 // It returns the names of the evicted entries.
 func evictedBy(r *http.Request, status int) string {
 	counter := metrics.New(metrics.Options{}).Counter("cache")
+	client, _ := api.NewClient(&api.Config{Address: "http://127.0.0.1:0"})
 	c := newCache(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(status)
-	}), nil, counter, counter, hclog.NewNullLogger())
+	}), client, counter, counter, hclog.NewNullLogger())
 
 	var evicted []string
 	add := func(name string, response cachedResponse, secret *api.Secret) {
@@ -246,5 +247,18 @@ func testRenewalWithNamespaceInPath(t *testing.T) {
 		if got := renewals.Load(); got != 2 {
 			t.Errorf("namespace %q got %d renewals, want one at the restart and one on schedule", tokenNamespace, got)
 		}
+	}
+}
+
+func TestRevokeSelfInAChildNamespace(t *testing.T) {
+	c := cacheWithServer(t, func(w http.ResponseWriter, _ *http.Request) { writeError(w, http.StatusForbidden, "invalid token") })
+	_, e := newEntry(cachedResponse{Path: "auth/approle/login"}, &api.Secret{Auth: &api.SecretAuth{ClientToken: "t"}})
+	c.add(e)
+
+	r := httptest.NewRequest(http.MethodPut, "/v1/team/auth/token/revoke-self", nil)
+	r.Header.Set("X-Vault-Token", "t")
+	c.evictRevoked(r, nil, http.StatusNoContent)
+	if len(c.entries) != 0 {
+		t.Error("the revoked token is still cached")
 	}
 }
