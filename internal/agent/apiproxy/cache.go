@@ -100,6 +100,10 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.forwardRenewal(w, r)
 		return
 	}
+	if r.ContentLength < 0 && mayRevoke(r) {
+		c.forwardChunkedRevocation(w, r)
+		return
+	}
 	if !isCacheable(r) {
 		c.next.ServeHTTP(w, r)
 		return
@@ -525,9 +529,27 @@ func parseRevocationParams(body []byte) revocationParams {
 	return revocationParams{Token: strings.TrimSpace(p.Token), Accessor: strings.TrimSpace(p.Accessor), Lease: strings.TrimSpace(p.Lease)}
 }
 
+func mayRevoke(r *http.Request) bool {
+	isWrite := r.Method == http.MethodPut || r.Method == http.MethodPost
+	return isWrite && strings.Contains(r.URL.Path, "revoke")
+}
+
+func (c *cache) forwardChunkedRevocation(w http.ResponseWriter, r *http.Request) {
+	start, err := io.ReadAll(io.LimitReader(r.Body, maxBodySize))
+	if err != nil {
+		writeError(w, http.StatusBadRequest, "the request body is incomplete")
+		return
+	}
+	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), r.Body))
+
+	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
+	c.next.ServeHTTP(recorded, r)
+	c.evictRevoked(r, start, recorded.status)
+}
+
 // evictRevoked evicts the tokens and leases that a request has revoked.
 func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
-	if r.Method == http.MethodGet || !strings.Contains(r.URL.Path, "revoke") {
+	if !mayRevoke(r) {
 		return
 	}
 	prefix, route := cutBeforeAuthOrSys(strings.TrimPrefix(r.URL.Path, "/v1/"))

@@ -262,3 +262,11 @@ func TestRevokeSelfInAChildNamespace(t *testing.T) {
 		t.Error("the revoked token is still cached")
 	}
 }
+
+func TestChunkedRevocation(t *testing.T) {
+	r := httptest.NewRequest(http.MethodPut, "/v1/auth/token/revoke", strings.NewReader(`{"token":"t0"}`))
+	r.ContentLength = -1
+	if got := evictedBy(r, http.StatusNoContent); got != "lease0 token0" {
+		t.Errorf("evicted %q", got)
+	}
+}
