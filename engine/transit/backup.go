@@ -97,8 +97,8 @@ func refusal(format string, args ...any) error {
 	return engine.Errorf(engine.Internal, format, args...)
 }
 
-func (h *exporting) backup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
+func (b *backend) backup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	k, err := b.keys.load(ctx, req.Storage, req.Data.String("name"))
 	switch {
 	case err != nil:
 		return nil, err
@@ -125,7 +125,7 @@ func (h *exporting) backup(ctx context.Context, req *engine.Request) (*engine.Re
 		out.Archive.Keys = append(out.Archive.Keys, entry{})
 	}
 	for n := k.first(); n <= k.Latest; n++ {
-		v, err := h.keys.version(ctx, req.Storage, k, n)
+		v, err := b.keys.version(ctx, req.Storage, k, n)
 		if err != nil {
 			return nil, err
 		}

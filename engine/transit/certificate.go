@@ -11,30 +11,27 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// certifying serves the certificates of keys.
-type certifying struct{ keys *keyStore }
-
 // certificateRoutes are csr and set-certificate.
-func (h *certifying) routes() []engine.Route {
+func (b *backend) certificateRoutes() []engine.Route {
 	version := engine.Field{Name: "version", Help: "Version number, or \"latest\" (the default)."}
 	return []engine.Route{
 		{
 			Path: "keys/{name}/csr", Help: "Generate a certificate signing request (CSR) for a transit key.",
 			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. The new CSR takes its subject and extensions from the template, and its public key from the transit key."}},
 			Answers: engine.Answers{engine.Update: csrInfo{}},
-			Write:   h.signCSR,
+			Write:   b.signCSR,
 		},
 		{
 			Path: "keys/{name}/set-certificate", Help: "Store the certificate chain of a key.",
 			Fields:  []engine.Field{name("Name of the key."), version, {Name: "certificate_chain", Required: true, Help: "Certificate chain in PEM format, starting with the key's own certificate. Each certificate must be signed by the next."}},
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
-			Write:   h.setCertificate,
+			Write:   b.setCertificate,
 		},
 	}
 }
 
 // certified returns the key that req names and the version of it, which is a pair.
-func (h *certifying) certified(ctx context.Context, req *engine.Request, k *key) (*version, int, error) {
+func (b *backend) certified(ctx context.Context, req *engine.Request, k *key) (*version, int, error) {
 	if k.Kind.symmetric() {
 		return nil, 0, engine.Invalidf("key type %v has no public key, so it cannot have a certificate", k.Kind)
 	}
@@ -54,16 +51,16 @@ func (h *certifying) certified(ctx context.Context, req *engine.Request, k *key)
 	if n == 0 {
 		n = int64(k.Latest)
 	}
-	v, err := h.keys.version(ctx, req.Storage, k, int(n))
+	v, err := b.keys.version(ctx, req.Storage, k, int(n))
 	return v, int(n), err
 }
 
-func (h *certifying) signCSR(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, err := h.keys.need(ctx, req, "key with provided name not found")
+func (b *backend) signCSR(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	k, err := b.keys.need(ctx, req, "key with provided name not found")
 	if err != nil {
 		return nil, err
 	}
-	v, n, err := h.certified(ctx, req, k)
+	v, n, err := b.certified(ctx, req, k)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +90,7 @@ func (h *certifying) signCSR(ctx context.Context, req *engine.Request) (*engine.
 // maxChain bounds a chain of certificates.
 const maxChain = 16
 
-func (h *certifying) setCertificate(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) setCertificate(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	k, err := open(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
@@ -101,7 +98,7 @@ func (h *certifying) setCertificate(ctx context.Context, req *engine.Request) (*
 	if k == nil {
 		return nil, engine.Invalidf("key with provided name not found")
 	}
-	v, n, err := h.certified(ctx, req, k)
+	v, n, err := b.certified(ctx, req, k)
 	if err != nil {
 		return nil, err
 	}

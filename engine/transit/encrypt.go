@@ -9,11 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// encrypting encrypts and decrypts with keys.
-type encrypting struct{ keys *keyStore }
-
 // cipherRoutes are encrypt, decrypt, rewrap and datakey.
-func (h *encrypting) routes() []engine.Route {
+func (b *backend) cipherRoutes() []engine.Route {
 	context := engine.Field{Name: "context", Help: "Base64-encoded context for key derivation. Required for a derived key."}
 	nonce := engine.Field{Name: "nonce", Help: "Base64-encoded 12-byte nonce. Used only with convergent keys that were created by Vault 0.6.1."}
 	keyVersion := engine.Field{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."}
@@ -32,26 +29,26 @@ func (h *encrypting) routes() []engine.Route {
 				{Name: "type", Default: string(aes256), Help: "Key type to use if this request creates the key."},
 				{Name: "convergent_encryption", Type: engine.Bool, Help: "If this request creates the key, enable convergent encryption: the same plaintext always produces the same ciphertext."}},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
-			Exists:  exists, Write: h.encrypt,
+			Exists:  exists, Write: b.encrypt,
 		},
 		{
 			Path: "decrypt/{name}", Help: "Decrypt a ciphertext.",
 			Fields:  []engine.Field{name("Name of the key."), ciphertext, context, nonce, data, padding("padding_scheme"), reference, input, partial},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
-			Write:   h.decrypt,
+			Write:   b.decrypt,
 		},
 		{
 			Path: "rewrap/{name}", Help: "Re-encrypt a ciphertext with the latest key version, without returning the plaintext.",
 			Fields:  []engine.Field{name("Name of the key."), ciphertext, context, nonce, data, keyVersion, padding("decrypt_padding_scheme"), padding("encrypt_padding_scheme"), reference, input, partial},
 			Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}},
-			Write:   h.rewrap,
+			Write:   b.rewrap,
 		},
 		{
 			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. datakey/plaintext also returns the unencrypted key.",
 			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "\"plaintext\" returns both the encrypted and the unencrypted key. \"wrapped\" returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new key in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: result{}},
-			Write:   h.datakey,
+			Write:   b.datakey,
 		},
 		{
 			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. datakeys/plaintext also returns the unencrypted keys.",
@@ -59,7 +56,7 @@ func (h *encrypting) routes() []engine.Route {
 				{Name: "count", Type: engine.Int, Required: true, Help: "Number of keys to generate."},
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new keys in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: datakeys{}},
-			Write:   h.datakeys,
+			Write:   b.datakeys,
 		},
 	}
 }
@@ -72,12 +69,12 @@ func exists(ctx context.Context, req *engine.Request) (bool, error) {
 
 const noKey = "encryption key not found"
 
-func (h *encrypting) encrypt(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) encrypt(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := parseTask(req)
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.encryptionKey(ctx, req, t.items)
+	k, err := b.encryptionKey(ctx, req, t.items)
 	if err != nil {
 		return nil, err
 	}
@@ -86,12 +83,12 @@ func (h *encrypting) encrypt(ctx context.Context, req *engine.Request) (*engine.
 		if err != nil {
 			return result{}, err
 		}
-		return h.seal(ctx, req.Storage, k, it, plaintext, req.Data.String("padding_scheme"))
+		return b.seal(ctx, req.Storage, k, it, plaintext, req.Data.String("padding_scheme"))
 	})
 }
 
 // encryptionKey returns the key that encrypts items, made if it is not there.
-func (h *encrypting) encryptionKey(ctx context.Context, req *engine.Request, items []item) (*key, error) {
+func (b *backend) encryptionKey(ctx context.Context, req *engine.Request, items []item) (*key, error) {
 	contexts := 0
 	for i := range items {
 		if items[i].Context != "" {
@@ -101,7 +98,7 @@ func (h *encrypting) encryptionKey(ctx context.Context, req *engine.Request, ite
 	if contexts != 0 && contexts != len(items) {
 		return nil, engine.Invalidf("only some items in batch_input have a context: set a context on every item, or split the batch")
 	}
-	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
+	k, err := b.keys.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
@@ -127,13 +124,13 @@ func (h *encrypting) encryptionKey(ctx context.Context, req *engine.Request, ite
 }
 
 // seal encrypts plaintext, and wipes it, with the version that its item asks for.
-func (h *encrypting) seal(ctx context.Context, v storage.View, k *key, it *item, plaintext []byte, padding string) (result, error) {
+func (b *backend) seal(ctx context.Context, v storage.View, k *key, it *item, plaintext []byte, padding string) (result, error) {
 	defer clear(plaintext)
 	p, err := it.params(k, padding)
 	if err != nil {
 		return result{}, err
 	}
-	ver, n, err := h.keys.pick(ctx, v, k, int64(it.KeyVersion), "encryption")
+	ver, n, err := b.keys.pick(ctx, v, k, int64(it.KeyVersion), "encryption")
 	if err != nil {
 		return result{}, err
 	}
@@ -142,7 +139,7 @@ func (h *encrypting) seal(ctx context.Context, v storage.View, k *key, it *item,
 }
 
 // open decrypts the ciphertext of an item; the caller wipes what it gets.
-func (h *encrypting) open(ctx context.Context, v storage.View, k *key, it *item, padding string) ([]byte, error) {
+func (b *backend) open(ctx context.Context, v storage.View, k *key, it *item, padding string) ([]byte, error) {
 	if it.Ciphertext == nil || *it.Ciphertext == "" {
 		return nil, engine.Invalidf("missing ciphertext to decrypt")
 	}
@@ -150,7 +147,7 @@ func (h *encrypting) open(ctx context.Context, v storage.View, k *key, it *item,
 	if err != nil {
 		return nil, err
 	}
-	ver, err := h.keys.made(ctx, v, k, n, "ciphertext")
+	ver, err := b.keys.made(ctx, v, k, n, "ciphertext")
 	if err != nil {
 		return nil, err
 	}
@@ -165,17 +162,17 @@ func (h *encrypting) open(ctx context.Context, v storage.View, k *key, it *item,
 	return k.open(ver, raw, p)
 }
 
-func (h *encrypting) decrypt(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) decrypt(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := parseTask(req)
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, noKey)
+	k, err := b.keys.need(ctx, req, noKey)
 	if err != nil {
 		return nil, err
 	}
 	return t.respondStrictly(ctx, req.Data, func(it *item) (result, error) {
-		plaintext, err := h.open(ctx, req.Storage, k, it, req.Data.String("padding_scheme"))
+		plaintext, err := b.open(ctx, req.Storage, k, it, req.Data.String("padding_scheme"))
 		if err != nil {
 			return result{}, err
 		}
@@ -185,24 +182,24 @@ func (h *encrypting) decrypt(ctx context.Context, req *engine.Request) (*engine.
 	})
 }
 
-func (h *encrypting) rewrap(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) rewrap(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := parseTask(req)
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, noKey)
+	k, err := b.keys.need(ctx, req, noKey)
 	if err != nil {
 		return nil, err
 	}
 	rewrap := func(it *item) (result, error) {
-		plaintext, err := h.open(ctx, req.Storage, k, it, req.Data.String("decrypt_padding_scheme"))
+		plaintext, err := b.open(ctx, req.Storage, k, it, req.Data.String("decrypt_padding_scheme"))
 		if err != nil {
 			return result{}, err
 		}
-		if v, _, err := h.keys.pick(ctx, req.Storage, k, int64(it.KeyVersion), "encryption"); err == nil && v.convergent != 1 {
+		if v, _, err := b.keys.pick(ctx, req.Storage, k, int64(it.KeyVersion), "encryption"); err == nil && v.convergent != 1 {
 			it.Nonce = "" // it was for the decryption
 		}
-		return h.seal(ctx, req.Storage, k, it, plaintext, req.Data.String("encrypt_padding_scheme"))
+		return b.seal(ctx, req.Storage, k, it, plaintext, req.Data.String("encrypt_padding_scheme"))
 	}
 	if req.Data.Int("partial_failure_response_code") != 0 {
 		return t.respondStrictly(ctx, req.Data, rewrap)
@@ -210,20 +207,20 @@ func (h *encrypting) rewrap(ctx context.Context, req *engine.Request) (*engine.R
 	return t.respond(ctx, rewrap) // as in Vault: clients discard the body of a 400, and with it the good items
 }
 
-func (h *encrypting) datakey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	made, err := h.makeDatakeys(ctx, req, 1)
+func (b *backend) datakey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	made, err := b.makeDatakeys(ctx, req, 1)
 	if err != nil {
 		return nil, err
 	}
 	return &engine.Response{Data: &made[0]}, nil
 }
 
-func (h *encrypting) datakeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) datakeys(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	count := req.Data.Int("count")
 	if count < 1 || count > maxItems {
 		return nil, engine.Invalidf("count must be between 1 and %d", maxItems)
 	}
-	made, err := h.makeDatakeys(ctx, req, int(count))
+	made, err := b.makeDatakeys(ctx, req, int(count))
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +232,7 @@ func (h *encrypting) datakeys(ctx context.Context, req *engine.Request) (*engine
 }
 
 // makeDatakeys makes count random keys and encrypts them as req says.
-func (h *encrypting) makeDatakeys(ctx context.Context, req *engine.Request, count int) ([]result, error) {
+func (b *backend) makeDatakeys(ctx context.Context, req *engine.Request, count int) ([]result, error) {
 	form := req.Data.String("plaintext")
 	if form != "plaintext" && form != "wrapped" {
 		return nil, engine.Invalidf("Invalid path, must be 'plaintext' or 'wrapped'")
@@ -248,7 +245,7 @@ func (h *encrypting) makeDatakeys(ctx context.Context, req *engine.Request, coun
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, noKey)
+	k, err := b.keys.need(ctx, req, noKey)
 	if err != nil {
 		return nil, err
 	}
@@ -259,7 +256,7 @@ func (h *encrypting) makeDatakeys(ctx context.Context, req *engine.Request, coun
 		}
 		fresh := random(int(bits / 8))
 		shown := base64.StdEncoding.EncodeToString(fresh)
-		if made[i], err = h.seal(ctx, req.Storage, k, &t.items[0], fresh, req.Data.String("padding_scheme")); err != nil {
+		if made[i], err = b.seal(ctx, req.Storage, k, &t.items[0], fresh, req.Data.String("padding_scheme")); err != nil {
 			return nil, err
 		}
 		if form == "plaintext" {

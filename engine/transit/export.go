@@ -24,11 +24,8 @@ const (
 	certificateChain = "certificate-chain"
 )
 
-// exporting gives keys away that may leave.
-type exporting struct{ keys *keyStore }
-
 // exportRoutes are export, byok-export, backup and restore.
-func (h *exporting) routes() []engine.Route {
+func (b *backend) exportRoutes() []engine.Route {
 	version := engine.Field{Name: "version", Help: "Version number, or \"latest\". If omitted, all versions are exported."}
 	exported := []engine.Field{{Name: "type", Help: "What to export: encryption-key, signing-key, hmac-key, public-key or certificate-chain."}, name("Name of the key."), version}
 	wrapped := []engine.Field{{Name: "destination", Help: "Name of the RSA key that wraps the source key."}, {Name: "source", Help: "Name of the key to wrap."}, version,
@@ -37,17 +34,17 @@ func (h *exporting) routes() []engine.Route {
 		{Name: "force", Type: engine.Bool, Help: "Replace an existing key that has the same name."}}
 	material := engine.Answers{engine.Read: exportedKey{}}
 	return []engine.Route{
-		{Path: "export/{type}/{name}", Help: "Export an exportable key.", Fields: exported, Answers: material, Read: h.export},
-		{Path: "export/{type}/{name}/{version}", Help: "Export one version of an exportable key.", Fields: exported, Answers: material, Read: h.export},
-		{Path: "byok-export/{destination}/{source}", Help: "Export an exportable key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
-		{Path: "byok-export/{destination}/{source}/{version}", Help: "Export one version of a key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: h.exportWrapped},
-		{Path: "backup/{name}", Help: "Back up a key with all its versions, in plaintext.", Fields: []engine.Field{name("Name of the key.")}, Answers: engine.Answers{engine.Read: backupInfo{}}, Read: h.backup},
+		{Path: "export/{type}/{name}", Help: "Export an exportable key.", Fields: exported, Answers: material, Read: b.export},
+		{Path: "export/{type}/{name}/{version}", Help: "Export one version of an exportable key.", Fields: exported, Answers: material, Read: b.export},
+		{Path: "byok-export/{destination}/{source}", Help: "Export an exportable key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: b.exportWrapped},
+		{Path: "byok-export/{destination}/{source}/{version}", Help: "Export one version of a key, wrapped for import into another system.", Fields: wrapped, Answers: material, Read: b.exportWrapped},
+		{Path: "backup/{name}", Help: "Back up a key with all its versions, in plaintext.", Fields: []engine.Field{name("Name of the key.")}, Answers: engine.Answers{engine.Read: backupInfo{}}, Read: b.backup},
 		{Path: "restore", Help: "Restore a key from a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
 		{Path: "restore/{name}", Help: "Restore a key from a backup.", Fields: restored, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: restore},
 	}
 }
 
-func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) export(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	sort := req.Data.String("type")
 	switch sort {
 	case encryptionKey, signingKey, hmacKey, publicKey, certificateChain:
@@ -56,7 +53,7 @@ func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Re
 	default:
 		return nil, engine.Invalidf("invalid export type: %s", strconv.Quote(sort))
 	}
-	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
+	k, err := b.keys.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +66,7 @@ func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Re
 	if !k.Exportable && sort != publicKey && sort != certificateChain {
 		return nil, engine.Invalidf("private key material is not exportable")
 	}
-	return h.exportVersions(ctx, req, k, func(v *version) (string, error) {
+	return b.exportVersions(ctx, req, k, func(v *version) (string, error) {
 		text, err := v.export(k, sort)
 		if _, ec := v.public.(*ecdsa.PublicKey); ec && sort != certificateChain {
 			text = strings.TrimSuffix(text, "\n") // as Vault does, for ECDSA keys only
@@ -79,7 +76,7 @@ func (h *exporting) export(ctx context.Context, req *engine.Request) (*engine.Re
 }
 
 // exportVersions answers what show makes of the versions of k that req asks for.
-func (h *exporting) exportVersions(ctx context.Context, req *engine.Request, k *key, show func(*version) (string, error)) (*engine.Response, error) {
+func (b *backend) exportVersions(ctx context.Context, req *engine.Request, k *key, show func(*version) (string, error)) (*engine.Response, error) {
 	from, to := k.oldest(), k.Latest
 	switch wanted := req.Data.String("version"); wanted {
 	case "":
@@ -99,7 +96,7 @@ func (h *exporting) exportVersions(ctx context.Context, req *engine.Request, k *
 	}
 	keys := make(map[string]string, to-from+1)
 	for n := from; n <= to; n++ {
-		v, err := h.keys.version(ctx, req.Storage, k, n)
+		v, err := b.keys.version(ctx, req.Storage, k, n)
 		if err != nil {
 			return nil, err
 		}
@@ -180,17 +177,17 @@ func (v *version) material() ([]byte, error) {
 	return x509.MarshalPKCS8PrivateKey(private)
 }
 
-func (h *exporting) exportWrapped(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) exportWrapped(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	newHash, err := parseOAEPHash(d.String("hash"))
 	if err != nil {
 		return nil, err
 	}
-	to, err := h.keys.load(ctx, req.Storage, d.String("destination"))
+	to, err := b.keys.load(ctx, req.Storage, d.String("destination"))
 	if err != nil {
 		return nil, err
 	}
-	from, err := h.keys.load(ctx, req.Storage, d.String("source"))
+	from, err := b.keys.load(ctx, req.Storage, d.String("source"))
 	if err != nil {
 		return nil, err
 	}
@@ -210,7 +207,7 @@ func (h *exporting) exportWrapped(ctx context.Context, req *engine.Request) (*en
 		}
 	}
 	public := to.current.public.(*rsa.PublicKey)
-	return h.exportVersions(ctx, req, from, func(v *version) (string, error) {
+	return b.exportVersions(ctx, req, from, func(v *version) (string, error) {
 		m, err := v.material()
 		if err != nil {
 			return "", err

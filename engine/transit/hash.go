@@ -53,11 +53,8 @@ func parseHash(name string, signing bool) (crypto.Hash, error) {
 	return 0, engine.Invalidf("unsupported hash algorithm %s", strconv.Quote(name))
 }
 
-// hashing serves hashes and random bytes.
-type hashing struct{ keys *keyStore }
-
 // hashRoutes are hash, hmac and random.
-func (h *hashing) routes() []engine.Route {
+func (b *backend) hashRoutes() []engine.Route {
 	algorithm := engine.Field{Name: "algorithm", Help: "sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384 or sha3-512."}
 	inURL := engine.Field{Name: "urlalgorithm", Help: "Hash algorithm, given in the URL path."}
 	input := engine.Field{Name: "input", Help: "Base64-encoded input."}
@@ -71,8 +68,8 @@ func (h *hashing) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "hash", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
 		{Path: "hash/{urlalgorithm}", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
-		{Path: "hmac/{name}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
-		{Path: "hmac/{name}/{urlalgorithm}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: h.hmac},
+		{Path: "hmac/{name}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: b.hmac},
+		{Path: "hmac/{name}/{urlalgorithm}", Help: "Generate the HMAC of an input.", Fields: mac, Answers: engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}, Write: b.hmac},
 		{Path: "random", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
 		{Path: "random/{urlbytes}", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
 		{Path: "random/{source}/{urlbytes}", Help: "Generate random bytes.", Fields: bytes, Answers: engine.Answers{engine.Update: randomInfo{}}, Write: randomBytes},
@@ -161,7 +158,7 @@ func randomBytes(_ context.Context, req *engine.Request) (*engine.Response, erro
 	return &engine.Response{Data: map[string]string{"random_bytes": s}}, nil
 }
 
-func (h *hashing) hmac(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) hmac(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	alg, err := parseHash(algorithm(req.Data, "algorithm"), false)
 	if err != nil {
 		return nil, err
@@ -170,11 +167,11 @@ func (h *hashing) hmac(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, noKey)
+	k, err := b.keys.need(ctx, req, noKey)
 	if err != nil {
 		return nil, err
 	}
-	v, n, err := h.keys.pick(ctx, req.Storage, k, req.Data.Int("key_version"), "HMAC")
+	v, n, err := b.keys.pick(ctx, req.Storage, k, req.Data.Int("key_version"), "HMAC")
 	if err != nil {
 		return nil, err
 	}

@@ -29,20 +29,14 @@ const (
 	wrappingBits = 4096
 )
 
-// importing takes keys that were made elsewhere.
-type importing struct {
-	keys     *keyStore
-	wrapping *wrapper
-}
-
 // importRoutes are the ways of foreign keys into the engine (BYOK).
-func (h *importing) routes() []engine.Route {
+func (b *backend) importRoutes() []engine.Route {
 	material := []engine.Field{name("Name of the key."),
 		{Name: "ciphertext", Help: "Base64-encoded wrapped key, in two concatenated parts. The first part is an AES-256 key, encrypted with RSA-OAEP under the public key from the wrapping_key endpoint. The second part is the key to import, wrapped with AES-KWP under that AES key."},
 		{Name: "hash_function", Default: "SHA256", Help: "Hash function for RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."},
 		{Name: "public_key", Help: "Public key in PEM format, as an alternative to ciphertext. A key imported this way can only encrypt and verify."}}
 	return []engine.Route{
-		{Path: "wrapping_key", Help: "Read the public key used to wrap keys for import.", Answers: engine.Answers{engine.Read: wrappingKeyInfo{}}, Read: h.wrapping.readWrapping},
+		{Path: "wrapping_key", Help: "Read the public key used to wrap keys for import.", Answers: engine.Answers{engine.Read: wrappingKeyInfo{}}, Read: b.wrapping.readWrapping},
 		{
 			Path: "keys/{name}/import", Help: "Create a key from imported key material.",
 			Fields: append(material[:len(material):len(material)], engine.Field{Name: "type", Type: engine.Name, Default: string(aes256), Help: "Type of the key."},
@@ -54,13 +48,13 @@ func (h *importing) routes() []engine.Route {
 				engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."},
 				engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour. 0 disables automatic rotation."}),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
-			Write:   h.importKey,
+			Write:   b.importKey,
 		},
 		{
 			Path: "keys/{name}/import_version", Help: "Import a new version of an imported key.",
 			Fields:  append(material[:len(material):len(material)], engine.Field{Name: "version", Type: engine.Int, Help: "Version to add the private key to. The version must have been imported with only a public key."}),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
-			Write:   h.importVersion,
+			Write:   b.importVersion,
 		},
 	}
 }
@@ -130,7 +124,7 @@ func parseOAEPHash(name string) (func() hash.Hash, error) {
 	return nil, engine.Invalidf("unsupported hash function: it must be SHA1, SHA224, SHA256, SHA384 or SHA512")
 }
 
-func (h *importing) importKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) importKey(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	k := &key{
 		name: d.String("name"), Derived: d.Bool("derived"), Exportable: d.Bool("exportable"), PlaintextBackup: d.Bool("allow_plaintext_backup"),
@@ -158,7 +152,7 @@ func (h *importing) importKey(ctx context.Context, req *engine.Request) (*engine
 	case k.Derived && !k.Kind.is().derives:
 		return nil, engine.Invalidf("a key of type %v does not support derivation: omit the derived parameter", k.Kind)
 	}
-	n, err := h.foreign(ctx, req, k.Kind)
+	n, err := b.foreign(ctx, req, k.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +172,7 @@ func sizeOf(k kind, v *version) int {
 }
 
 // foreign is the version that req brings, for a key of kind k.
-func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*version, error) {
+func (b *backend) foreign(ctx context.Context, req *engine.Request, k kind) (*version, error) {
 	v := &version{created: time.Now()}
 	wrapped, public := req.Data.String("ciphertext"), req.Data.String("public_key")
 	switch {
@@ -195,7 +189,7 @@ func (h *importing) foreign(ctx context.Context, req *engine.Request, k kind) (*
 			return nil, engine.Invalidf("public_key must contain a public key (SubjectPublicKeyInfo) of type %v", k)
 		}
 	default:
-		if err := h.wrapping.unwrap(ctx, req, k, wrapped, v); err != nil {
+		if err := b.wrapping.unwrap(ctx, req, k, wrapped, v); err != nil {
 			return nil, err
 		}
 	}
@@ -244,7 +238,7 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 // maxImportedKey fits RSA-4096, in bytes. The time to parse an RSA key grows with the cube of its size.
 const maxImportedKey = 3 << 10
 
-func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) importVersion(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	k, err := open(ctx, req.Storage, d.String("name"))
 	if err != nil {
@@ -256,7 +250,7 @@ func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*en
 	if !k.Imported {
 		return nil, engine.Invalidf("cannot import another version, because this server generated the key's latest version: rotate the key instead")
 	}
-	n, err := h.foreign(ctx, req, k.Kind)
+	n, err := b.foreign(ctx, req, k.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +262,7 @@ func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*en
 	if into == 0 {
 		err = k.add(req.Storage, n)
 	} else {
-		err = h.complete(ctx, req.Storage, k, into, n)
+		err = b.complete(ctx, req.Storage, k, into, n)
 	}
 	if err != nil {
 		return nil, err
@@ -277,11 +271,11 @@ func (h *importing) importVersion(ctx context.Context, req *engine.Request) (*en
 }
 
 // complete gives version into, which has only its public key, the private key of n.
-func (h *importing) complete(ctx context.Context, v storage.View, k *key, into int64, n *version) error {
+func (b *backend) complete(ctx context.Context, v storage.View, k *key, into int64, n *version) error {
 	if into < int64(k.first()) || into > int64(k.Latest) {
 		return engine.Invalidf("key version does not exist")
 	}
-	had, err := h.keys.version(ctx, v, k, int(into))
+	had, err := b.keys.version(ctx, v, k, int(into))
 	switch {
 	case err != nil:
 		return err

@@ -15,11 +15,8 @@ const (
 	minHMAC, maxHMAC = 32, 512
 )
 
-// keyHandlers serve the keys themselves.
-type keyHandlers struct{ keys *keyStore }
-
 // keyRoutes are the life of a key.
-func (h *keyHandlers) routes() []engine.Route {
+func (b *backend) keyRoutes() []engine.Route {
 	named := name("Name of the key.")
 	exportable := engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."}
 	backup := engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."}
@@ -43,7 +40,7 @@ func (h *keyHandlers) routes() []engine.Route {
 				{Name: "context", Help: "Base64-encoded context. If set, reading the key returns the public key that is derived from this context."},
 				{Name: "parameter_set", Help: "Not supported."}}, managed...),
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
-			Exists:  exists, VaultCreatesWith: engine.Update, Read: h.read, Write: h.create, Delete: remove,
+			Exists:  exists, VaultCreatesWith: engine.Update, Read: b.read, Write: b.create, Delete: remove,
 		},
 		{
 			Path: "keys/{name}/config", Help: "Change the settings of a key.",
@@ -52,27 +49,27 @@ func (h *keyHandlers) routes() []engine.Route {
 				{Name: "min_encryption_version", Type: engine.Int, Help: "Oldest version that may encrypt, sign and generate HMACs. 0 allows any version. Requests use the latest version by default."},
 				{Name: "deletion_allowed", Type: engine.Bool, Help: "Allow the key to be deleted."}, exportable, backup, rotate},
 			Answers: changed,
-			Write:   h.configure,
+			Write:   b.configure,
 		},
 		{
 			Path: "keys/{name}/rotate", Help: "Rotate a key by generating a new version.", Fields: append([]engine.Field{named}, managed...), Answers: changed,
 			Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-				return h.keys.change(ctx, req, "key not found", func(k *key) error { return k.rotate(req.Storage, time.Now()) })
+				return b.keys.change(ctx, req, "key not found", func(k *key) error { return k.rotate(req.Storage, time.Now()) })
 			},
 		},
 		{
 			Path: "keys/{name}/soft-delete", Help: "Soft-delete a key. It cannot be used until it is restored.", Fields: []engine.Field{named},
-			Answers: engine.Answers{engine.Delete: keyInfo{}}, Delete: h.softDelete(true),
+			Answers: engine.Answers{engine.Delete: keyInfo{}}, Delete: b.softDelete(true),
 		},
 		{
 			Path: "keys/{name}/soft-delete-restore", Help: "Restore a soft-deleted key.", Fields: []engine.Field{named},
-			Answers: changed, Write: h.softDelete(false),
+			Answers: changed, Write: b.softDelete(false),
 		},
 		{
 			Path: "keys/{name}/trim", Help: "Permanently delete old versions of a key.",
 			Fields:  []engine.Field{named, {Name: "min_available_version", Type: engine.Int, Required: true, Help: "Oldest version to keep. It must not exceed min_decryption_version or min_encryption_version."}},
 			Answers: changed,
-			Write:   h.trim,
+			Write:   b.trim,
 		},
 	}
 }
@@ -121,7 +118,7 @@ func (k *key) create(req *engine.Request, now time.Time) error {
 	return k.save(req, 0)
 }
 
-func (h *keyHandlers) create(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) create(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	kind, err := parseKind(d.String("type"))
 	if err != nil {
@@ -131,12 +128,12 @@ func (h *keyHandlers) create(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, err
 	}
-	had, err := h.keys.load(ctx, req.Storage, d.String("name"))
+	had, err := b.keys.load(ctx, req.Storage, d.String("name"))
 	if err != nil {
 		return nil, err
 	}
 	if had != nil {
-		resp, err := h.keys.describe(ctx, req, had)
+		resp, err := b.keys.describe(ctx, req, had)
 		if err == nil {
 			resp.Warnings = append(resp.Warnings, fmt.Sprintf("key %s already existed", had.name))
 		}
@@ -152,7 +149,7 @@ func (h *keyHandlers) create(ctx context.Context, req *engine.Request) (*engine.
 	if err := k.create(req, time.Now()); err != nil {
 		return nil, err
 	}
-	return h.keys.describe(ctx, req, k)
+	return b.keys.describe(ctx, req, k)
 }
 
 func rotatePeriod(d engine.Data) (time.Duration, error) {
@@ -174,15 +171,15 @@ func list(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	return &engine.Response{Data: map[string][]string{"keys": names}}, nil
 }
 
-func (h *keyHandlers) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	k, err := h.keys.load(ctx, req.Storage, req.Data.String("name"))
+func (b *backend) read(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	k, err := b.keys.load(ctx, req.Storage, req.Data.String("name"))
 	if err != nil {
 		return nil, err
 	}
 	if k == nil {
 		return nil, engine.ErrNotFound
 	}
-	return h.keys.describe(ctx, req, k)
+	return b.keys.describe(ctx, req, k)
 }
 
 func remove(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -203,9 +200,9 @@ func remove(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 
 // softDelete takes a key out of use, or back, with all it has
 // (https://openbao.org/api-docs/secret/transit/#soft-delete-key). Meanwhile it does not rotate by itself either.
-func (h *keyHandlers) softDelete(deleted bool) engine.Handler {
+func (b *backend) softDelete(deleted bool) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-		return h.keys.change(ctx, req, fmt.Sprintf("no existing key named %s could be found", req.Data.String("name")), func(k *key) error {
+		return b.keys.change(ctx, req, fmt.Sprintf("no existing key named %s could be found", req.Data.String("name")), func(k *key) error {
 			k.SoftDeleted = deleted
 			return nil
 		})
@@ -223,14 +220,14 @@ func (k *key) erase(req *engine.Request) {
 	req.Storage.Delete(keyPrefix + k.name)
 }
 
-func (h *keyHandlers) configure(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) configure(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	d := req.Data
 	rotate, err := rotatePeriod(d)
 	if err != nil {
 		return nil, err
 	}
 	var warnings []string
-	resp, err := h.keys.change(ctx, req, fmt.Sprintf("no existing key named %s could be found", d.String("name")), func(k *key) error {
+	resp, err := b.keys.change(ctx, req, fmt.Sprintf("no existing key named %s could be found", d.String("name")), func(k *key) error {
 		if warnings, err = k.setMinima(d); err != nil {
 			return err
 		}
@@ -289,8 +286,8 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	return warnings, nil
 }
 
-func (h *keyHandlers) trim(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	return h.keys.change(ctx, req, "invalid key name", func(k *key) error {
+func (b *backend) trim(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	return b.keys.change(ctx, req, "invalid key name", func(k *key) error {
 		least := req.Data.Int("min_available_version")
 		switch {
 		case least <= 0:

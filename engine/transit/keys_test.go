@@ -331,7 +331,7 @@ func TestNothingPrints(t *testing.T) {
 	must(t, m, "PUT keys/k", with("exportable", true))
 	secret := field(must(t, m, "GET export/encryption-key/k", "")["keys"].(map[string]any), "1")
 	b := must1(base64.StdEncoding.DecodeString(secret))
-	k := must1(m.Engine.(*backend).keys.keys.load(t.Context(), storage.Begin(m.Store).View("mount/test/"), "k"))
+	k := must1(m.Engine.(*backend).keys.load(t.Context(), storage.Begin(m.Store).View("mount/test/"), "k"))
 	if k.Current != nil {
 		t.Error("the cached key holds its encoding")
 	}

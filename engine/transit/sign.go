@@ -8,11 +8,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// signing signs and verifies with keys.
-type signing struct{ keys *keyStore }
-
 // signRoutes are sign and verify.
-func (h *signing) routes() []engine.Route {
+func (b *backend) signRoutes() []engine.Route {
 	common := []engine.Field{name("Name of the key."),
 		{Name: "urlalgorithm", Help: "Hash algorithm, given in the URL path."},
 		{Name: "hash_algorithm", Help: "Hash algorithm: sha1, sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384, sha3-512 or none. Ed25519 uses its built-in hash."},
@@ -32,10 +29,10 @@ func (h *signing) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "cmac/{name}", Help: "CMAC is not supported.", Fields: cmac, FreeForm: true, Answers: engine.Answers{engine.Update: engine.Never{}}, Write: noCMAC},
 		{Path: "cmac/{name}/{url_mac_length}", Help: "CMAC is not supported.", Fields: cmac, FreeForm: true, Answers: engine.Answers{engine.Update: engine.Never{}}, Write: noCMAC},
-		{Path: "sign/{name}", Help: "Sign an input.", Fields: sign, Answers: results, Write: h.sign},
-		{Path: "sign/{name}/{urlalgorithm}", Help: "Sign an input.", Fields: sign, Answers: results, Write: h.sign},
-		{Path: "verify/{name}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: h.verify},
-		{Path: "verify/{name}/{urlalgorithm}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: h.verify},
+		{Path: "sign/{name}", Help: "Sign an input.", Fields: sign, Answers: results, Write: b.sign},
+		{Path: "sign/{name}/{urlalgorithm}", Help: "Sign an input.", Fields: sign, Answers: results, Write: b.sign},
+		{Path: "verify/{name}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: b.verify},
+		{Path: "verify/{name}/{urlalgorithm}", Help: "Verify a signature or an HMAC of an input.", Fields: verify, Answers: results, Write: b.verify},
 	}
 }
 
@@ -43,12 +40,12 @@ func noCMAC(context.Context, *engine.Request) (*engine.Response, error) {
 	return nil, engine.Invalidf("CMAC is a Vault Enterprise feature that this server does not support: use an HMAC")
 }
 
-func (h *signing) sign(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) sign(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	t, err := parseTask(req)
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, "signing key not found")
+	k, err := b.keys.need(ctx, req, "signing key not found")
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +56,7 @@ func (h *signing) sign(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	v, n, err := h.keys.pick(ctx, req.Storage, k, req.Data.Int("key_version"), "signing")
+	v, n, err := b.keys.pick(ctx, req.Storage, k, req.Data.Int("key_version"), "signing")
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +90,7 @@ func (h *signing) sign(ctx context.Context, req *engine.Request) (*engine.Respon
 	})
 }
 
-func (h *signing) verify(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (b *backend) verify(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	if req.Data.Has("cmac") {
 		return noCMAC(ctx, req)
 	}
@@ -105,12 +102,12 @@ func (h *signing) verify(ctx context.Context, req *engine.Request) (*engine.Resp
 	if err != nil {
 		return nil, err
 	}
-	k, err := h.keys.need(ctx, req, "signature verification key not found")
+	k, err := b.keys.need(ctx, req, "signature verification key not found")
 	if err != nil {
 		return nil, err
 	}
 	if macs {
-		return h.verifyMACs(ctx, req, t, k)
+		return b.verifyMACs(ctx, req, t, k)
 	}
 	if !k.Kind.is().signs {
 		return nil, engine.Invalidf("key type %v does not support verification", k.Kind)
@@ -128,7 +125,7 @@ func (h *signing) verify(ctx context.Context, req *engine.Request) (*engine.Resp
 		if err != nil {
 			return result{}, err
 		}
-		v, err := h.keys.made(ctx, req.Storage, k, n, "signature")
+		v, err := b.keys.made(ctx, req.Storage, k, n, "signature")
 		if err != nil {
 			return result{}, err
 		}
@@ -186,7 +183,7 @@ func (t task) macs() (bool, error) {
 	return false, engine.Invalidf("elements of batch_input must all provide 'signature' or all provide 'hmac'")
 }
 
-func (h *signing) verifyMACs(ctx context.Context, req *engine.Request, t task, k *key) (*engine.Response, error) {
+func (b *backend) verifyMACs(ctx context.Context, req *engine.Request, t task, k *key) (*engine.Response, error) {
 	alg, err := parseHash(algorithm(req.Data, "hash_algorithm", "algorithm"), false)
 	if err != nil {
 		return nil, err
@@ -200,7 +197,7 @@ func (h *signing) verifyMACs(ctx context.Context, req *engine.Request, t task, k
 		if err != nil {
 			return result{}, err
 		}
-		v, err := h.keys.made(ctx, req.Storage, k, n, "HMAC to verify")
+		v, err := b.keys.made(ctx, req.Storage, k, n, "HMAC to verify")
 		if err != nil {
 			return result{}, err
 		}

@@ -23,35 +23,24 @@ import (
 
 // backend is one mounted engine.
 type backend struct {
-	keys       *keyHandlers
-	importing  *importing
-	certifying *certifying
-	exporting  *exporting
-	encrypting *encrypting
-	hashing    *hashing
-	signing    *signing
-	logger     hclog.Logger
+	keys     *keyStore
+	wrapping *wrapper
+	logger   hclog.Logger
 }
 
 // Factory makes the engine of a transit mount.
 func Factory(env engine.Env) (engine.Engine, error) {
-	keys := &keyStore{storage.NewCache[*key](1024), storage.NewCache[*version](4096)}
 	return &backend{
-		keys:       &keyHandlers{keys},
-		importing:  &importing{keys, &wrapper{storage.NewCache[*rsa.PrivateKey](1)}},
-		certifying: &certifying{keys},
-		exporting:  &exporting{keys},
-		encrypting: &encrypting{keys},
-		hashing:    &hashing{keys},
-		signing:    &signing{keys},
-		logger:     env.Logger,
+		keys:     &keyStore{storage.NewCache[*key](1024), storage.NewCache[*version](4096)},
+		wrapping: &wrapper{storage.NewCache[*rsa.PrivateKey](1)},
+		logger:   env.Logger,
 	}, nil
 }
 
 // Routes serves Vault's transit API.
 func (b *backend) Routes() []engine.Route {
-	return slices.Concat(b.keys.routes(), b.importing.routes(), b.certifying.routes(), b.exporting.routes(),
-		b.encrypting.routes(), b.hashing.routes(), b.signing.routes(), configRoutes())
+	return slices.Concat(b.keyRoutes(), b.importRoutes(), b.certificateRoutes(), b.exportRoutes(),
+		b.cipherRoutes(), b.hashRoutes(), b.signRoutes(), configRoutes())
 }
 
 // name is the path parameter of everything that is done with a key.
