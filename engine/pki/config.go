@@ -209,30 +209,27 @@ func urlFields(templated string) []engine.Field {
 	}
 }
 
-// configHandlers serve config/.
-type configHandlers struct{ configs *configStore }
-
 // configRoutes are the settings of the mount.
-func (h *configHandlers) routes() []engine.Route {
+func (b *backend) configRoutes() []engine.Route {
 	defaultRef := engine.Field{Name: "default", Help: "Name or ID of the issuer or key to use as the default."}
 	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "Make each newly generated or imported issuer the default, if this mount has the issuer's key."}
 	return []engine.Route{
 		{Path: "config/issuers", Help: "The default issuer.", Fields: []engine.Field{defaultRef, follow},
-			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: h.readIssuersConfig, Write: writeIssuersConfig},
+			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: b.readIssuersConfig, Write: writeIssuersConfig},
 		{Path: "root/replace", Help: `Make an issuer the default. If the request names no issuer, the issuer named "next" becomes the default.`,
 			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID of the new default issuer."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
 		{Path: "config/keys", Help: "The default key.", Fields: []engine.Field{defaultRef},
-			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: h.readKeysConfig, Write: writeKeysConfig},
+			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: b.readKeysConfig, Write: writeKeysConfig},
 		{Path: "config/urls", Help: "URLs to include in issued certificates. An issuer that has its own URLs ignores this configuration.", Fields: urlFields("enable_templating"),
-			Answers: engine.Answers{engine.Read: urlsConfig{}, engine.Update: urlsConfig{}}, Read: h.readURLs, Write: writeURLs},
+			Answers: engine.Answers{engine.Read: urlsConfig{}, engine.Update: urlsConfig{}}, Read: b.readURLs, Write: writeURLs},
 		{Path: "config/cluster", Help: "The base URLs of this mount, for use in URL templates.", Fields: []engine.Field{
 			{Name: "path", Help: "URL of the mount's API, such as https://vault.example.com/v1/pki."},
-			{Name: "aia_path", Help: "URL where certificates and CRLs are published. This URL may use plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
+			{Name: "aia_path", Help: "URL where certificates and CRLs are published. This URL may use plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: b.readCluster, Write: writeCluster},
 	}
 }
 
-func (h *configHandlers) readIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	c, err := h.configs.settings(ctx, req.Storage)
+func (b *backend) readIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	c, err := b.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -268,8 +265,8 @@ func writeIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Respo
 	return resp, nil
 }
 
-func (h *configHandlers) readKeysConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	c, err := h.configs.settings(ctx, req.Storage)
+func (b *backend) readKeysConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	c, err := b.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -295,8 +292,8 @@ func writeKeysConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	return &engine.Response{Data: map[string]any{"default": c.DefaultKey}}, nil
 }
 
-func (h *configHandlers) readURLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	c, err := h.configs.settings(ctx, req.Storage)
+func (b *backend) readURLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	c, err := b.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -380,8 +377,8 @@ func (u urls) filled(c *config, id string) (urls, error) {
 	return out, nil
 }
 
-func (h *configHandlers) readCluster(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	c, err := h.configs.settings(ctx, req.Storage)
+func (b *backend) readCluster(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	c, err := b.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}

@@ -24,8 +24,9 @@ import (
 
 // backend is one mounted engine.
 type backend struct {
-	importer
-	config      *configHandlers
+	configs     *configStore
+	issuerStore *issuerStore
+
 	keys        *keyHandlers
 	issuers     *issuerHandlers
 	issuing     *issuing
@@ -49,8 +50,8 @@ func Factory(env engine.Env) (engine.Engine, error) {
 	lists := &revocationLists{configs: configs, issuers: issuers, keys: keys}
 	issuing := &issuing{signers, storage.NewCache[*role](256)}
 	return &backend{
-		importer:    importer{issuers},
-		config:      &configHandlers{configs},
+		configs:     configs,
+		issuerStore: issuers,
 		keys:        &keyHandlers{configs, keys, lists},
 		issuers:     &issuerHandlers{configs, issuers, keys, lists},
 		issuing:     issuing,
@@ -68,7 +69,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 
 // Routes serves Vault's PKI API.
 func (b *backend) Routes() []engine.Route {
-	return slices.Concat(b.config.routes(), b.keys.routes(), b.issuers.routes(), b.issuers.importRoutes(), b.authorities.routes(),
+	return slices.Concat(b.configRoutes(), b.keys.routes(), b.issuers.routes(), b.issuers.importRoutes(), b.authorities.routes(),
 		b.issuing.roleRoutes(), b.issuing.routes(), b.revoking.routes(), b.lists.routes(), b.publishing.routes(), b.publishing.listRoutes(), b.responder.routes(), b.signing.routes(), b.acme.routes(), b.tidying.routes())
 }
 

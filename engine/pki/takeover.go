@@ -18,8 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-type importer struct{ issuers *issuerStore }
-
 // oldIssuer is an issuer as the old server stores it.
 type oldIssuer struct {
 	ID          string   `json:"id"`
@@ -36,7 +34,7 @@ type oldIssuer struct {
 }
 
 // Import implements takeover.Importer. Issuers and roles come first, because ACME settings and certificates refer to them.
-func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	// Skip Vault's tidy status, its migration status, and the data that this server rebuilds.
 	skipped := []string{
 		"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/",
@@ -51,7 +49,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := checkMigrated(from); err != nil {
 		return err
 	}
-	cas, err := m.importIssuers(ctx, from, into)
+	cas, err := b.importIssuers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -217,7 +215,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 }
 
 // importIssuers imports the keys and issuers, and records which key and issuer are the defaults.
-func (m importer) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
+func (b *backend) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
@@ -263,7 +261,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 	}
 
 	return all, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-		if err := m.issuers.rechain(ctx, req.Storage, c); err != nil {
+		if err := b.issuerStore.rechain(ctx, req.Storage, c); err != nil {
 			return err
 		}
 		return storage.PutJSON(req.Storage, configPlace, c)
@@ -477,7 +475,7 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 }
 
 // ImportRevocation implements takeover.RevocationImporter.
-func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
+func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
 		return nil, engine.Invalidf("the lease does not contain its certificate's serial number")
