@@ -44,7 +44,7 @@ func (s *Records) Fill(ctx context.Context, tx *storage.Tx, id, elsewhere string
 // below their IDs below each prefix of the mounts of their namespace that keep it,
 // and below those where else it was, a bounded batch a transaction. It says how
 // many keys it deleted.
-func (Sweeper) SweepCubbyholes(ctx context.Context, store storage.Store, own func(ns string) ([]string, error)) (int, error) {
+func (*Records) SweepCubbyholes(ctx context.Context, store storage.Store, own func(ns string) ([]string, error)) (int, error) {
 	const batch = 500
 	deleted := 0
 	for empty, err := range store.Keys(ctx, queues+"empty/", "") {

@@ -17,7 +17,6 @@ import (
 type Store struct {
 	*Records
 	RoleRecords
-	Sweeper
 	path   string  // of the namespace; "" is the root
 	hasher *hasher // of tokens
 	box    cipher.AEAD
@@ -65,7 +64,6 @@ func (s *Store) In(ns, path string, key []byte) (*Store, error) {
 	return &Store{
 		Records:     records,
 		RoleRecords: RoleRecords{records.prefix + "role/", s.RoleRecords.cache},
-		Sweeper:     Sweeper{records},
 		path:        path,
 		hasher:      newHasher(key),
 		box:         box,

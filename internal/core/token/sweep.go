@@ -15,13 +15,10 @@ import (
 // sweepBatch is how many records one transaction of background work changes at the most.
 const sweepBatch = 200
 
-// Sweeper ends and tidies, in the background, what tokens leave behind.
-type Sweeper struct{ records *Records }
-
 // Expire is the lease.Expirer of tokens.
-func (s Sweeper) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) error {
+func (s *Records) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) error {
 	tx.Delete(it.Key())
-	at, id := s.records.resolveNamespacedID(it.ID)
+	at, id := s.resolveNamespacedID(it.ID)
 	t, err := at.loadRecord(ctx, tx, id)
 	if err != nil || t == nil || t.Expires != it.At {
 		return err
@@ -31,13 +28,13 @@ func (s Sweeper) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) erro
 
 // SweepBroken ends the children and leases of ended tokens, a bounded batch a
 // transaction, generation by generation, and says how many.
-func (s Sweeper) SweepBroken(ctx context.Context, store storage.Store) (int, error) {
+func (s *Records) SweepBroken(ctx context.Context, store storage.Store) (int, error) {
 	total := 0
 	for broken, err := range store.Keys(ctx, queues+"broken/", "") {
 		if err != nil {
 			return total, err
 		}
-		at, parent := s.records.resolveNamespacedID(strings.TrimPrefix(broken, queues+"broken/"))
+		at, parent := s.resolveNamespacedID(strings.TrimPrefix(broken, queues+"broken/"))
 		for n := sweepBatch; n == sweepBatch; {
 			err := storage.Transact(ctx, store, func(tx *storage.Tx) (err error) {
 				n, err = at.endBatch(ctx, store, tx, parent)
@@ -99,18 +96,18 @@ func (s *Records) endBatch(ctx context.Context, store storage.Store, tx *storage
 }
 
 // AskTidy has the next Tidy look for index entries without a token.
-func (s Sweeper) AskTidy(tx *storage.Tx) { tx.Put(s.records.tidyKey(), nil) }
+func (s *Records) AskTidy(tx *storage.Tx) { tx.Put(s.tidyKey(), nil) }
 
 // Tidy does what AskTidy asked for, in whichever namespace: it deletes the
 // accessors, children and lease ids that stand for no token, and says how many.
 // Every commit keeps them together, so they come of defects alone.
-func (s Sweeper) Tidy(ctx context.Context, store storage.Store) (total int, err error) {
+func (s *Records) Tidy(ctx context.Context, store storage.Store) (total int, err error) {
 	for key, err := range store.Keys(ctx, queues+"tidy", "") {
 		if err != nil {
 			return total, err
 		}
 		_, ns := lease.Split(strings.TrimPrefix(key, queues))
-		n, err := Sweeper{s.records.At(ns)}.tidy(ctx, store)
+		n, err := s.At(ns).tidy(ctx, store)
 		if total += n; err != nil {
 			return total, err
 		}
@@ -118,21 +115,21 @@ func (s Sweeper) Tidy(ctx context.Context, store storage.Store) (total int, err 
 	return total, nil
 }
 
-func (s Sweeper) tidy(ctx context.Context, store storage.Store) (int, error) {
+func (s *Records) tidy(ctx context.Context, store storage.Store) (int, error) {
 	total := 0
 	for _, index := range []struct {
 		keys iter.Seq2[string, error]
 		id   func(tx *storage.Tx, key string) (string, error) // "" for what is no token's
 	}{
-		{store.Keys(ctx, s.records.accessorKey(""), ""), func(tx *storage.Tx, key string) (string, error) {
+		{store.Keys(ctx, s.accessorKey(""), ""), func(tx *storage.Tx, key string) (string, error) {
 			e, err := tx.Get(ctx, key)
 			return string(e.Value), err
 		}},
-		{store.Keys(ctx, s.records.prefix+"child/", ""), func(_ *storage.Tx, key string) (string, error) {
+		{store.Keys(ctx, s.prefix+"child/", ""), func(_ *storage.Tx, key string) (string, error) {
 			return key[strings.LastIndexByte(key, '/')+1:], nil
 		}},
-		{store.Keys(ctx, s.records.leases.Prefix(), ""), func(tx *storage.Tx, key string) (string, error) {
-			_, id, err := s.records.leases.Get(ctx, tx, strings.TrimPrefix(key, s.records.leases.Prefix()))
+		{store.Keys(ctx, s.leases.Prefix(), ""), func(tx *storage.Tx, key string) (string, error) {
+			_, id, err := s.leases.Get(ctx, tx, strings.TrimPrefix(key, s.leases.Prefix()))
 			return id, err
 		}},
 	} {
@@ -148,16 +145,16 @@ func (s Sweeper) tidy(ctx context.Context, store storage.Store) (int, error) {
 		}
 	}
 	tx := storage.Begin(store)
-	tx.Delete(s.records.tidyKey())
+	tx.Delete(s.tidyKey())
 	return total, tx.Commit(ctx)
 }
 
-func (s Sweeper) tidyOne(ctx context.Context, tx *storage.Tx, key string, find func(*storage.Tx, string) (string, error)) (int, error) {
+func (s *Records) tidyOne(ctx context.Context, tx *storage.Tx, key string, find func(*storage.Tx, string) (string, error)) (int, error) {
 	id, err := find(tx, key)
 	if err != nil || id == "" {
 		return 0, err
 	}
-	at, id := s.records.resolveNamespacedID(id)
+	at, id := s.resolveNamespacedID(id)
 	t, err := at.loadRecord(ctx, tx, id)
 	if err != nil || t != nil {
 		return 0, err
