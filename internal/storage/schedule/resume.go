@@ -50,14 +50,16 @@ func (st *Status) resume() {
 // currentStatus returns the plan's status. An attempt overwrites the status of a Resume that arrives while it is in flight.
 // The writer still lists that Resume, so currentStatus stores it again.
 func (w *worker) currentStatus(ctx context.Context) (Status, error) {
-	st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
-	if err != nil {
-		return st, err
-	}
-	writer, err := loadWriter(ctx, storage.Begin(w.Store))
-	if errors.Is(err, storage.ErrConflict) { // another plan has just recorded an upload
-		return w.currentStatus(ctx)
-	}
+	var st Status
+	var writer writer
+	err := storage.Retry(ctx, func() (err error) {
+		st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+		if err != nil {
+			return err
+		}
+		writer, err = loadWriter(ctx, storage.Begin(w.Store)) // conflicts if another plan has just recorded an upload
+		return err
+	})
 	if err != nil {
 		return st, err
 	}
