@@ -190,11 +190,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 		}
 
 		timing.Sleep(ctx, retryInterval) // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
-		select {
-		case <-ctx.Done():
-		case <-i.certRejected:
-		case <-time.After(wait - retryInterval):
-		}
+		timing.SleepOrWake(ctx, wait-retryInterval, i.certRejected)
 	}
 }
 

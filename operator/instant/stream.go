@@ -291,13 +291,7 @@ func (s *stream) pause(ctx context.Context, wait time.Duration, was bool) {
 			}
 		})
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-s.retry:
-	case <-ctx.Done():
-	}
+	timing.SleepOrWake(ctx, wait, s.retry)
 }
 
 // once connects and follows until the stream ends; it tells whether it was up.

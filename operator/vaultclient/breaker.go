@@ -235,15 +235,9 @@ func (s *breakers) watch(ctx context.Context) {
 		for _, server := range due {
 			probes.Go(func() { _, _ = s.examine(ctx, server) })
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-s.changed:
-		case <-ctx.Done():
-			timer.Stop()
+		if !timing.SleepOrWake(ctx, wait, s.changed) {
 			return
 		}
-		timer.Stop()
 	}
 }
 

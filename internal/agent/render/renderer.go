@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // writeAttempts is how many times writing a file must fail before exit_on_retry_failure stops the agent.
@@ -56,11 +57,7 @@ func (r *Renderer) Run(ctx context.Context, complete func()) {
 			complete = nil
 		}
 
-		select {
-		case <-r.store.updated:
-		case <-time.After(time.Until(r.wakeAt)):
-		case <-ctx.Done():
-		}
+		timing.SleepOrWake(ctx, time.Until(r.wakeAt), r.store.updated)
 	}
 
 	r.flushCommands()
