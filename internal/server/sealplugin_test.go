@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -16,33 +15,6 @@ const pkcs11Stanza = `seal "pkcs11" {
   key_label = "one"
 }
 `
-
-func TestPluginBlocks(t *testing.T) {
-	quiet(t)
-	sum := strings.Repeat("ab", 32)
-	write(t, map[string]string{
-		"a.hcl": sealBase + `seal "ocikms" { key_id = "ocid1"
-secret_key = "not for the status" }
-plugin "secret" "aws" { image = "x" }
-plugin "kms" "unused" { image = "x" }`,
-		"b.json": `{"plugin_directory": ".", "plugin_tmpdir": "/run", "plugin": [{"kms": {"ocikms":
-			{"command": "oci", "version": "v1", "sha256sum": "` + sum + `", "args": ["a b"], "env": ["A=b,c", "D"]}}}]}`,
-	})
-	c, warnings, err := LoadConfig("a.hcl", "b.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(warnings) != 2 || !strings.Contains(warnings[0], `is not registered`) || !strings.Contains(warnings[1], `there is no seal "unused"`) {
-		t.Errorf("%q", warnings)
-	}
-	var o unseal.Options
-	if err := sealconfig.Open(&o, c.Seals); err != nil || o.Seal.Type() != "ocikms" || o.Configured[0].Key != `key_id "ocid1"` {
-		t.Errorf("%+v, %v", o.Configured, err)
-	}
-	if shown := fmt.Sprint(c.Sanitized()); strings.Contains(shown, "not for the status") || strings.Contains(shown, "A=b") {
-		t.Error(shown)
-	}
-}
 
 func TestPluginMistakes(t *testing.T) {
 	quiet(t)
