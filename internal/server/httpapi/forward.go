@@ -230,7 +230,7 @@ func isRead(method string) bool {
 func (h *Handler) sendToLeader(x *exchange, leader member.Leader) (resp *http.Response, sent bool, err error) {
 	var wrote atomic.Bool // the transport writes in its own goroutine
 	deadline, _ := x.ctx.Deadline()
-	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // must outlive send, for reading the body
+	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // must outlive sendToLeader, for reading the body
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})
 	out, err := x.forwardedRequest(ctx, leader, bytes.NewReader(x.body))
 	if err != nil {

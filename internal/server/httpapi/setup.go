@@ -56,8 +56,8 @@ func (h *Handler) serveInit(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	hexes, b64 := []string{}, []string{}
-	for _, h := range res.Shares {
-		hexes, b64 = append(hexes, hex.EncodeToString(h)), append(b64, base64.StdEncoding.EncodeToString(h))
+	for _, share := range res.Shares {
+		hexes, b64 = append(hexes, hex.EncodeToString(share)), append(b64, base64.StdEncoding.EncodeToString(share))
 	}
 	out := sys.Founded{Keys: hexes, KeysB64: b64, RootToken: string(res.RootToken), KeysAlsoUnseal: res.Auto && res.SharesUnseal}
 	if res.Recovery {

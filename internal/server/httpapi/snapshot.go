@@ -94,7 +94,7 @@ func (a *archiveWriter) Write(b []byte) (int, error) {
 	return a.to.Write(b)
 }
 
-// restoreOnLeader takes a snapshot.
+// restoreOnLeader restores an uploaded snapshot.
 func (h *Handler) restoreOnLeader(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err

@@ -40,14 +40,14 @@ func (s *Store) HasState() bool { return len(s.members()) > 0 }
 
 // AddVoter adds a voter, or changes a member's address. It returns storage.ErrNotLeader on a follower.
 func (s *Store) AddVoter(ctx context.Context, id, addr string) error {
-	return s.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
+	return s.changeMembership(ctx, "add "+id, func(timeout time.Duration) raft.Future {
 		return s.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
 	})
 }
 
 // AddNonvoter adds a member that replicates the log but is not part of the quorum. It returns storage.ErrNotLeader on a follower.
 func (s *Store) AddNonvoter(ctx context.Context, id, addr string) error {
-	return s.change(ctx, "add "+id, func(timeout time.Duration) raft.Future {
+	return s.changeMembership(ctx, "add "+id, func(timeout time.Duration) raft.Future {
 		return s.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout)
 	})
 }
@@ -55,7 +55,7 @@ func (s *Store) AddNonvoter(ctx context.Context, id, addr string) error {
 // SetAddress changes the address of the member id, and keeps its suffrage. The caller must ensure that id is a member.
 // It returns storage.ErrNotLeader on a follower.
 func (s *Store) SetAddress(ctx context.Context, id, addr string) error {
-	return s.change(ctx, "change the address of "+id, func(timeout time.Duration) raft.Future {
+	return s.changeMembership(ctx, "change the address of "+id, func(timeout time.Duration) raft.Future {
 		return s.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout) // never demotes a voter
 	})
 }
@@ -69,13 +69,13 @@ func (s *Store) RemoveServer(ctx context.Context, id string) error {
 		return fmt.Errorf("raftstore: remove %s: a node cannot remove itself; transfer leadership first", id)
 	}
 
-	return s.change(ctx, "remove "+id, func(timeout time.Duration) raft.Future {
+	return s.changeMembership(ctx, "remove "+id, func(timeout time.Duration) raft.Future {
 		return s.raft.RemoveServer(raft.ServerID(id), 0, timeout)
 	})
 }
 
-// change runs a membership change. Raft allows one at a time, so it may wait for another.
-func (s *Store) change(ctx context.Context, what string, do func(time.Duration) raft.Future) error {
+// changeMembership runs one change. Raft allows one at a time, so it may wait for another.
+func (s *Store) changeMembership(ctx context.Context, what string, do func(time.Duration) raft.Future) error {
 	if err := s.writable(); err != nil {
 		return err
 	}
