@@ -32,7 +32,7 @@ import (
 type Options struct {
 	ClusterName string // "" generates one
 	RootToken   string // for development servers: the initial root token
-	// Declared is applied to a new cluster, and may be nil. If it is set, a Founder with an auto seal also initializes the cluster.
+	// Declared is applied to a new cluster, and may be nil. If it is set, a node with Founder and an auto seal initializes itself.
 	Declared *declare.Plan
 	Founder  bool
 	Restore  *restore.Source // the restore block; may be nil
