@@ -30,6 +30,8 @@ const (
 	clockSkew            = 5 * time.Minute
 )
 
+var errRedirect = errors.New("redirects are not followed")
+
 type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
 	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"PEM certificates of additional CAs that may sign OCSP responses."`
@@ -89,6 +91,16 @@ type ocspResult struct {
 	expires time.Time
 }
 
+// unavailableError means that a responder is unreachable, or cannot serve any request now.
+type unavailableError struct{ error }
+
+func (e unavailableError) Unwrap() error { return e.error }
+
+func isUnavailable(err error) bool {
+	_, ok := errors.AsType[unavailableError](err)
+	return ok || errors.Is(err, ocsp.ResponseError{Status: ocsp.TryLater})
+}
+
 func newOCSPChecker() *ocspChecker {
 	transport := &http.Transport{
 		DialContext:         egress.Dial,
@@ -100,7 +112,7 @@ func newOCSPChecker() *ocspChecker {
 	client := &http.Client{
 		Timeout:       ocspRequestTimeout,
 		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
+		CheckRedirect: func(*http.Request, []*http.Request) error { return errRedirect },
 	}
 	return &ocspChecker{cache: map[ocspCacheKey]ocspResult{}, client: client}
 }
@@ -108,8 +120,8 @@ func newOCSPChecker() *ocspChecker {
 // Close implements engine.Closer.
 func (m *Method) Close() { m.ocsp.client.CloseIdleConnections() }
 
-// check returns an error unless OCSP reports the first certificate of chain as good. If the status cannot be determined and the
-// role has ocsp_fail_open set, check succeeds, unless only the issuer is missing. peer holds the certificates that the client presented.
+// check returns an error unless OCSP reports the first certificate of chain as good, or the role fails open.
+// peer holds the certificates that the client presented.
 func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Certificate, cacheSize int64) error {
 	leaf := chain[0]
 	key := ocspCacheKey{r, proof(leaf)}
@@ -119,15 +131,17 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 	a.mu.Unlock()
 
 	if !cached || time.Now().After(v.expires) {
-		issuer := findIssuer(leaf, slices.Concat(chain[1:], r.cas, r.signers, peer[1:]))
+		issuer, verified := r.issuerFor(chain, peer)
 		var err error
 		v, err = a.queryServers(ctx, r, leaf, issuer)
 		if err != nil {
-			// A client must not be able to skip the check by omitting its issuer.
-			isSelfIssued := bytes.Equal(leaf.RawIssuer, leaf.RawSubject)
-			needsIssuer := issuer == nil && !isSelfIssued && len(r.serversFor(leaf)) > 0
+			// A client must not be able to skip the check by omitting its issuer, or by substituting one that the responder does not know.
+			needsIssuer := !verified && !isSelfIssued(leaf) && len(r.serversFor(leaf)) > 0 && !isUnavailable(err)
 			if r.FailOpen && !needsIssuer {
 				return nil
+			}
+			if r.FailOpen && issuer != nil {
+				err = fmt.Errorf("%w; for ocsp_fail_open to apply, add the certificate's issuer to ocsp_ca_certificates", err)
 			}
 			return &engine.Error{
 				Kind: engine.Upstream,
@@ -157,6 +171,18 @@ func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	}
 	a.cache[key] = v
 }
+
+// issuerFor returns the issuer of chain[0], or nil. An issuer that only the client supplied is not verified, because a signature
+// can be valid under several keys.
+func (r *role) issuerFor(chain, peer []*x509.Certificate) (issuer *x509.Certificate, verified bool) {
+	leaf := chain[0]
+	if ca := findIssuer(leaf, slices.Concat(chain[1:], r.cas, r.signers)); ca != nil {
+		return ca, true
+	}
+	return findIssuer(leaf, peer[1:]), false
+}
+
+func isSelfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
 
 func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
 	for _, o := range candidates {
@@ -198,7 +224,9 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	for _, server := range servers {
 		v, err := a.queryServer(ctx, r, server, body, leaf, issuer)
 		if err != nil {
-			lastErr = fmt.Errorf("%s: %w", server, err)
+			if lastErr == nil || isUnavailable(lastErr) { // an outage must not hide another server's response
+				lastErr = fmt.Errorf("%s: %w", server, err)
+			}
 			continue
 		}
 		if v.revoked || !r.QueryAll {
@@ -236,28 +264,40 @@ func (a *ocspChecker) queryServer(
 
 func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]byte, error) {
 	if !isHTTPURL(server) {
-		return nil, errors.New("the OCSP server's URL must use http or https")
+		return nil, unavailableError{errors.New("the OCSP server's URL must use http or https")}
 	}
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, server, bytes.NewReader(body))
 	if err != nil {
-		return nil, errors.New("the OCSP server's URL is invalid")
+		return nil, unavailableError{errors.New("the OCSP server's URL is invalid")}
 	}
 	req.Header.Set("Content-Type", "application/ocsp-request")
 
 	resp, err := a.client.Do(req)
+	if errors.Is(err, errRedirect) {
+		return nil, errRedirect
+	}
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
 			err = e.Err // drop url.Error's copy of the URL, because queryServers adds the URL
 		}
-		return nil, err
+		return nil, unavailableError{err}
 	}
 	defer resp.Body.Close()
 
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the OCSP server returned %s", resp.Status)
+		err := fmt.Errorf("the OCSP server returned %s", resp.Status)
+		if resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= http.StatusBadGateway { // an unknown issuer may cause a 500
+			return nil, unavailableError{err}
+		}
+		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
+
+	der, err := io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
+	if err != nil {
+		return nil, unavailableError{err}
+	}
+	return der, nil
 }
 
 // verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer or by one of the role's

@@ -286,3 +286,61 @@ func TestOCSPSignerNeedNotComeFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestOCSPFailOpenWithUnverifiedIssuer(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	leaf := issue(t, &ca, 10, nil)
+	serve := func(status int, body []byte) string {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if status == 0 {
+				panic(http.ErrAbortHandler)
+			}
+			w.Header().Set("Location", "/")
+			w.WriteHeader(status)
+			w.Write(body)
+		}))
+		t.Cleanup(s.Close)
+		return s.URL
+	}
+	good := serve(200, signResponse(t, ocsp.Good, leaf, ca, ca, nil))
+	unknown := serve(200, signResponse(t, ocsp.Unknown, leaf, ca, ca, nil))
+	down := serve(0, nil)
+
+	for name, c := range map[string]struct {
+		servers string
+		allowed bool
+	}{
+		"good":          {good, true},
+		"no responder":  {"", true},
+		"down":          {down, true},
+		"503":           {serve(503, nil), true},
+		"429":           {serve(429, nil), true},
+		"tryLater":      {serve(200, ocsp.TryLaterErrorResponse), true},
+		"good, down":    {good + "," + down, true},
+		"unknown":       {unknown, false},
+		"unauthorized":  {serve(200, ocsp.UnauthorizedErrorResponse), false},
+		"302":           {serve(302, nil), false},
+		"404":           {serve(404, nil), false},
+		"500":           {serve(500, nil), false},
+		"unknown, down": {unknown + "," + down, false},
+		"down, unknown": {down + "," + unknown, false},
+	} {
+		f := mount(t)
+		f.must(engine.Create, "certs/r", object{
+			"certificate":            leaf.pem(),
+			"ocsp_enabled":           true,
+			"ocsp_fail_open":         true,
+			"ocsp_query_all_servers": true,
+			"ocsp_max_retries":       0,
+			"ocsp_servers_override":  c.servers,
+		})
+		if _, err := f.login("r", leaf, ca); (err == nil) != c.allowed {
+			t.Errorf("%s: %v", name, err)
+		}
+
+		f.must(engine.Update, "certs/r", object{"ocsp_ca_certificates": ca.pem()})
+		if _, err := f.login("r", leaf, ca); err != nil {
+			t.Errorf("%s, with a configured issuer: %v", name, err)
+		}
+	}
+}
