@@ -136,7 +136,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 		v, err = a.queryServers(ctx, r, leaf, issuer)
 		if err != nil {
 			// A client must not be able to skip the check by omitting its issuer, or by substituting one that the responder does not know.
-			needsIssuer := !verified && !isSelfIssued(leaf) && len(r.serversFor(leaf)) > 0 && !isUnavailable(err)
+			needsIssuer := !verified && !isSelfSigned(leaf) && len(r.serversFor(leaf)) > 0 && !isUnavailable(err)
 			if r.FailOpen && !needsIssuer {
 				return nil
 			}
@@ -182,7 +182,9 @@ func (r *role) issuerFor(chain, peer []*x509.Certificate) (issuer *x509.Certific
 	return findIssuer(leaf, peer[1:]), false
 }
 
-func isSelfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
+func isSelfSigned(c *x509.Certificate) bool {
+	return bytes.Equal(c.RawIssuer, c.RawSubject) && c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
+}
 
 func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
 	for _, o := range candidates {

@@ -187,6 +187,10 @@ func TestOCSPIssuerOfPinnedLeaf(t *testing.T) {
 	withServer := func(c *x509.Certificate) { c.OCSPServer = []string{server.url} }
 	leaf := issue(t, &ca, 10, withServer)
 	noServer := issue(t, &ca, 11, nil)
+	namesake := issue(t, &ca, 13, func(c *x509.Certificate) {
+		withServer(c)
+		c.Subject = ca.Subject
+	})
 
 	renamed := authority(t, nil, 2, "renamed")
 	renamed.PublicKey = ca.PublicKey
@@ -218,6 +222,7 @@ func TestOCSPIssuerOfPinnedLeaf(t *testing.T) {
 		"role's CA first":   {[]identity{leaf, rekeyed}, object{"certificate": leaf.pem() + ca.pem()}, "revoked"},
 		"no responder":      {[]identity{noServer}, nil, ""},
 		"self-issued":       {[]identity{issue(t, nil, 12, withServer)}, nil, ""},
+		"named like its CA": {[]identity{namesake}, nil, "issuer was not found"},
 	} {
 		f := mount(t)
 		role := object{"certificate": c.peer[0].pem(), "ocsp_enabled": true, "ocsp_fail_open": true}
