@@ -179,7 +179,16 @@ func (r *role) issuerFor(chain, peer []*x509.Certificate) (issuer *x509.Certific
 	if ca := findIssuer(leaf, slices.Concat(chain[1:], r.cas, r.signers)); ca != nil {
 		return ca, true
 	}
-	return findIssuer(leaf, peer[1:]), false
+	if ca := findIssuer(leaf, peer[1:]); ca != nil {
+		return ca, false
+	}
+
+	for _, ca := range r.signers { // a pinned leaf may encode its issuer's name differently
+		if leaf.CheckSignatureFrom(ca) == nil {
+			return ca, false
+		}
+	}
+	return nil, false
 }
 
 func isSelfSigned(c *x509.Certificate) bool {

@@ -349,3 +349,18 @@ func TestOCSPFailOpenWithUnverifiedIssuer(t *testing.T) {
 		}
 	}
 }
+
+func TestOCSPIssuerNameInAnotherEncoding(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	reencoded := *ca.Certificate
+	reencoded.RawSubject = bytes.Replace(ca.RawSubject, []byte("\x13\x02ca"), []byte("\x0c\x02ca"), 1) // PrintableString to UTF8String
+	server := newResponder(t)
+	server.setResponse(t, ocsp.Good, ca, ca, nil)
+	leaf := issue(t, &identity{&reencoded, ca.key}, 10, func(c *x509.Certificate) { c.OCSPServer = []string{server.url} })
+
+	f := mount(t)
+	f.must(engine.Create, "certs/r", object{"certificate": leaf.pem(), "ocsp_enabled": true, "ocsp_ca_certificates": ca.pem()})
+	if _, err := f.login("r", leaf); err != nil {
+		t.Error(err)
+	}
+}
