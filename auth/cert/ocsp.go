@@ -135,6 +135,10 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 		var err error
 		v, err = a.queryServers(ctx, r, leaf, issuer)
 		if err != nil {
+			if errors.Is(ctx.Err(), context.Canceled) { // a client can cancel by half-closing its connection, and still read the response
+				return ctx.Err()
+			}
+
 			// A client must not be able to skip the check by omitting its issuer, or by substituting one that the responder does not know.
 			needsIssuer := !verified && !isSelfSigned(leaf) && len(r.serversFor(leaf)) > 0 && !isUnavailable(err)
 			if r.FailOpen && !needsIssuer {

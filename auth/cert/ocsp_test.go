@@ -2,6 +2,7 @@ package cert
 
 import (
 	"bytes"
+	"context"
 	"crypto"
 	"crypto/x509"
 	"fmt"
@@ -362,5 +363,17 @@ func TestOCSPIssuerNameInAnotherEncoding(t *testing.T) {
 	f.must(engine.Create, "certs/r", object{"certificate": leaf.pem(), "ocsp_enabled": true, "ocsp_ca_certificates": ca.pem()})
 	if _, err := f.login("r", leaf); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestOCSPCanceledLoginDoesNotFailOpen(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	chain := []*x509.Certificate{issue(t, &ca, 10, nil).Certificate, ca.Certificate}
+	r := &role{ocspConfig: ocspConfig{FailOpen: true, Servers: []string{newResponder(t).url}}}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if newOCSPChecker().check(ctx, r, chain, chain, 0) == nil {
+		t.Error("a canceled login skipped the check")
 	}
 }
