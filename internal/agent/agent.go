@@ -205,8 +205,8 @@ func (a *Agent) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
 
-	revoked, err := a.session.Revoke(ctx)
-	if !revoked && err == nil && a.store != nil {
+	triedToken, err := a.session.Revoke(ctx) // revoking the token revokes its leases too
+	if !triedToken && err == nil && a.store != nil {
 		err = a.store.Revoke(ctx)
 	}
 	if err != nil {

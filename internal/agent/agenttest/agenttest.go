@@ -204,16 +204,21 @@ func (s *Server) Counts() (logins, secrets, renewals int) {
 func (s *Server) Check(t testing.TB) {
 	t.Helper()
 	logins, secrets, renewals := s.Counts()
-	if limit := max(s.MaxLogins, 1); logins > limit || logins < min(limit, 2) {
-		t.Errorf("%d logins, want %d to %d", logins, min(limit, 2), limit)
+	const withRetry = 2 // the fewest requests that show a retry
+
+	maxLogins := max(s.MaxLogins, 1)
+	minLogins := min(maxLogins, withRetry)
+	if logins < minLogins || logins > maxLogins {
+		t.Errorf("%d logins, want %d to %d", logins, minLogins, maxLogins)
 	}
 
-	minSecrets := min(max(s.MaxSecrets, 1), 2)
-	if s.Login != nil {
+	maxSecrets := max(s.MaxSecrets, 1)
+	minSecrets := min(maxSecrets, withRetry)
+	if s.Login != nil { // the client may never get a token
 		minSecrets = 0
 	}
-	if limit := max(s.MaxSecrets, 1); secrets > limit || secrets < minSecrets {
-		t.Errorf("%d requests for the secret, want %d to %d", secrets, minSecrets, limit)
+	if secrets < minSecrets || secrets > maxSecrets {
+		t.Errorf("%d requests for the secret, want %d to %d", secrets, minSecrets, maxSecrets)
 	}
 
 	if limit := int(Duration / time.Second); renewals > limit {

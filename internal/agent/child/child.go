@@ -141,8 +141,11 @@ func (p *Process) isShell() bool {
 		return false
 	}
 
-	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.cmd.Process.Pid))
-	return len(line) == 0 || string(line) == strings.Join(p.cmd.Args, "\x00")+"\x00"
+	cmdline, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.cmd.Process.Pid))
+	if len(cmdline) == 0 {
+		return true // an exec cannot be detected, for example without /proc
+	}
+	return string(cmdline) == strings.Join(p.cmd.Args, "\x00")+"\x00"
 }
 
 func (p *Process) exited() bool {

@@ -40,7 +40,7 @@ func newTree(pid int, grouped bool) tree {
 func recipients(shell int, s syscall.Signal) tree {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))
 	_, mask, _ := strings.Cut(string(status), "\nSigCgt:")
-	var caught uint64
+	var caught uint64 // bit n-1 is set if the shell handles signal n
 	if _, err := fmt.Sscanf(mask, "%x", &caught); err != nil {
 		return tree{pids: []int{shell}}
 	}

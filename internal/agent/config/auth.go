@@ -151,7 +151,8 @@ func (d *decoder) decodeMethod(f settings.Field, m *Method) error {
 	return nil
 }
 
-// methodConfig returns the setters for the config block of m's type. The returned check function reports missing settings.
+// methodConfig sets m.Way, and returns the setters for its config block, or nil if m's type is unknown. The returned check function
+// reports missing settings.
 func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func() error) {
 	switch m.Type {
 	case "kubernetes":

@@ -123,7 +123,8 @@ func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	}
 
 	err := errors.Join(d.applyEnvironment(), d.applyFlags(flags))
-	d.config.resolveNamespaces(os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != "")
+	namespaceOverridden := os.Getenv("VAULT_NAMESPACE") != "" || flags["namespace"] != ""
+	d.config.resolveNamespaces(namespaceOverridden)
 	if err != nil {
 		return d.config, d.Warnings, err
 	}
@@ -206,7 +207,9 @@ func (d *decoder) override(origin string, value func(string) string, names map[s
 	var errs []error
 	for name, key := range names {
 		if text := value(name); text != "" {
-			errs = append(errs, setters[key](settings.Field{Name: name, At: settings.Position{File: origin}, Value: text}))
+			field := settings.Field{Name: name, At: settings.Position{File: origin}, Value: text}
+			err := setters[key](field)
+			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)

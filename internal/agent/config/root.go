@@ -181,9 +181,12 @@ func typedBlock(f settings.Field, nestedBlocks ...string) (kind string, body *se
 		return "", nil, f.Errorf("must be a block: %s { … }", f.Name)
 	}
 
-	if len(b.Fields) == 1 && !slices.Contains(nestedBlocks, strings.ToLower(b.Fields[0].Name)) {
-		if inner, ok := b.Fields[0].Value.(*settings.Block); ok {
-			return strings.ToLower(b.Fields[0].Name), inner, nil
+	// The parser represents a label as the block's only field, which contains the body.
+	if len(b.Fields) == 1 {
+		label := strings.ToLower(b.Fields[0].Name)
+		inner, isBlock := b.Fields[0].Value.(*settings.Block)
+		if isBlock && !slices.Contains(nestedBlocks, label) {
+			return label, inner, nil
 		}
 	}
 

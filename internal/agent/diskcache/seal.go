@@ -48,8 +48,9 @@ func seal(plaintext, secret []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	sealed := append(append([]byte(header), salt...), fingerprint...)
-	return aead.Seal(sealed, make([]byte, aead.NonceSize()), plaintext, sealed), nil // the key is used only once, so a zero nonce is safe
+	preamble := append(append([]byte(header), salt...), fingerprint...)
+	nonce := make([]byte, aead.NonceSize()) // the key is used only once, so a zero nonce is safe
+	return aead.Seal(preamble, nonce, plaintext, preamble), nil
 }
 
 func open(sealed, secret []byte) ([]byte, error) {

@@ -38,7 +38,7 @@ func (l *Schedule) Update(seconds int, renewable bool) {
 		return
 	}
 
-	capped := l.granted > 0 && granted < l.granted-time.Second
+	capped := l.granted > 0 && granted < l.granted-time.Second // TTLs are whole seconds, so one less may be rounding
 	l.granted = granted
 	l.renewable = renewable && !capped
 

@@ -29,7 +29,8 @@ type Record struct {
 // For a non-renewable lease, it checks only the token and the recorded expiry, so it misses a revocation of the lease.
 func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
-	if s.Auth == nil && s.Renewable {
+	isLease := s.Auth == nil
+	if isLease && s.Renewable {
 		renewed, err := client.Sys().RenewWithContext(ctx, s.LeaseID, 0)
 		if err != nil {
 			return expiredIfDenied(err)
@@ -49,7 +50,7 @@ func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 		return ErrEmpty
 	}
 
-	if s.Auth == nil {
+	if isLease {
 		s.LeaseDuration -= int(time.Since(l.At).Seconds())
 		if s.LeaseDuration <= 0 {
 			return ErrExpired

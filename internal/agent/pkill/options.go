@@ -76,6 +76,7 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 		known = "efnovx"
 	}
 
+	// The switches come first. The next letter takes a value: the rest of the group, or else the next argument.
 	withValue := strings.TrimLeft(letters, known)
 	o.switches += strings.TrimSuffix(letters, withValue)
 	if withValue == "" {

@@ -73,7 +73,12 @@ func (c command) run(args []string) int {
 
 func (o *options) selectProcesses(all []process) []process {
 	inverted := o.hasSwitch('v')
-	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == inverted })
+	chosen := slices.DeleteFunc(all, func(p process) bool {
+		if inverted {
+			return o.matches(p)
+		}
+		return !o.matches(p)
+	})
 
 	byAge := func(a, b process) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) }
 	switch {
