@@ -19,6 +19,9 @@ import (
 // debounceDelay collects changes before a restart, so that a secret that sets several variables causes only one.
 const debounceDelay = 100 * time.Millisecond
 
+// signalExitBase plus a signal's number is the exit code of a process that the signal killed.
+const signalExitBase = 128
+
 // supervisor runs the process that receives secrets as environment variables.
 type supervisor struct {
 	config.Exec
@@ -103,7 +106,8 @@ func (s *supervisor) run(ctx context.Context) error {
 
 		case <-done:
 			s.logger.Info("the process exited", "code", process.Code())
-			if !interrupted.IsZero() || process.Code() > 128 { // if a signal stopped the process, its descendants must exit too
+			stoppedBySignal := !interrupted.IsZero() || process.Code() > signalExitBase
+			if stoppedBySignal { // its descendants must exit too
 				process.Stop(syscall.SIGTERM)
 			}
 			return exitError(process.Code())
@@ -112,7 +116,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			if sig == os.Interrupt || sig == syscall.SIGTERM {
 				interrupted = time.Now()
 				if process == nil {
-					return exitError(128 + int(sig.(syscall.Signal)))
+					return exitError(signalExitBase + int(sig.(syscall.Signal)))
 				}
 			}
 			if process != nil {

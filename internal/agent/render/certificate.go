@@ -26,7 +26,7 @@ var errUnusable = errors.New("the response is not a usable certificate")
 // refreshCertificate supplies a certificate to the templates, and blocks until the certificate is due for replacement. The first
 // call reuses the certificate in the template's files if it is still valid. Logging in again does not replace the certificate.
 func (s *Store) refreshCertificate(client *api.Client, src *source) error {
-	pems, due := s.existingCertificate(src)
+	pems, due := s.existingCertificate(src) // a due time that is zero or past means that a new certificate is needed
 	reused := time.Until(due) > 0
 	if inherited, ok := s.takeInherited(src, ""); ok {
 		pems, due = inherited.value.(dependency.PemEncoded), inherited.due
@@ -101,8 +101,8 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 		return false
 	}
 
-	at, _ := secret.Data["revocation_time"].(json.Number)
-	return at != "" && at != "0"
+	revokedAt, _ := secret.Data["revocation_time"].(json.Number)
+	return revokedAt != "" && revokedAt != "0"
 }
 
 // issuePath matches the path of a PKI issue endpoint. The match excludes the mount path.

@@ -102,10 +102,9 @@ func (r *Renderer) runCommands(ctx context.Context) {
 // that does. Its file is outdated, because its wait period has not ended or a write failed.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
-		if outdated := p.stale || p.pending != nil; !outdated {
-			continue
-		}
-		if slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
+		outdated := p.stale || p.pending != nil
+		isRelated := func(own *templateState) bool { return own == p || own.sharesSecret(p) }
+		if outdated && slices.ContainsFunc(c.templates, isRelated) {
 			return p
 		}
 	}

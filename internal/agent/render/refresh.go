@@ -122,6 +122,7 @@ func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 
 	switch {
 	case src.kind == read && isStaticRole(secret):
+		// The ttl counts down to the next rotation, so read a second after it.
 		// Never wait longer than interval. If the server does not support events, only polling can detect a manual rotation.
 		if number("ttl") <= 0 {
 			return min(interval, overdueRotationInterval)

@@ -64,7 +64,8 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 
 // findCertificate prefers a complete destination, because a file that the template appends to has older certificates.
 func (q query) findCertificate() (pems dependency.PemEncoded, leaf *x509.Certificate) {
-	pems, leaf = q.findCertificateIn(q.files[:min(1, len(q.files))])
+	firstFile := q.files[:min(1, len(q.files))]
+	pems, leaf = q.findCertificateIn(firstFile)
 	if leaf != nil {
 		return pems, leaf
 	}
@@ -90,7 +91,7 @@ func (q query) findCertificateIn(paths []string) (pems dependency.PemEncoded, le
 		}
 	}
 
-	// The files may also contain other certificates' CAs.
+	// Follow the signatures up from the leaf, because the files may also contain other certificates' CAs.
 	chain := leaves
 	for i := 0; i < len(chain); i++ {
 		for _, ca := range certs {

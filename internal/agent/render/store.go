@@ -239,7 +239,8 @@ func (s *Store) poll(src *source) {
 		if IsPermanent(err) {
 			failures++
 			s.login.RecheckToken()
-			if s.config.ExitOnFailure && failures > max(0, s.retries) && !relisting {
+			retriesExhausted := failures > max(0, s.retries) // a negative s.retries means none
+			if s.config.ExitOnFailure && retriesExhausted && !relisting {
 				s.fatal(fmt.Errorf("%s cannot be read, and exit_on_retry_failure is set: %w", src.path, err))
 				return
 			}
@@ -281,17 +282,14 @@ func IsPermanent(err error) bool {
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
 
-// waitForRefresh blocks until the timer fires, a change event arrives, the token is replaced, or the source is stopped. It
-// reports whether the token changed.
-func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer <-chan time.Time) (newToken bool) {
+// waitForRefresh blocks until the timer fires, a change event arrives, the token is replaced, or the source is stopped.
+func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer <-chan time.Time) {
 	select {
 	case <-timer:
 	case <-src.wake:
 	case <-tokenChanged:
-		return true
 	case <-src.ctx.Done():
 	}
-	return false
 }
 
 // Wake rereads the secrets at eventPath, except for leased secrets. It also repeats the list requests for eventPath's parents.

@@ -190,7 +190,7 @@ func redactError(err error) error {
 		return syntaxError{err} // parsing happens before any secret is read, so err cannot contain one
 	}
 
-	where, _, _ := strings.Cut(text, ">: ")
+	where, _, _ := strings.Cut(text, ">: ") // the format is "… at <EXPRESSION>: CAUSE"
 	if cause := safeCauses.FindString(strings.TrimPrefix(text, where)); cause != "" {
 		return fmt.Errorf("%s>: %s", where, cause)
 	}

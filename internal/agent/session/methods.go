@@ -144,10 +144,10 @@ func (c *credential) removeAfterLogin() {
 }
 
 func (c *credential) changed() bool {
-	before := c.value
-	now, err := c.read()
-	c.value = before
-	return err == nil && now != before
+	cached := c.value
+	current, err := c.read()
+	c.value = cached // undo read's caching, so that the change is reported until the next login
+	return err == nil && current != cached
 }
 
 // requireToken checks that a response contains a token, which may be wrapped.

@@ -107,7 +107,8 @@ func (s *Session) inherit(previous *Session) {
 	}
 
 	inheritCredentials(s.method, previous.method)
-	s.reloaded = previous.reloaded || previous.schedule != nil
+	hadToken := previous.schedule != nil
+	s.reloaded = previous.reloaded || hadToken
 
 	if previous.current == nil {
 		return
@@ -116,13 +117,14 @@ func (s *Session) inherit(previous *Session) {
 	if m.Type != "kubernetes" && s.method.changed() {
 		return
 	}
-	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
+	isWrapped := previous.current.Auth == nil
+	if isWrapped && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
 		return // a wrapped token can be unwrapped only once, so a new sink needs a new login
 	}
 
 	s.current, s.schedule = previous.current, previous.schedule
 	s.shared = s.shared || previous.shared
-	s.inSinks = s.current.Auth == nil && previous.inSinks // do not write a wrapped token again: it may already have been unwrapped
+	s.inSinks = isWrapped && previous.inSinks // do not write a wrapped token again: it may already have been unwrapped
 	if previous.address != s.address {
 		s.RecheckToken() // the new address may be a different cluster
 	}
@@ -205,7 +207,8 @@ func (s *Session) Run(ctx context.Context) error {
 func (s *Session) setLogin(secret *api.Secret) {
 	s.current = secret
 	if secret != nil && secret.Auth != nil {
-		s.schedule = lease.New(secret.Auth.LeaseDuration, secret.Auth.Renewable, 0.9)
+		const replaceThreshold = 0.9 // fraction of a non-renewable token's TTL
+		s.schedule = lease.New(secret.Auth.LeaseDuration, secret.Auth.Renewable, replaceThreshold)
 	}
 }
 
@@ -336,7 +339,7 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 
 	var check <-chan time.Time
 	if login.Data[unlimitedUses] == true { // otherwise, lookups would use the token up
-		check = time.Tick(s.checkEvery)
+		check = time.Tick(s.checkEvery) // nil if checkEvery is 0
 	}
 
 	schedule := s.schedule
@@ -353,7 +356,7 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 				return
 			}
 			renewed, err = renewToken(ctx, client)
-		default:
+		case wakeCheck, wakeRecheck:
 			_, err = client.Auth().Token().LookupSelfWithContext(ctx)
 			// The default policy allows the lookup. Without that policy, a valid token may be denied, and so would the next one.
 			mayBeDenied := remote.IsForbidden(err) && !slices.Contains(auth.Policies, "default")

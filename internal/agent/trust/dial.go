@@ -23,6 +23,7 @@ func detectDeadPeers(c *api.Config) {
 		return
 	}
 
+	// The idle time and two unanswered keep-alive probes add up to deadPeerTimeout.
 	dialer := &net.Dialer{
 		Timeout:         deadPeerTimeout,
 		ControlContext:  limitSilence,

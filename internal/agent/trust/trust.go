@@ -45,7 +45,7 @@ func DefaultConfig() *api.Config {
 	case text == nil: // nothing to convert
 	case c.Error == nil: // keep the CAs out of the environment: a variable as large as a system CA bundle makes exec fail
 		c.Error = c.ConfigureTLS(&api.TLSConfig{CACertBytes: text})
-	default:
+	default: // the library failed, so let it read the converted CAs instead
 		os.Setenv(api.EnvVaultCACertBytes, string(text))
 		os.Unsetenv(api.EnvVaultCACert)
 		c = api.DefaultConfig()
@@ -89,7 +89,9 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 		return nil, fmt.Errorf("cannot load the client certificate %s with the key %s: %w", certFile, keyFile, err)
 	}
 
-	if plain, err := tls.LoadX509KeyPair(certFile, keyFile); err == nil && len(plain.Certificate) == len(pair.Certificate) {
+	plain, err := tls.LoadX509KeyPair(certFile, keyFile)
+	libraryReadsWholeChain := err == nil && len(plain.Certificate) == len(pair.Certificate)
+	if libraryReadsWholeChain {
 		return nil, nil
 	}
 	return &pair, nil
@@ -102,23 +104,23 @@ func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable := true     // every source has a certificate
 	converted := false // the library would read some source differently
-	add := func(content, text []byte) {
-		certs, _ := usertext.Certificates(string(text), usertext.Servers)
-		plain, ours := x509.NewCertPool(), x509.NewCertPool()
-		plain.AppendCertsFromPEM(content)
+	add := func(raw, decoded []byte) {
+		certs, _ := usertext.Certificates(string(decoded), usertext.Servers)
+		libraryPool, ourPool := x509.NewCertPool(), x509.NewCertPool()
+		libraryPool.AppendCertsFromPEM(raw)
 		for _, c := range certs {
-			ours.AddCert(c)
+			ourPool.AddCert(c)
 			all = append(all, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
 		}
 
 		usable = usable && len(certs) > 0
-		converted = converted || !plain.Equal(ours)
+		converted = converted || !libraryPool.Equal(ourPool)
 	}
 
 	addFile := func(path string) {
-		content, _ := os.ReadFile(path) // if the read fails, add finds no certificates and sets usable to false
-		text, _ := usertext.ReadPEM(path)
-		add(content, text)
+		raw, _ := os.ReadFile(path) // if the read fails, add finds no certificates and sets usable to false
+		decoded, _ := usertext.ReadPEM(path)
+		add(raw, decoded)
 	}
 
 	switch {
