@@ -396,7 +396,7 @@ func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, err
 		return false, err
 	}
 
-	if m.lastState(m.path+"config/"+asString(data["db_name"])) == (syncState{}) {
+	if connection := m.path + "config/" + asString(data["db_name"]); !m.lastState(connection).isSet() {
 		m.reportLoss(apiPath, "not copied, because the role's database connection is not copied")
 		return false, nil
 	}

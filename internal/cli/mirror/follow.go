@@ -145,7 +145,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 		return copySecret(ctx, name)
 	}
 
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // delete the copy only if this process has synced the secret before
+	if copied := m.lastState(apiPath); copied.isSet() { // delete the copy only if this process has synced the secret before
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

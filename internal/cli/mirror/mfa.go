@@ -29,19 +29,20 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		if isFatal(err) {
 			return err
 		}
-		data, err := read(ctx, r.from, apiPath+"/"+name)
-		if isFatal(err) {
-			return err
+		srcData, srcErr := read(ctx, r.from, apiPath+"/"+name)
+		if isFatal(srcErr) {
+			return srcErr
 		}
+		unreadable := srcErr != nil
 
 		cause := "the MFA enforcement " + r.path + name + " is not copied"
-		if err != nil {
+		if unreadable {
 			r.mfa.all = cause
 		}
-		uncovered := r.restrictUncovered(ctx, data, dstData, cause)
+		uncovered := r.restrictUncovered(ctx, srcData, dstData, cause)
 
 		switch {
-		case err != nil:
+		case unreadable:
 			r.alert(apiPath+"/"+name, "not copied: the token cannot read it on the old server")
 		case uncovered && dstData == nil:
 			r.alert(apiPath+"/"+name, "not copied, because this enforcement needs the users' second factors, "+

@@ -57,6 +57,9 @@ type syncState struct {
 	partial bool // a write failed, and version is the last one known to be copied
 }
 
+// isSet reports whether a sync has saved this state.
+func (s syncState) isSet() bool { return s != syncState{} }
+
 const maxParallel = 8
 
 // New returns a Mirror for c.
@@ -272,7 +275,7 @@ func (r *namespaceCopy) lastState(apiPath string) syncState {
 func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if current == (syncState{}) {
+	if !current.isSet() {
 		delete(r.states, r.path+apiPath)
 		return
 	}

@@ -130,7 +130,7 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		config["user_lockout_config"] = lockout
 	}
 	m.tuneFailed = !readable
-	needsTuning := existing != nil || len(lockout) > 0
+	needsTuning := existing != nil || len(lockout) > 0 // a new mount already has all settings but the lockout
 	if readable && needsTuning {
 		m.tuneFailed = !m.writeOrReport(ctx, apiPath+"/tune", withoutNils(config))
 	}

@@ -73,16 +73,20 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	want := withoutNils(data)
 	var unknown, dropped []string
 	for _, name := range slices.Sorted(maps.Keys(want)) {
-		switch {
-		case slices.Contains(known, name):
+		if slices.Contains(known, name) {
 			continue
-		case isZero(want[name]) || isInformational(name, want[name]):
-		case isSafeToDrop(name):
+		}
+
+		value := want[name]
+		delete(want, name)
+		if isZero(value) || isInformational(name, value) {
+			continue
+		}
+		if isSafeToDrop(name) {
 			dropped = append(dropped, name)
-		default:
+		} else {
 			unknown = append(unknown, name)
 		}
-		delete(want, name)
 	}
 	if len(unknown) > 0 {
 		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support. "+
@@ -108,7 +112,7 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 // reportRejected reports that the new server rejected an object. It also deletes any earlier copy of the object, because the
 // original may have gained a restriction since it was copied.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
-	if r.lastState(apiPath) != (syncState{}) {
+	if r.lastState(apiPath).isSet() {
 		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))
 		return
 	}

@@ -61,7 +61,9 @@ func (r *namespaceCopy) checkSentinel(ctx context.Context) error {
 			if isFatal(healthErr) {
 				return healthErr
 			}
-			if healthErr != nil || health.Enterprise || health.Version == "" || enterpriseVersion.MatchString(health.Version) {
+			mayBeEnterprise := healthErr != nil || health.Enterprise || health.Version == "" ||
+				enterpriseVersion.MatchString(health.Version)
+			if mayBeEnterprise {
 				r.alert(apiPath, "cannot check for Sentinel policies on the old server: "+summarizeError(err))
 				r.missing.all = "the token cannot list " + r.path + apiPath + " on the old server"
 			}
@@ -233,18 +235,9 @@ func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, d
 		return true
 	}
 
-	equal := data != nil
-	for name, value := range data {
-		got, ok := dstData[name]
-		if !ok {
-			continue
-		}
-		bothUnset := isZero(got) && isZero(value)
-		if !bothUnset && !equalJSON(got, value) {
-			equal = false
-		}
-	}
-	if !equal && r.lastState(apiPath) == (syncState{}) {
+	matchesSource := data != nil && sharedFieldsEqual(data, dstData)
+	isCopy := matchesSource || r.lastState(apiPath).isSet()
+	if !isCopy {
 		return false
 	}
 
@@ -254,5 +247,20 @@ func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, d
 	r.clearState(apiPath)
 	r.clearState(apiPath + "/role-id") // deleting an AppRole also deletes its role ID
 	r.countWrite()
+	return true
+}
+
+// sharedFieldsEqual compares the fields that both objects have. All unset values are equal.
+func sharedFieldsEqual(srcData, dstData map[string]any) bool {
+	for name, value := range srcData {
+		got, ok := dstData[name]
+		if !ok {
+			continue
+		}
+		bothUnset := isZero(got) && isZero(value)
+		if !bothUnset && !equalJSON(got, value) {
+			return false
+		}
+	}
 	return true
 }

@@ -107,7 +107,9 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 		return err
 	}
 
-	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
+	copied := m.lastState(m.path + name)
+	sourceChanged := copied.isSet() && copied != stateOf(data)
+	if sourceChanged {
 		dstData, err := read(ctx, m.to, m.path+name)
 		if err != nil {
 			return m.reportFailedComparison(m.path+name, err)
@@ -166,12 +168,12 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
-	copied := previous.created != ""
+	knownCopy := previous.created != ""                             // this process has synced the secret before
 	if previous.partial && m.modifiedSinceCopy(dstData, previous) { // the failed write may have been applied
-		copied = false
+		knownCopy = false
 	}
 	baseline := current
-	if copied {
+	if knownCopy {
 		baseline = previous
 	}
 	if dstData != nil && m.modifiedSinceCopy(dstData, baseline) {
@@ -180,7 +182,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		return nil
 	}
 
-	if !copied {
+	if !knownCopy {
 		isCopy, err := s.isEarlierCopy(ctx)
 		if err != nil {
 			return m.reportFailedComparison(apiPath, err)
@@ -197,10 +199,11 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		}
 	}
 
+	// A version cannot be rewritten, so a recreated or undeleted secret is copied from scratch.
 	historyChanged := previous.created != current.created || s.wasUndeleted()
-	replace := dstData != nil && copied && historyChanged
+	replace := dstData != nil && knownCopy && historyChanged
 	if replace {
-		s.dstData = nil
+		s.dstData = nil // makes every version count as missing
 	}
 	if complete, err := s.readMissingVersions(ctx); !complete {
 		return err
@@ -408,11 +411,12 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	var deleted, destroyed []string
 	for n, v := range asMap(s.srcData["versions"]) {
-		other := asMap(asMap(s.dstData["versions"])[n])
-		switch v := asMap(v); {
-		case asBool(v["destroyed"]) && !asBool(other["destroyed"]):
+		src := asMap(v)
+		dst := asMap(asMap(s.dstData["versions"])[n])
+		switch {
+		case asBool(src["destroyed"]) && !asBool(dst["destroyed"]):
 			destroyed = append(destroyed, n)
-		case !asBool(v["destroyed"]) && isDeleted(v) && !isDeleted(other):
+		case !asBool(src["destroyed"]) && isDeleted(src) && !isDeleted(dst):
 			deleted = append(deleted, n)
 		}
 	}

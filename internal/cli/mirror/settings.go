@@ -78,7 +78,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 	deleted := r.takeDeleted(prefix, names, slashNames.MatchString(prefix))
 	for apiPath, copied := range deleted {
 		role, isRoleID := strings.CutSuffix(apiPath, "/role-id")
-		if isRoleID && deleted[role] != (syncState{}) { // deleting an AppRole also deletes its role ID
+		if isRoleID && deleted[role].isSet() { // deleting an AppRole also deletes its role ID
 			continue
 		}
 		if gone := r.remove(ctx, apiPath); !gone {
@@ -138,7 +138,7 @@ func (r *namespaceCopy) copyClusterSettings(ctx context.Context) error {
 	}
 	if asBool(cors["enabled"]) {
 		r.writeOrReport(ctx, "sys/config/cors", withoutNils(cors))
-	} else if cors != nil && r.lastState("sys/config/cors") != (syncState{}) {
+	} else if cors != nil && r.lastState("sys/config/cors").isSet() { // disabled since it was copied
 		if gone := r.remove(ctx, "sys/config/cors"); gone {
 			r.clearState("sys/config/cors")
 		}

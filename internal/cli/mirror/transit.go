@@ -19,8 +19,9 @@ func (m *mount) copyTransitKey(ctx context.Context, apiPath string) (bool, error
 	}
 	delete(data, "backup_info") // ignore this field in comparisons, because every backup changes it
 
-	dstData, err := read(ctx, m.to, apiPath)
-	if err == nil && m.lastState(apiPath) == stateOf([]any{data, dstData}) {
+	dstData, dstErr := read(ctx, m.to, apiPath)
+	bothUnchanged := dstErr == nil && m.lastState(apiPath) == stateOf([]any{data, dstData})
+	if bothUnchanged {
 		return true, nil
 	}
 	m.clearState(apiPath)
@@ -30,9 +31,9 @@ func (m *mount) copyTransitKey(ctx context.Context, apiPath string) (bool, error
 			"set exportable=true allow_plaintext_backup=true in the key's config on the old server, or import a snapshot")
 		return false, nil
 	}
-	if err != nil {
-		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(err))
-		return false, fatalOnly(err)
+	if dstErr != nil {
+		m.reportLoss(apiPath, "the key is not copied: "+summarizeError(dstErr))
+		return false, fatalOnly(dstErr)
 	}
 
 	copied, err := m.restoreTransitKey(ctx, apiPath, data, dstData)
