@@ -179,7 +179,7 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 		return nil, apiError("Error decoding the audit records", err)
 	}
 
-	if page.Searched == nil {
+	if page.Searched == nil { // an older release omits this field
 		page.Searched = []string{page.Node}
 		if id := query.Get("node_id"); id == "" {
 			message := fmt.Sprintf("Only node %s was searched: it runs an older release, "+

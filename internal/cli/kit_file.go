@@ -35,7 +35,7 @@ func (f kitFile) secrets() (secrets []map[string]string, valid bool) {
 			valid = false
 			continue
 		}
-		if string(asJSON) == "null" {
+		if string(asJSON) == "null" { // the document is empty, or has only comments
 			continue
 		}
 
@@ -56,7 +56,7 @@ func (f kitFile) secrets() (secrets []map[string]string, valid bool) {
 }
 
 // keys returns the file's password and shares.
-// The first run's keys take precedence if the file has only their start, or is another cluster's.
+// Those of current take precedence if the file's are missing or truncated, or if the file is another cluster's.
 func (f kitFile) keys(current recoveryKit) kitKeys {
 	if current.Shares != nil && f.hasOtherUnsealKey(current) {
 		return current.kitKeys

@@ -55,8 +55,8 @@ func parseKitKeys(text string) (keys kitKeys, conflict bool) {
 			lists = append(lists, kitKeys{otherThreshold: !strings.Contains(words, "any three")})
 			inList = true
 		case strings.HasPrefix(line, messagePrefix), strings.Contains(line, "://"), secretEntry.MatchString(line):
-			continue
-		case isKit(words):
+			continue // messages, URLs and the Secret's values can look like shares
+		case isKit(words): // the next kit begins
 			inList = false
 		}
 

@@ -131,7 +131,7 @@ func findFullDisk(sentences []string) string {
 func formatReport(r doctor.Report) string {
 	const indent = "          "
 	lines := []string{r.Summary, ""}
-	printed := map[string]bool{"vault operator doctor": true}
+	printed := map[string]bool{"vault operator doctor": true} // do not suggest the command that is running
 
 	for _, c := range r.Checks {
 		heading := fmt.Sprintf("%-10s%s", c.Status, c.Question)

@@ -45,7 +45,8 @@ sudo on sys/storage/export.`,
 				return saveFile(c.args[0], "export", func(file *os.File) error {
 					w := io.MultiWriter(file, c.statusLine.counter("Exporting", 0))
 					body := map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}
-					return apiError("Error exporting", receiveExport(ctx, client, w, body))
+					err := receiveExport(ctx, client, w, body)
+					return apiError("Error exporting", err)
 				})
 			}).action()
 		},

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,8 +53,10 @@ func chooseRootNonce(shown, saved string) (string, error) {
 	switch {
 	case shown == "" && saved == "":
 		return "", usagef(advice, "several attempts are in progress")
+	case shown == "":
+		return saved, nil
 	case !isPublic || saved == "":
-		return cmp.Or(shown, saved), nil
+		return shown, nil
 	case !strings.HasPrefix(saved, prefix):
 		return "", usagef(advice, "the attempt in progress is not the one that you started")
 	}

@@ -175,18 +175,23 @@ func printImport(c *call, report *takeover.Report, nextSteps string, failOnLoss 
 
 // importError describes a failed import. If the response was lost, it appends howToCheck, which explains how to find out the outcome.
 func importError(err error, howToCheck string) error {
-	_, outcomeUnknown := errors.AsType[*url.Error](err)
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
-		outcomeUnknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok {
-		// A 502 or 504 comes from a proxy, so the server's own response is lost.
-		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
-	}
-
-	if outcomeUnknown || errors.Is(err, context.Canceled) {
+	if isResponseLost(err) || errors.Is(err, context.Canceled) {
 		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
 	}
 	return apiError("Error importing", err)
+}
+
+// isResponseLost reports whether the server may have received a request, although its response never arrived.
+func isResponseLost(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		return false
+	}
+	if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a 502 or 504 comes from a proxy
+		return resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
+	}
+
+	_, isTransportError := errors.AsType[*url.Error](err)
+	return isTransportError
 }
 
 // sendImport uploads fields and file as a multipart form, with the file last, and returns the server's report.

@@ -58,7 +58,8 @@ func readDataDir(name string) (*vaultstorage.Dir, error) {
 	}
 	defer file.Close()
 
-	head := make([]byte, 20)
+	const pageHeaderSize = 16
+	head := make([]byte, pageHeaderSize+len(boltMagic))
 	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file too short to fill the buffer cannot be a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):

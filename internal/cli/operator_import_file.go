@@ -77,11 +77,12 @@ func (c *call) openImport(name, identity string) (_ *importFile, err error) {
 // setUpDecryption makes f return plaintext if the input is encrypted with age. It rejects input that is encrypted with PGP.
 func (f *importFile) setUpDecryption(identity string) error {
 	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
+	isAge := armored || bytes.HasPrefix(f.head, []byte(ageHeader))
 	isPGPPacket := len(f.head) > 0 && f.head[0]&0x80 != 0 // the high bit is set in the first byte of every OpenPGP packet
 	switch {
 	case isPGPPacket || bytes.HasPrefix(f.head, []byte(pgpArmorHeader)):
 		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
-	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
+	case !isAge:
 		return nil
 	case identity == "":
 		return usagef("The file is encrypted with age: pass the private key with -identity=FILE")
@@ -99,12 +100,14 @@ func (f *importFile) setUpDecryption(identity string) error {
 	}
 
 	f.ReadSeeker = &ageReader{source: f.ReadSeeker, identities: f.identities, armored: armored}
-	_, err = f.Seek(0, io.SeekStart)
+	_, err = f.Seek(0, io.SeekStart) // starts the decryption, which checks the key
 	return err
 }
 
 func (f *importFile) isExport() bool {
-	return f.identities != nil || bytes.HasPrefix(f.head, []byte("{"))
+	isEncrypted := f.identities != nil
+	isJSON := bytes.HasPrefix(f.head, []byte("{"))
+	return isEncrypted || isJSON
 }
 
 // readSealing reads the seal configuration of a snapshot or data directory.

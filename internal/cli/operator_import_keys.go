@@ -16,7 +16,7 @@ import (
 // collectKeyFields returns the form fields that the server needs to decrypt file. They contain the unseal keys, or the key
 // that the auto seal protects.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
-	if file.closer == nil {
+	if isStdin := file.closer == nil; isStdin {
 		return nil, usagef("The data on stdin is not an export. " +
 			"To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}

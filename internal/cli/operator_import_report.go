@@ -35,7 +35,8 @@ func describeImport(r *takeover.Report) string {
 		parts = append(parts, strings.Join(counts, "\n"))
 	}
 
-	switch ordinary := r.Lost[len(dangerous):]; {
+	ordinary := r.Lost[len(dangerous):] // r.Lost starts with the dangerous losses
+	switch {
 	case r.Complete():
 		parts = append(parts, "Nothing is lost.")
 	case len(ordinary)+r.More > 0:

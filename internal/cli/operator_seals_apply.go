@@ -126,7 +126,8 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 	}
 
 	nonce := a.nonce
-	if nonce == "" || nonce == st.Nonce {
+	approvesPendingPlan := nonce == "" || nonce == st.Nonce
+	if approvesPendingPlan {
 		nonce = st.Nonce
 		if c.isTable() {
 			c.println(st.planTable() + "\n")

@@ -159,7 +159,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 		if onlyBucketLocationRemains(report) {
 			return nil
 		}
-		return reportExit(report)
+		return reportExit(report) // an error makes await check again
 	})
 	if err != nil {
 		return err

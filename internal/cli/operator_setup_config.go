@@ -173,5 +173,6 @@ func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bo
 }
 
 func (s *clusterSetup) write(ctx context.Context, path string, body any) error {
-	return apiError("Error writing "+path, requestJSON(ctx, s.client, http.MethodPost, path, body, nil))
+	err := requestJSON(ctx, s.client, http.MethodPost, path, body, nil)
+	return apiError("Error writing "+path, err)
 }

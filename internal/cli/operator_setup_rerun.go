@@ -133,7 +133,7 @@ func (s *clusterSetup) rewriteAdvice() string {
 
 // printRewrittenKit skips the report, because its exit code decides whether the shell replaces the file.
 func (s *clusterSetup) printRewrittenKit(ctx context.Context) error {
-	// The first run's keys must not expire while the bucket is unreachable.
+	// Skip configure if the pod still has the first run's keys: they could expire while an unreachable bucket makes it fail.
 	if s.kit.Shares == nil {
 		if err := s.configure(ctx); err != nil {
 			return err

@@ -58,7 +58,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 		results[i].Name = name
 		secret, err := client.Logical().WriteWithContext(ctx, snapshotAutoPath+"run/"+name, nil)
 		if c.options.curl || c.options.policy {
-			return err
+			return err // holds the intercepted request
 		}
 
 		results[i].URL, err = backupURL(secret, err)

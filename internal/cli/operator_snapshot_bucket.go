@@ -98,12 +98,12 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 // describeError describes a bucket error. It does not wrap err, because the hints about VAULT_ADDR do not apply.
 func (b *snapshotBucket) describeError(attempt string, err error) error {
 	text := printable(err.Error())
-	pathErr, local := errors.AsType[*fs.PathError](err)
+	pathErr, isPathErr := errors.AsType[*fs.PathError](err)
 
 	switch {
 	case errors.Is(err, context.Canceled):
 		return usagef("%s: interrupted. Nothing was changed", attempt)
-	case local && pathErr.Op == "write":
+	case isPathErr && pathErr.Op == "write":
 		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
 	case b.assumesAmazon && !isSelectionError(err):
 		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. " +

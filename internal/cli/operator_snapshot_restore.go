@@ -150,6 +150,7 @@ func postSnapshot(
 		body.from = &oneShotReader{source: source.file}
 	}
 
+	// The deferred calls restore the current values.
 	defer client.SetClientTimeout(client.ClientTimeout())
 	defer client.SetMaxRetries(client.MaxRetries())
 	client.SetClientTimeout(0)

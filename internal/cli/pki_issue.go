@@ -122,17 +122,19 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	}
 	c.warnings(signed.Warnings)
 
-	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])
+	chain := pemChain(signed)
+	cert, parentChain := chain[0], chain[1:]
+	id, err := i.importIssuer(ctx, client, cert)
 	if err != nil {
 		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. "+
-			"Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
+			"Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, cert)
 	}
 
 	if err := i.rename(ctx, client, id, i.name); err != nil {
 		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. "+
 			"To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
 	}
-	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
+	if err := i.importChain(ctx, client, parent, parentChain); err != nil {
 		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. "+
 			"Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
 	}

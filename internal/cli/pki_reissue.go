@@ -105,7 +105,8 @@ func notCopied(cert *x509.Certificate) (lost []string) {
 
 // hasOtherConstraints reports whether e constrains a kind of name that crypto/x509 does not parse (RFC 5280, 4.2.1.10).
 func hasOtherConstraints(e pkix.Extension) bool {
-	if !e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 30}) {
+	oidNameConstraints := asn1.ObjectIdentifier{2, 5, 29, 30}
+	if !e.Id.Equal(oidNameConstraints) {
 		return false
 	}
 

@@ -153,7 +153,8 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 		if err != nil {
 			return nil, err
 		}
-		if len(ids) == 0 && len(c.args) > 1 {
+		namedByUser := len(c.args) > 1
+		if len(ids) == 0 && namedByUser {
 			c.complain(ansiYellow, "WARNING! "+child+" is not a PKI mount with issuers.")
 		}
 

@@ -36,7 +36,18 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	defer p.mu.Unlock()
 
 	p.done += int64(len(b))
+	switch {
+	case p.ended: // only count
+	case p.sys.statusLine != nil:
+		p.sys.statusLine.set(p.text())
+	case p.isLineDue():
+		p.print("")
+	}
+	return len(b), nil
+}
 
+// isLineDue reports whether enough time and data have passed for another line. It leaves the last line to finish.
+func (p *transferProgress) isLineDue() bool {
 	step := p.total / logProgressLines
 	if p.total == 0 {
 		step = p.shown // a line whenever the size has doubled
@@ -46,14 +57,7 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 		interval = statusInterval
 	}
 
-	switch {
-	case p.ended:
-	case p.sys.statusLine != nil:
-		p.sys.statusLine.set(p.text())
-	case time.Since(p.last) >= interval && p.done-p.shown >= step && p.done != p.total:
-		p.print("")
-	}
-	return len(b), nil
+	return time.Since(p.last) >= interval && p.done-p.shown >= step && p.done != p.total
 }
 
 // restart resets the count, for example after a redirect.

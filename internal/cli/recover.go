@@ -241,7 +241,8 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 	var texts []string
 	if o.snapshotID == "" {
 		if !o.recursive || o.overwrite { // the search compares the snapshots with the live value
-			rules[0].capabilities = append([]string{"read"}, rules[0].capabilities...)
+			targetRule := &rules[0]
+			targetRule.capabilities = append([]string{"read"}, targetRule.capabilities...)
 		}
 		if namespace != "" {
 			texts = append(texts, "# Write this policy in the root namespace: the search needs a token of that namespace.")

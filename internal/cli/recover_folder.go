@@ -55,7 +55,8 @@ func (t kvTarget) child(name string) kvTarget {
 func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	s := snapshotSearch{options: *o, call: c, client: client, source: source, target: target, report: folderReport{}}
-	return s.finishReport(s.recoverUnsettled(ctx, ""))
+	err := s.recoverUnsettled(ctx, "")
+	return s.finishReport(err)
 }
 
 // recoverUnsettled sends one request for each unsettled path in the loaded snapshot's folder. A rejected path does not stop the others.
@@ -97,7 +98,7 @@ func (s snapshotSearch) finishReport(stopped error) error {
 		line := s.report[path]
 		lines = append(lines, line)
 		counts[line.Outcome]++
-		if s.call.isTable() && !s.report.isSettled(path) {
+		if s.call.isTable() && !s.report.isSettled(path) { // add prints only settled paths
 			s.call.println(line.String())
 		}
 	}

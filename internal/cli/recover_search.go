@@ -177,7 +177,7 @@ func listScheduled(ctx context.Context, client *api.Client, schedule string) (sn
 func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	for len(a) > 0 && len(b) > 0 {
 		if b[0].Created.After(a[0].Created) {
-			a, b = b, a
+			a, b = b, a // so that a starts with the newer snapshot
 		}
 		merged = append(merged, a[0])
 		a = a[1:]
@@ -206,7 +206,8 @@ func (s snapshotSearch) loadAndPlan(
 	if err != nil {
 		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
 	}
-	if plan.recovered != "" && s.options.version == 0 {
+	undoesRecovery := plan.recovered != ""
+	if undoesRecovery && s.options.version == 0 {
 		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
 			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id",
 			printable(plan.recovered))

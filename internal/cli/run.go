@@ -92,23 +92,19 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		return err
 	}
 
-	switch {
-	case name == "" && !hasField:
-		for key, value := range fields {
-			if !variableName.MatchString(key) {
-				return answerf("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
-			}
-			if err := r.setVariable(key, value, path); err != nil {
-				return err
-			}
-		}
-		return nil
-	case name == "":
+	if name == "" && !hasField {
+		return r.setAllVariables(fields, path)
+	}
+
+	if name == "" {
 		name = field
-	case !hasField && len(fields) == 1:
-		field = sortedKeys(fields)[0]
-	case !hasField:
-		return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(sortedKeys(fields), ", "), name, path)
+	}
+	if !hasField {
+		keys := sortedKeys(fields)
+		if len(keys) != 1 {
+			return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(keys, ", "), name, path)
+		}
+		field = keys[0]
 	}
 
 	value, ok := fields[field]
@@ -116,6 +112,19 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		return answerf("%s has no field %q: its fields are %s", path, field, strings.Join(sortedKeys(fields), ", "))
 	}
 	return r.setVariable(name, value, path)
+}
+
+// setAllVariables names each variable after its field.
+func (r *runner) setAllVariables(fields map[string]any, path string) error {
+	for key, value := range fields {
+		if !variableName.MatchString(key) {
+			return answerf("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
+		}
+		if err := r.setVariable(key, value, path); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *runner) setVariable(name string, value any, path string) error {

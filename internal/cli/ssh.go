@@ -166,7 +166,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 		return usagef("Cannot resolve %s, and a one-time password needs an IP address: %w", target.host, err)
 	}
 	ip := addr[0].IP
-	for _, a := range addr {
+	for _, a := range addr { // prefer IPv4
 		if a.IP.To4() != nil {
 			ip = a.IP
 			break
@@ -191,7 +191,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	}
 
 	options := append(s.hostOptions, "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
-	if port := stringField(secret, "port"); port != "" && target.port == "22" {
+	if port := stringField(secret, "port"); port != "" && target.port == "22" { // the role's port replaces only the default
 		options = append(options, "-o", "Port="+port)
 	}
 	options = append(options, c.args...)
@@ -236,7 +236,7 @@ func runSSH(ctx context.Context, c *call, environment []string, program string, 
 
 	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return silent(max(exit.ExitCode(), exitUsage))
+		return silent(max(exit.ExitCode(), exitUsage)) // ExitCode is -1 if a signal killed the process
 	}
 	if err != nil {
 		return usagef("Failed to run %s: %w", filepath.Base(program), err)

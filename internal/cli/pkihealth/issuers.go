@@ -33,12 +33,15 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 
 func checkCRLExpiry(ctx context.Context, r *run) {
 	config, _ := r.read(ctx, r.apiPath("config/crl")) // the CRLs are public, so continue without the config
+	disabled := config["disable"] == true
+	deltaDisabled := disabled || config["enable_delta"] == false
+
 	for _, i := range r.issuers {
-		if i.keyID == "" {
+		if i.keyID == "" { // without its key, an issuer signs no CRL
 			continue
 		}
-		r.checkCRL(ctx, i.path+"/crl", "crl_expiry_pct_critical", config["disable"] == true)
-		r.checkCRL(ctx, i.path+"/crl/delta", "delta_crl_expiry_pct_critical", config["disable"] == true || config["enable_delta"] == false)
+		r.checkCRL(ctx, i.path+"/crl", "crl_expiry_pct_critical", disabled)
+		r.checkCRL(ctx, i.path+"/crl/delta", "delta_crl_expiry_pct_critical", deltaDisabled)
 	}
 }
 
@@ -56,9 +59,10 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	}
 
 	from, until := lists[0].ThisUpdate, lists[0].NextUpdate
-	limit, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has validated it
+	criticalPercent, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has validated it
+	criticalAge := until.Sub(from) / 100 * time.Duration(criticalPercent)
 	switch expiry := until.Format(time.RFC3339); {
-	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
+	case time.Since(from) < criticalAge:
 		r.report(OK, path, "The CRL is valid until %s.", expiry)
 	case off:
 		r.report(Informational, path, "The CRL is only valid until %s. This is not critical, because config/crl disables this CRL.", expiry)
