@@ -48,7 +48,7 @@ suitable only for testing.
 					return usagef("No secret was given: add a path, such as -path=secret/app")
 				}
 
-				g := &generator{call: c, client: client, names: map[string]string{}}
+				g := &generator{call: c, client: client, pathByVariable: map[string]string{}}
 				for _, path := range paths {
 					if err := g.add(ctx, path); err != nil {
 						return err
@@ -67,20 +67,20 @@ suitable only for testing.
 
 type generator struct {
 	*call
-	client *api.Client
-	names  map[string]string // the path that each variable comes from
-	blocks strings.Builder
+	client         *api.Client
+	pathByVariable map[string]string // the path that each variable comes from
+	blocks         strings.Builder
 }
 
 // add adds a variable for each key of a secret. A path that ends in /* selects all secrets below it.
 func (g *generator) add(ctx context.Context, path string) error {
-	folder, all := strings.CutSuffix(path, "/*")
+	folder, recursive := strings.CutSuffix(path, "/*")
 	target, err := resolveKV(ctx, g.call, g.client, "", folder)
 	if err != nil {
 		return apiError("Error reading "+path, err)
 	}
-	if !all {
-		return g.secret(ctx, target)
+	if !recursive {
+		return g.addSecret(ctx, target)
 	}
 
 	listed, err := g.client.Logical().ListWithContext(ctx, target.path("metadata"))
@@ -104,11 +104,11 @@ func (g *generator) add(ctx context.Context, path string) error {
 }
 
 var (
-	unfit    = regexp.MustCompile(`[^A-Z0-9_]`)
-	plainKey = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	invalidEnvChar = regexp.MustCompile(`[^A-Z0-9_]`)
+	plainKey       = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-func (g *generator) secret(ctx context.Context, target kvTarget) error {
+func (g *generator) addSecret(ctx context.Context, target kvTarget) error {
 	path := target.path("data")
 	secret, err := g.client.Logical().ReadWithContext(ctx, path)
 	if err != nil {
@@ -118,23 +118,23 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 		return answerf("No value found at %s", path)
 	}
 
-	data, holder := secret.Data, ".Data"
+	data, dataExpr := secret.Data, ".Data"
 	if target.v2 {
 		data, _ = secret.Data["data"].(map[string]any)
-		holder = ".Data.data"
+		dataExpr = ".Data.data"
 	}
 
 	for _, key := range sortedKeys(data) {
-		name := unfit.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
-		if other, twice := g.names[name]; twice {
+		name := invalidEnvChar.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
+		if other, taken := g.pathByVariable[name]; taken {
 			return answerf("%s and %s would both become the variable %s: "+
 				"pass only one of them, and add the other to the generated configuration by hand", other, path, name)
 		}
-		g.names[name] = path
+		g.pathByVariable[name] = path
 
-		value := holder + "." + key
+		value := dataExpr + "." + key
 		if !plainKey.MatchString(key) {
-			value = "index " + holder + " " + strconv.Quote(key)
+			value = "index " + dataExpr + " " + strconv.Quote(key)
 		}
 		fmt.Fprintf(&g.blocks, "\nenv_template %q {\n  contents             = %q\n  error_on_missing_key = true\n}\n",
 			name, fmt.Sprintf("{{ with secret %q }}{{ %s }}{{ end }}", path, value))

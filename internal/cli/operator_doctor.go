@@ -34,13 +34,13 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 			if err := c.print(report, func() string { return formatReport(report) }); err != nil {
 				return err
 			}
-			return reportExit(report)
+			return doctorExitError(report)
 		}),
 	}
 }
 
-// reportExit returns the exit code for a report's status.
-func reportExit(report doctor.Report) error {
+// doctorExitError returns the exit code for a report's status.
+func doctorExitError(report doctor.Report) error {
 	switch report.Status {
 	case doctor.OK, doctor.Development:
 		return nil

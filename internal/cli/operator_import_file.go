@@ -110,8 +110,8 @@ func (f *importFile) isExport() bool {
 	return isEncrypted || isJSON
 }
 
-// readSealing reads the seal configuration of a snapshot or data directory.
-func (f *importFile) readSealing() (vaultstorage.SealInfo, error) {
+// readSealInfo reads the seal configuration of a snapshot or data directory.
+func (f *importFile) readSealInfo() (vaultstorage.SealInfo, error) {
 	if f.dir != nil {
 		return f.dir.SealInfo()
 	}

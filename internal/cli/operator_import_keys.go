@@ -21,7 +21,7 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 			"To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}
 
-	sealing, err := file.readSealing()
+	sealing, err := file.readSealInfo()
 	if err != nil {
 		return nil, usagef("Error reading the snapshot: %w", err)
 	}

@@ -63,7 +63,7 @@ shares and password. The command ends with the report and exit code of "operator
 	}
 }
 
-const startOver = "choose another BACKUP_URL, and delete the pods and their volumes"
+const startOverAdvice = "choose another BACKUP_URL, and delete the pods and their volumes"
 
 // clusterSetup is one run of "operator setup".
 type clusterSetup struct {
@@ -159,7 +159,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 		if onlyBucketLocationRemains(report) {
 			return nil
 		}
-		return reportExit(report) // an error makes await check again
+		return doctorExitError(report) // an error makes await check again
 	})
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 	if s.file.isBlank() {
 		fmt.Fprintln(s.Stderr, "\nPrint the recovery kit, or put it in a password manager. It also says how to log in.")
 	}
-	return reportExit(report)
+	return doctorExitError(report)
 }
 
 // await repeats check until it succeeds or the timeout passes, and returns its last error.
@@ -212,7 +212,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 		}
 		if status.Restore != nil && status.Restore.State == "restored" {
 			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. " +
-				"To recover that cluster, apply its recovery kit. For a new cluster, " + startOver)
+				"To recover that cluster, apply its recovery kit. For a new cluster, " + startOverAdvice)
 		}
 		return errors.New(`it is still sealed, and "vault status" says why. ` +
 			"If you correct the Secret, run this command again two minutes later")
@@ -284,7 +284,7 @@ func (s *clusterSetup) checkSeals(ctx context.Context) error {
 		return answerf("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
 			"    vault login -method=userpass username=admin\n\n" +
 			"If the cluster has no such user yet, run vault login with a root token.\n" +
-			"Only if you never got a kit, and the cluster holds no data: " + startOver)
+			"Only if you never got a kit, and the cluster holds no data: " + startOverAdvice)
 	}
 	if err != nil {
 		return apiError("Error checking the cluster", err)
@@ -307,11 +307,11 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 		return err
 	}
 
-	saved, repeated, err := s.loadKeys(ctx)
+	saved, hasSavedKeys, err := s.loadKeys(ctx)
 	if err != nil {
 		return err
 	}
-	if repeated { // the same pod, and so the same kit
+	if hasSavedKeys { // the same pod, and so the same kit
 		s.kit.kitKeys = saved
 		const notice = "This kit has the cluster's FIRST password and shares, even if they changed."
 		if _, err := fmt.Fprintln(s.Stdout, s.kit.render()+"# "+notice); err != nil {

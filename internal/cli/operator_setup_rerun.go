@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-const passKit = `Use "kubectl exec -i", and end the command with "< recovery-kit.yaml"`
+const passKitAdvice = `Use "kubectl exec -i", and end the command with "< recovery-kit.yaml"`
 
 // readKitFile reads all of stdin before a kit is printed, because stdout may be the same file.
 func (s *clusterSetup) readKitFile(ctx context.Context) error {
@@ -26,10 +26,10 @@ func (s *clusterSetup) readKitFile(ctx context.Context) error {
 
 	content, err := s.readStdin(ctx)
 	if err != nil {
-		return usagef("Error reading the kit from stdin: %v. %s", err, passKit)
+		return usagef("Error reading the kit from stdin: %v. %s", err, passKitAdvice)
 	}
 	if len(content) == maxTyped {
-		return usagef("The file on stdin is too large to be a recovery kit. %s", passKit)
+		return usagef("The file on stdin is too large to be a recovery kit. %s", passKitAdvice)
 	}
 
 	text, err := usertext.Decode(content)
@@ -44,9 +44,9 @@ func (s *clusterSetup) readKitFile(ctx context.Context) error {
 func (s *clusterSetup) checkKitFile(initialized bool) error {
 	switch {
 	case s.rewriteKit && s.file.isBlank():
-		return usagef("-rewrite-kit found no kit on stdin. %s", passKit)
+		return usagef("-rewrite-kit found no kit on stdin. %s", passKitAdvice)
 	case s.checkKit && s.inIsDevice && initialized:
-		return usagef("-check-kit found no file on stdin. %s", passKit)
+		return usagef("-check-kit found no file on stdin. %s", passKitAdvice)
 	case !initialized && !s.file.isBlank():
 		return usagef("Nothing was initialized, because the kit's file is not empty, " +
 			"but this cluster is, and its BACKUP_URL has no backup.\n" +

@@ -72,12 +72,12 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 		return q, nil
 	}
 
-	at, assumed, err := parseAt(s.at, now)
+	at, zoneAssumed, err := parseAt(s.at, now)
 	if err != nil {
 		return q, usagef("Invalid -at %q: %w", s.at, err)
 	}
 	understood := formatTime(at)
-	if assumed {
+	if zoneAssumed {
 		understood += fmt.Sprintf(" (%s, assuming this machine's time zone)", at.Format("2006-01-02 15:04:05 MST"))
 	}
 

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// parseAt parses the value of -at. A time without a zone gets the zone of now, and sets assumed.
-func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error) {
+// parseAt parses the value of -at. A time without a zone gets the zone of now, and sets zoneAssumed.
+func parseAt(text string, now time.Time) (at time.Time, zoneAssumed bool, err error) {
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	if age, ok := parseAgo(text); ok {
 		return now.Add(-age), false, nil

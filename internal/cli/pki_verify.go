@@ -58,13 +58,13 @@ func compareIssuer(parent, child *pkiCertificate) map[string]bool {
 		options.Intermediates.AddCert(cert)
 	}
 
-	_, untrusted := child.Verify(options)
+	_, verifyErr := child.Verify(options)
 	return map[string]bool{
 		"signature_match": child.CheckSignatureFrom(parent.Certificate) == nil,
 		"subject_match":   bytes.Equal(child.RawIssuer, parent.RawSubject),
 		"key_id_match":    len(parent.SubjectKeyId) > 0 && bytes.Equal(child.AuthorityKeyId, parent.SubjectKeyId),
 		"path_match":      slices.ContainsFunc(child.chain, parent.Equal),
-		"trust_match":     untrusted == nil,
+		"trust_match":     verifyErr == nil,
 	}
 }
 

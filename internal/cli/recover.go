@@ -219,20 +219,20 @@ func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, s
 
 // policy returns the rules that the command needs, for -output-policy. The client library does not know the recover capability.
 func (o *recoverOptions) policy(namespace string, source, target kvTarget) string {
-	below := ""
+	wildcard := ""
 	if o.recursive {
-		below = "/*"
+		wildcard = "/*"
 	}
 
-	rules := []policyRule{{target.path("data") + below, []string{"recover"}}}
+	rules := []policyRule{{target.path("data") + wildcard, []string{"recover"}}}
 	if source != target {
 		rules = []policyRule{
-			{target.path("data") + below, []string{"create", "update", "recover"}},
-			{source.path("data") + below, []string{"read", "recover"}},
+			{target.path("data") + wildcard, []string{"create", "update", "recover"}},
+			{source.path("data") + wildcard, []string{"read", "recover"}},
 		}
 	}
 	if o.recursive && source.v2 {
-		rules = append(rules, policyRule{source.path("metadata") + below, []string{"list", "recover"}})
+		rules = append(rules, policyRule{source.path("metadata") + wildcard, []string{"list", "recover"}})
 	} else if o.recursive {
 		sourceRule := &rules[len(rules)-1]
 		sourceRule.capabilities = append(sourceRule.capabilities, "list")

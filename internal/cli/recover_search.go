@@ -54,7 +54,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 	}
 
 	for i, snapshot := range snapshots {
-		plan, err := s.loadAndPlan(ctx, snapshot, snapshotSearch.recoverFrom)
+		plan, err := s.planAndApply(ctx, snapshot, snapshotSearch.recoverFrom)
 		if err != nil {
 			return s.finishReport(err)
 		}
@@ -185,10 +185,10 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	return slices.Concat(merged, a, b)
 }
 
-// loadAndPlan loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use before unloading. A
+// planAndApply loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls apply before unloading. A
 // snapshot that cannot be checked stops the search: skipping it could recover an older value than the user expects.
-func (s snapshotSearch) loadAndPlan(
-	ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot, recoveryPlan) error,
+func (s snapshotSearch) planAndApply(
+	ctx context.Context, snapshot scheduledSnapshot, apply func(snapshotSearch, context.Context, scheduledSnapshot, recoveryPlan) error,
 ) (recoveryPlan, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
@@ -206,17 +206,17 @@ func (s snapshotSearch) loadAndPlan(
 	if err != nil {
 		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
 	}
-	undoesRecovery := plan.recovered != ""
+	undoesRecovery := plan.alreadyRecovered != ""
 	if undoesRecovery && s.options.version == 0 {
 		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
 			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id",
-			printable(plan.recovered))
+			printable(plan.alreadyRecovered))
 	}
 
 	if len(plan.paths) == 0 {
 		return plan, nil
 	}
-	return plan, use(s, ctx, snapshot, plan)
+	return plan, apply(s, ctx, snapshot, plan)
 }
 
 // recoverFrom requires snapshot to be loaded.
@@ -240,14 +240,14 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 // It only reports the paths that are not safe to recover unasked. first is the plan that was already carried out.
 func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot, first recoveryPlan) error {
 	s.options.overwrite = false // or every secret that ever changed would lose its last change
-	hasSecrets := slices.Contains([]string{"kv", "generic", "cubbyhole"}, mountType(ctx, s.client, s.target.path("data")))
+	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, mountType(ctx, s.client, s.target.path("data")))
 
 	recoverOrReport := func(s snapshotSearch, ctx context.Context, snapshot scheduledSnapshot, plan recoveryPlan) error {
 		var reason string
 		switch {
 		case !snapshot.Own:
 			reason = "the schedule " + snapshot.schedule + " cannot confirm that it wrote the snapshot"
-		case !hasSecrets:
+		case !isKVMount:
 			reason = "it may grant access that was revoked on purpose"
 		case plan.earlierMount != "" && plan.earlierMount != first.earlierMount:
 			reason = "it belonged to an earlier mount at this path"
@@ -263,7 +263,7 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 	}
 
 	for _, snapshot := range older {
-		if _, err := s.loadAndPlan(ctx, snapshot, recoverOrReport); err != nil {
+		if _, err := s.planAndApply(ctx, snapshot, recoverOrReport); err != nil {
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
 	}
@@ -272,9 +272,9 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 
 // recoveryPlan is what a recovery from one snapshot would do.
 type recoveryPlan struct {
-	paths        []string // that it would write
-	recovered    string   // one of them whose live value an earlier recovery wrote, or ""
-	earlierMount string   // identifies the snapshot's mount, if the live mount has replaced it
+	paths            []string // that it would write
+	alreadyRecovered string   // one of them whose live value an earlier recovery wrote, or ""
+	earlierMount     string   // identifies the snapshot's mount, if the live mount has replaced it
 }
 
 // plan does a dry run of the recovery from the loaded snapshot.
@@ -322,7 +322,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 			plan.paths = append(plan.paths, path)
 			plan.earlierMount, _ = secret.Data["earlier_mount"].(string)
 			if secret.Data["already_recovered"] == true {
-				plan.recovered = path
+				plan.alreadyRecovered = path
 			}
 		}
 	}

@@ -29,7 +29,7 @@ type Process struct {
 	done    chan struct{}
 	code    int
 
-	signalled     tree // the process tree just before the last forwarded signal, so that Stop finds processes that the signal orphaned
+	treeAtSignal  tree // the process tree just before the last forwarded signal, so that Stop finds processes that the signal orphaned
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }
@@ -114,7 +114,7 @@ func (p *Process) Signal(s os.Signal) {
 // Forward passes a signal from this process on to the child. It sends nothing if the child already got the signal from the terminal.
 func (p *Process) Forward(s os.Signal) {
 	if !p.exited() {
-		p.signalled = newTree(p.cmd.Process.Pid, p.grouped)
+		p.treeAtSignal = newTree(p.cmd.Process.Pid, p.grouped)
 		p.signalledAt = time.Now()
 	}
 
@@ -161,7 +161,7 @@ func (p *Process) exited() bool {
 // stop its own descendants. If the process is a shell, the descendants get the signal at the same time. Processes that are still
 // running after the grace period are killed.
 func (p *Process) Stop(s syscall.Signal) {
-	all := p.signalled
+	all := p.treeAtSignal
 	if !p.exited() || p.grouped {
 		all = newTree(p.cmd.Process.Pid, p.grouped)
 	} else if time.Since(p.signalledAt) > GracePeriod {

@@ -88,7 +88,7 @@ type Sink struct {
 // serviceAccountTokenPath is where Kubernetes mounts a pod's service account token.
 const serviceAccountTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
-func (d *decoder) autoAuth(f settings.Field) error {
+func (d *decoder) decodeAutoAuth(f settings.Field) error {
 	if err := rejectDuplicate(f, d.config.Auth != nil); err != nil {
 		return err
 	}
@@ -258,14 +258,14 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 	}
 
 	s := Sink{File: files.Options{Mode: 0o640, Owner: -1, Group: -1}}
-	var dh, variable string
+	var dhType, aadEnvVar string
 	err = d.Decode(body, settings.Setters{
 		"wrap_ttl":    settings.Duration(&s.WrapTTL),
-		"dh_type":     settings.OneOf(&dh, "curve25519"),
+		"dh_type":     settings.OneOf(&dhType, "curve25519"),
 		"dh_path":     settings.Text(&s.KeyFile),
 		"derive_key":  settings.Boolean(&s.DeriveKey),
 		"aad":         settings.Text(&s.AAD),
-		"aad_env_var": settings.Text(&variable),
+		"aad_env_var": settings.Text(&aadEnvVar),
 		"config": d.Nested(settings.Setters{
 			"path":  settings.Text(&s.Path),
 			"mode":  d.Mode(&s.File.Mode),
@@ -278,17 +278,17 @@ func (d *decoder) decodeSink(f settings.Field, a *Auth) error {
 	}
 
 	s.File.NoAccess = s.File.Mode == 0
-	if variable != "" {
-		s.AAD = os.Getenv(variable)
+	if aadEnvVar != "" {
+		s.AAD = os.Getenv(aadEnvVar)
 	}
 
 	switch {
 	case s.Path == "":
 		return f.Errorf("path is missing from the config block")
-	case (dh == "") != (s.KeyFile == ""):
+	case (dhType == "") != (s.KeyFile == ""):
 		return f.Errorf("dh_type and dh_path must be set together")
-	case variable != "" && s.AAD == "":
-		return f.Errorf("aad_env_var: the environment variable %s is empty or not set", variable)
+	case aadEnvVar != "" && s.AAD == "":
+		return f.Errorf("aad_env_var: the environment variable %s is empty or not set", aadEnvVar)
 	case s.AAD != "" && s.KeyFile == "":
 		return f.Errorf("aad applies only to encrypted tokens: add dh_type and dh_path")
 	}

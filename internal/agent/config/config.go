@@ -191,7 +191,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 
 // override applies environment variables or flags. names maps them to settings, and value reads them. Empty values are ignored.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
-	setters := d.server()
+	setters := d.serverSetters()
 	for name, set := range d.logSetters() {
 		setters[name] = set
 	}

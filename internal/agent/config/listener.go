@@ -136,7 +136,7 @@ func (d *decoder) proxySetters() settings.Setters {
 	}
 }
 
-func (d *decoder) cache(f settings.Field) error {
+func (d *decoder) decodeCache(f settings.Field) error {
 	d.config.Cache = true
 	setters := d.proxySetters()
 	setters["persist"] = d.decodePersist

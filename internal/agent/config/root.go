@@ -17,14 +17,14 @@ func (d *decoder) rootSetters() settings.Setters {
 	c := d.config
 	setters := settings.Setters{
 		"vault":           d.Nested(d.vaultSetters()),
-		"auto_auth":       d.autoAuth,
+		"auto_auth":       d.decodeAutoAuth,
 		"template_config": d.Nested(d.renderSetters()),
 		"template":        d.decodeTemplate,
-		"env_template":    d.envTemplate,
+		"env_template":    d.decodeEnvTemplate,
 		"exec":            d.decodeExec,
 		"pid_file":        settings.Text(&c.PIDFile),
 		"exit_after_auth": settings.Boolean(&c.ExitAfterAuth),
-		"cache":           d.cache,
+		"cache":           d.decodeCache,
 		"api_proxy":       d.Nested(d.proxySetters()),
 		"listener":        d.decodeListener,
 		"telemetry":       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/agent/v1/metrics")),
@@ -36,12 +36,12 @@ func (d *decoder) rootSetters() settings.Setters {
 }
 
 func (d *decoder) vaultSetters() settings.Setters {
-	setters := d.server()
+	setters := d.serverSetters()
 	setters["retry"] = d.Nested(settings.Setters{"num_retries": parseRetries(&d.config.Server.Retries)})
 	return setters
 }
 
-func (d *decoder) server() settings.Setters {
+func (d *decoder) serverSetters() settings.Setters {
 	s := &d.config.Server
 	return settings.Setters{
 		"address":         settings.Parsed(&s.Address, parseAddress),

@@ -44,7 +44,7 @@ func (d *decoder) decodeTemplate(f settings.Field) error {
 	setters["command"] = parseCommand(&t.Command)
 	setters["command_timeout"] = timeout
 	setters["exec"] = d.Nested(settings.Setters{"command": parseCommand(&t.Command), "timeout": timeout})
-	setters["wait"] = d.wait(&t)
+	setters["wait"] = d.waitSetter(&t)
 
 	if err := d.Nested(setters)(f); err != nil {
 		return err
@@ -57,7 +57,7 @@ func (d *decoder) decodeTemplate(f settings.Field) error {
 	return t.check(f)
 }
 
-func (d *decoder) envTemplate(f settings.Field) error {
+func (d *decoder) decodeEnvTemplate(f settings.Field) error {
 	decode := func(name string, body *settings.Block) error {
 		t := Template{At: f.At, Variable: name}
 		if name == "" || strings.ContainsAny(name, "=\x00") {
@@ -95,8 +95,8 @@ func (t *Template) check(f settings.Field) error {
 	return nil
 }
 
-// wait parses "MIN", "MIN:MAX" or { min = …, max = … }.
-func (d *decoder) wait(t *Template) settings.Setter {
+// waitSetter parses "MIN", "MIN:MAX" or { min = …, max = … }.
+func (d *decoder) waitSetter(t *Template) settings.Setter {
 	return func(f settings.Field) error {
 		if block, ok := f.Value.(*settings.Block); ok {
 			block.At = f.At

@@ -69,18 +69,18 @@ func (r *Renderer) runCommands(ctx context.Context) {
 		return
 	}
 
-	if r.heldSince.IsZero() {
-		r.heldSince = time.Now()
+	if r.readWaitStart.IsZero() {
+		r.readWaitStart = time.Now()
 	}
-	if r.store.unsettled() {
-		if timedOut := r.dueOrSchedule(r.heldSince.Add(readWait)); !timedOut {
+	if r.store.hasPendingReads() {
+		if timedOut := r.dueOrSchedule(r.readWaitStart.Add(readWait)); !timedOut {
 			return
 		}
 	}
-	r.heldSince = time.Time{}
+	r.readWaitStart = time.Time{}
 
 	for _, c := range r.commands {
-		if !c.due || ctx.Err() != nil || r.awaitedBy(c) != nil {
+		if !c.due || ctx.Err() != nil || r.blockingTemplate(c) != nil {
 			continue
 		}
 
@@ -98,9 +98,9 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run, or nil. Such a template belongs to c or shares a secret with one
-// that does. Its file is outdated, because its wait period has not ended or a write failed.
-func (r *Renderer) awaitedBy(c *command) *templateState {
+// blockingTemplate returns a template that must be written before c may run, or nil. Such a template belongs to c or shares a secret
+// with one that does. Its file is outdated, because its wait period has not ended or a write failed.
+func (r *Renderer) blockingTemplate(c *command) *templateState {
 	for _, p := range r.templates {
 		outdated := p.stale || p.pending != nil
 		isRelated := func(own *templateState) bool { return own == p || own.sharesSecret(p) }
@@ -127,7 +127,7 @@ func (r *Renderer) flushCommands() {
 		if !c.due {
 			continue
 		}
-		if p := r.awaitedBy(c); p != nil {
+		if p := r.blockingTemplate(c); p != nil {
 			r.logger.Error("a command was not run, because a file that it depends on could not be written",
 				"destination", c.templates[0].Destination, "missing", p.name())
 			continue

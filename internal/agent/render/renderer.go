@@ -29,9 +29,9 @@ type Renderer struct {
 	commands  []*command
 	setEnv    func(name, value string)
 
-	restoreAt time.Time // when to check for destination files that were deleted or edited
-	heldSince time.Time // when commands started waiting for in-flight reads; zero if no command is waiting for them
-	wakeAt    time.Time // when to render next, unless a secret changes before then
+	restoreAt     time.Time // when to check for destination files that were deleted or edited
+	readWaitStart time.Time // when commands started waiting for in-flight reads; zero if no command is waiting for them
+	wakeAt        time.Time // when to render next, unless a secret changes before then
 }
 
 // NewRenderer parses the templates of c. setEnv receives the value of each env_template.
@@ -120,13 +120,13 @@ func (r *Renderer) render(p *templateState) {
 	if result != nil {
 		p.pending = result
 		p.retryAt = time.Time{}
-		p.logged = ""
+		p.lastLoggedError = ""
 	}
-	if err == nil || err.Error() == p.logged {
+	if err == nil || err.Error() == p.lastLoggedError {
 		return
 	}
 
-	p.logged = err.Error()
+	p.lastLoggedError = err.Error()
 	r.logger.Error("failed to render a template: keeping the previous output", "template", p.name(), "error", err)
 	if r.store.config.ExitOnFailure {
 		r.store.fatal(fmt.Errorf("a template cannot be rendered, and exit_on_retry_failure is set: %w", err))

@@ -18,8 +18,8 @@ func (s *Store) snapshot() map[*reader]bool {
 	return changed
 }
 
-// unsettled reports whether a read is in flight, or has returned a value that is newer than the snapshot.
-func (s *Store) unsettled() bool {
+// hasPendingReads reports whether a read is in flight, or has returned a value that is newer than the snapshot.
+func (s *Store) hasPendingReads() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -28,9 +28,9 @@ type templateState struct {
 	command *command // may be nil
 	last    execution
 
-	stale            bool      // the template must be executed again
-	renderAt, latest time.Time // time of the next execution, and the latest time that MaxWait allows for it
-	logged           string    // the last execution error that was logged
+	stale                    bool      // the template must be executed again
+	renderAt, renderDeadline time.Time // time of the next execution, and the latest time that MaxWait allows for it
+	lastLoggedError          string    // the last execution error that was logged
 
 	pending, written *renderResult // may be nil
 	failedWrites     int
@@ -115,11 +115,11 @@ func (p *templateState) markStale(now time.Time) {
 
 	if !p.stale {
 		p.stale = true
-		p.latest = now.Add(p.MaxWait)
+		p.renderDeadline = now.Add(p.MaxWait)
 	}
 	p.renderAt = now.Add(p.MinWait)
-	if p.renderAt.After(p.latest) {
-		p.renderAt = p.latest
+	if p.renderAt.After(p.renderDeadline) {
+		p.renderAt = p.renderDeadline
 	}
 }
 

@@ -73,7 +73,7 @@ func markCredentialsSeen(m authMethod) {
 	case *appRole:
 		_, _ = m.role.read()
 	case *cert:
-		m.seen = m.readCertificate()
+		m.lastCertificate = m.readCertificate()
 	}
 }
 
@@ -87,7 +87,7 @@ func inheritCredentials(m, previous authMethod) {
 	case *appRole:
 		*m = *previous.(*appRole)
 	case *cert:
-		m.seen = previous.(*cert).seen // do not copy the client: the server address or the TLS files may have changed
+		m.lastCertificate = previous.(*cert).lastCertificate // do not copy the client: the server address or the TLS files may have changed
 	}
 }
 
@@ -327,9 +327,9 @@ func (m *appRole) pollInterval() time.Duration { return 0 }
 type cert struct {
 	method *config.Method
 	config.Cert
-	server config.Server
-	client *api.Client
-	seen   string
+	server          config.Server
+	client          *api.Client
+	lastCertificate string
 }
 
 func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
@@ -350,7 +350,7 @@ func (m *cert) login(ctx context.Context, _ *api.Client) (*api.Secret, error) {
 			return nil, err
 		}
 		m.client = client
-		m.seen = m.readCertificate()
+		m.lastCertificate = m.readCertificate()
 	}
 
 	body := map[string]any{}
@@ -372,7 +372,7 @@ func (m *cert) readCertificate() string {
 
 func (m *cert) changed() bool {
 	now := m.readCertificate()
-	return m.Reload && now != "" && now != m.seen
+	return m.Reload && now != "" && now != m.lastCertificate
 }
 
 func (m *cert) pollInterval() time.Duration { return m.Every }

@@ -188,7 +188,7 @@ func (s *Session) Run(ctx context.Context) error {
 		})
 
 		if secret.Auth == nil { // the token is wrapped, so the agent can neither use nor renew it
-			s.awaitCredentials(ctx, nil, nil)
+			s.awaitWake(ctx, nil, nil)
 		} else {
 			s.publish(secret.Auth.ClientToken)
 			s.keepRenewed(ctx, secret)
@@ -345,7 +345,7 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 	schedule := s.schedule
 	for {
 		due, renewable := schedule.Next()
-		cause := s.awaitCredentials(ctx, due, check)
+		cause := s.awaitWake(ctx, due, check)
 
 		var renewed *api.SecretAuth
 		switch cause {
@@ -406,9 +406,9 @@ const (
 	wakeCheck   // the periodic lookup is due
 )
 
-// awaitCredentials waits for one of the timers to fire, or for a request to recheck the token. With
+// awaitWake waits for one of the timers to fire, or for a request to recheck the token. With
 // enable_reauth_on_new_credentials, it also returns when the credentials change.
-func (s *Session) awaitCredentials(ctx context.Context, due, check <-chan time.Time) wakeReason {
+func (s *Session) awaitWake(ctx context.Context, due, check <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
 	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {
 		ticker := time.NewTicker(period)

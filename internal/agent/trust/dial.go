@@ -26,7 +26,7 @@ func detectDeadPeers(c *api.Config) {
 	// The idle time and two unanswered keep-alive probes add up to deadPeerTimeout.
 	dialer := &net.Dialer{
 		Timeout:         deadPeerTimeout,
-		ControlContext:  limitSilence,
+		ControlContext:  setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: deadPeerTimeout / 3, Interval: deadPeerTimeout / 3, Count: 2},
 	}
 	transport.DialContext = dialer.DialContext

@@ -7,4 +7,4 @@ import (
 	"syscall"
 )
 
-func limitSilence(context.Context, string, string, syscall.RawConn) error { return nil }
+func setTCPUserTimeout(context.Context, string, string, syscall.RawConn) error { return nil }

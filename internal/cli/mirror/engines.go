@@ -88,13 +88,13 @@ var mountLayouts = map[string]mountLayout{
 
 // copy copies the mount's restrictions first, so that its content is never usable without them.
 func (m *mount) copy(ctx context.Context) error {
-	c := mountLayouts[m.qualifiedType()]
+	layout := mountLayouts[m.qualifiedType()]
 	if m.v2 {
-		c.restrictions = []string{"config"}
+		layout.restrictions = []string{"config"}
 	}
 
 	cause := m.withholdReason()
-	for _, name := range c.restrictions {
+	for _, name := range layout.restrictions {
 		if !m.isAuthMethod() {
 			if unreadable := m.reportIfUnreadable(ctx, name); unreadable {
 				continue
@@ -110,16 +110,16 @@ func (m *mount) copy(ctx context.Context) error {
 		}
 	}
 	if cause != "" {
-		return m.withholdContent(ctx, c, cause)
+		return m.withholdContent(ctx, layout, cause)
 	}
 
-	for _, name := range c.objects {
+	for _, name := range layout.objects {
 		if _, err := m.copyAll(ctx, name); err != nil {
 			return err
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.uncopyable)) {
-		if err := m.reportAll(ctx, m.path+name, c.uncopyable[name]); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(layout.uncopyable)) {
+		if err := m.reportAll(ctx, m.path+name, layout.uncopyable[name]); err != nil {
 			return err
 		}
 	}
@@ -159,7 +159,7 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 
 // withholdContent raises an alert that the mount's content is not copied. For an auth method, it also deletes earlier copies of roles and
 // users from the new server.
-func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
+func (m *mount) withholdContent(ctx context.Context, layout mountLayout, cause string) error {
 	m.alert(m.path, "the mount's content is not copied, because "+cause)
 	if !m.isAuthMethod() {
 		return nil
@@ -179,7 +179,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 		return nil
 	}
 
-	list := m.path + c.objects[len(c.objects)-1] // API path that lists the roles, users or certificates
+	list := m.path + layout.objects[len(layout.objects)-1] // API path that lists the roles, users or certificates
 	names, listedAll, err := m.listSource(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	if data == nil {
 		return false, err
 	}
-	return m.putRestricted(ctx, apiPath, data)
+	return m.writeOrWithhold(ctx, apiPath, data)
 }
 
 // copySingleton copies a path that holds a single object. Write-only fields, such as passwords, are reported as not copied. If
@@ -302,7 +302,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
 	}
-	return m.putRestricted(ctx, apiPath, data)
+	return m.writeOrWithhold(ctx, apiPath, data)
 }
 
 // copyAppRole copies a role, including its role ID.
@@ -332,7 +332,7 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 		data["password"] = rand.Text()
 	}
 
-	copied, err := m.putRestricted(ctx, apiPath, data)
+	copied, err := m.writeOrWithhold(ctx, apiPath, data)
 	if copied {
 		m.reportLoss(apiPath, "its password cannot be read; set a new password for this user on the new server")
 	}
@@ -355,7 +355,7 @@ func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, er
 			return false, nil
 		}
 	}
-	return m.putRestricted(ctx, apiPath, data)
+	return m.writeOrWithhold(ctx, apiPath, data)
 }
 
 func fatalOnly(err error) error {
@@ -382,7 +382,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 		delete(data, "plugin_version")
 	}
 
-	copied, err := m.putRestricted(ctx, apiPath, data)
+	copied, err := m.writeOrWithhold(ctx, apiPath, data)
 	if copied {
 		m.reportLoss(apiPath, "the database password cannot be read; set the password on the new server")
 	}
@@ -400,5 +400,5 @@ func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, err
 		m.reportLoss(apiPath, "not copied, because the role's database connection is not copied")
 		return false, nil
 	}
-	return m.putRestricted(ctx, apiPath, data)
+	return m.writeOrWithhold(ctx, apiPath, data)
 }

@@ -60,23 +60,23 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 
 // restrictUncovered records in r.mfa each auth method, entity or group that an MFA enforcement covers only on the old server. It reports
 // whether it found any.
-func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
-	has := func(field, value string) bool {
+func (r mfaCopy) restrictUncovered(ctx context.Context, srcData, dstData map[string]any, cause string) (found bool) {
+	dstCovers := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
 	}
 
-	for _, kind := range asStrings(old["auth_method_types"]) {
-		if !has("auth_method_types", kind) {
+	for _, kind := range asStrings(srcData["auth_method_types"]) {
+		if !dstCovers("auth_method_types", kind) {
 			r.mfa.methods[kind] = cause
 			found = true
 		}
 	}
 
-	for _, accessor := range asStrings(old["auth_method_accessors"]) {
+	for _, accessor := range asStrings(srcData["auth_method_accessors"]) {
 		byType := slices.ContainsFunc(r.mounts, func(m *mount) bool {
-			return m.accessor == accessor && has("auth_method_types", m.mountType)
+			return m.accessor == accessor && dstCovers("auth_method_types", m.mountType)
 		})
-		if !byType && !has("auth_method_accessors", r.accessors[accessor]) {
+		if !byType && !dstCovers("auth_method_accessors", r.accessors[accessor]) {
 			r.mfa.methods[accessor] = cause
 			found = true
 		}
@@ -84,8 +84,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 
 	for _, kind := range []string{"entity", "group"} {
 		field := "identity_" + kind + "_ids"
-		for _, id := range asStrings(old[field]) {
-			if dstData == nil || !has(field, r.newID(ctx, kind, id)) {
+		for _, id := range asStrings(srcData[field]) {
+			if dstData == nil || !dstCovers(field, r.newID(ctx, kind, id)) {
 				r.mfa.identities[id] = cause
 				found = true
 			}
@@ -97,10 +97,10 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 // newID returns the ID of an entity or group on the new server. If it cannot be read, newID returns "", which counts as not covered by the
 // enforcement.
 func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
-	old, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
-	if old == nil {
+	srcData, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
+	if srcData == nil {
 		return ""
 	}
-	dstData, _ := read(ctx, r.to, "identity/"+kind+"/name/"+asString(old["name"]))
+	dstData, _ := read(ctx, r.to, "identity/"+kind+"/name/"+asString(srcData["name"]))
 	return asString(dstData["id"])
 }

@@ -25,35 +25,35 @@ var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_r
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.
 func (r *namespaceCopy) enableMounts(ctx context.Context) (mounts []*mount, err error) {
-	for _, table := range []struct{ at, class string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
-		all, err := r.readSource(ctx, table.at)
+	for _, table := range []struct{ path, prefix string }{{"sys/auth", "auth/"}, {"sys/mounts", ""}} {
+		srcMounts, err := r.readSource(ctx, table.path)
 		if err != nil {
 			return nil, err
 		}
-		existing, err := read(ctx, r.to, table.at)
+		existing, err := read(ctx, r.to, table.path)
 		if err != nil {
 			return nil, err
 		}
 
 		for _, name := range slices.Sorted(maps.Keys(existing)) {
-			isOnlyOnTarget := all != nil && all[name] == nil
-			if table.class == "auth/" && isOnlyOnTarget && name != "token/" {
-				r.alert(table.class+name, onlyOnTarget)
+			isOnlyOnTarget := srcMounts != nil && srcMounts[name] == nil
+			if table.prefix == "auth/" && isOnlyOnTarget && name != "token/" {
+				r.alert(table.prefix+name, onlyOnTarget)
 			}
 		}
 
-		for _, name := range slices.Sorted(maps.Keys(all)) {
-			entry := asMap(all[name])
+		for _, name := range slices.Sorted(maps.Keys(srcMounts)) {
+			entry := asMap(srcMounts[name])
 			m := &mount{
 				namespaceCopy: r,
-				path:          table.class + name,
+				path:          table.prefix + name,
 				mountType:     strings.TrimPrefix(asString(entry["type"]), "ns_"),
 				accessor:      asString(entry["accessor"]),
 				v2:            asString(asMap(entry["options"])["version"]) == "2",
 			}
 			r.gains.mounts = append(r.gains.mounts, m)
 
-			apiPath := table.at + "/" + strings.Trim(name, "/")
+			apiPath := table.path + "/" + strings.Trim(name, "/")
 			switch {
 			case entry == nil:
 			case slices.Contains(builtinTypes, m.mountType):

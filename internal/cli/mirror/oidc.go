@@ -34,7 +34,7 @@ func (r *namespaceCopy) copyOIDC(ctx context.Context) error {
 			}
 
 			r.translateOIDC(kind, apiPath, data)
-			if _, err := r.putRestricted(ctx, apiPath, data); err != nil {
+			if _, err := r.writeOrWithhold(ctx, apiPath, data); err != nil {
 				return err
 			}
 		}

@@ -56,9 +56,9 @@ func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string)
 	return names, nil
 }
 
-// putRestricted copies an object, unless the copy would lack one of the object's restrictions. It reports whether the object was
+// writeOrWithhold copies an object, unless the copy would lack one of the object's restrictions. It reports whether the object was
 // copied.
-func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
+func (r *namespaceCopy) writeOrWithhold(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	if cause := r.missing.policyCause(data); cause != "" {
 		r.withhold(ctx, apiPath, data, cause)
 		return false, nil

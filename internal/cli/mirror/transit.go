@@ -101,11 +101,11 @@ func (m *mount) restoreTransitKey(ctx context.Context, apiPath string, data, dst
 
 // extendsBackup reports whether backup contains all key versions of the earlier backup, except old versions that were trimmed.
 func extendsBackup(backup, earlier string) bool {
-	versions, _, err := keyMaterial(backup)
+	versions, _, err := keyFingerprints(backup)
 	if err != nil {
 		return false
 	}
-	earlierVersions, latest, err := keyMaterial(earlier)
+	earlierVersions, latest, err := keyFingerprints(earlier)
 	if err != nil {
 		return false
 	}
@@ -146,8 +146,8 @@ func (v keyVersion) fingerprint() [sha256.Size]byte {
 	return stateOf(v.PublicKey).sum
 }
 
-// keyMaterial returns the fingerprint of each key version in a backup, indexed by version number.
-func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int, err error) {
+// keyFingerprints returns the fingerprint of each key version in a backup, indexed by version number.
+func keyFingerprints(backup string) (versions map[int][sha256.Size]byte, latest int, err error) {
 	var in struct {
 		Policy struct {
 			Keys   map[string]keyVersion `json:"keys"`
