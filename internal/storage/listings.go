@@ -23,7 +23,7 @@ type cachedListing struct {
 
 // NewListings returns a cache of at most limit bytes.
 func NewListings(limit int) *Listings {
-	return &Listings{limit: limit / 2, young: map[Folder]cachedListing{}}
+	return &Listings{limit: limit / 2, young: map[Folder]cachedListing{}} // half for each generation
 }
 
 // Get returns all names of f, as v.Names does.
@@ -34,7 +34,8 @@ func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 	if err != nil {
 		return Names{}, err
 	}
-	if changes.Version != 0 && changes.Version == cached.version {
+	isCacheable := changes.Version != 0
+	if isCacheable && changes.Version == cached.version {
 		return cached.names, nil
 	}
 
@@ -42,7 +43,7 @@ func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 	if err != nil {
 		return Names{}, err
 	}
-	if changes.Version != 0 {
+	if isCacheable {
 		l.put(f, cachedListing{changes.Version, names})
 	}
 	return names, nil
@@ -70,19 +71,20 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 		present[f.name(move.Key)] = !move.Gone
 	}
 
-	asked := false
-	for name, there := range present {
-		if there || f.Deep || !strings.HasSuffix(name, "/") {
+	queriedStore := false
+	for name, exists := range present {
+		isSubfolder := !f.Deep && strings.HasSuffix(name, "/")
+		if exists || !isSubfolder {
 			continue
 		}
-		rest, err := tx.View(f.Path).List(ctx, name, "", 1)
+		remaining, err := tx.View(f.Path).List(ctx, name, "", 1)
 		if err != nil {
 			return nil, false, err
 		}
-		present[name] = len(rest) > 0
-		asked = true
+		present[name] = len(remaining) > 0
+		queriedStore = true
 	}
-	if !asked {
+	if !queriedStore {
 		return present, true, nil
 	}
 
@@ -90,7 +92,7 @@ func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present m
 	return present, now.Version == changes.Version, err
 }
 
-// find returns version 0 if f is not cached.
+// find returns version 0 if f is not cached. It promotes a listing of the old generation.
 func (l *Listings) find(f Folder) cachedListing {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,37 +108,37 @@ func (l *Listings) find(f Folder) cachedListing {
 }
 
 // put caches a listing if it fits.
-func (l *Listings) put(f Folder, made cachedListing) {
-	if len(made.names.text) > l.limit {
+func (l *Listings) put(f Folder, listing cachedListing) {
+	if len(listing.names.text) > l.limit {
 		return // not worth a copy
 	}
-	made.names = made.names.trimmed()
+	listing.names = listing.names.trimmed()
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.add(f, made)
+	l.add(f, listing)
 }
 
 // listedOverhead estimates the bytes of an entry besides its strings.
 const listedOverhead = 128
 
 // add inserts into the young generation, and first rotates the generations if it is full.
-func (l *Listings) add(f Folder, made cachedListing) {
+func (l *Listings) add(f Folder, listing cachedListing) {
 	size := func(m cachedListing) int { return listedOverhead + len(f.Path) + m.names.size() }
-	if size(made) > l.limit {
+	if size(listing) > l.limit {
 		return
 	}
 
 	if before, ok := l.young[f]; ok {
 		l.size -= size(before)
 	}
-	if l.size+size(made) > l.limit {
+	if l.size+size(listing) > l.limit {
 		l.old = l.young
 		l.young = map[Folder]cachedListing{}
 		l.size = 0
 	}
 
 	delete(l.old, f)
-	l.young[f] = made
-	l.size += size(made)
+	l.young[f] = listing
+	l.size += size(listing)
 }

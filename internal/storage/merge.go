@@ -52,7 +52,7 @@ func (m *Mem) Merge(ctx context.Context, merge Merge) error {
 			return err
 		}
 		if !slices.ContainsFunc(merge.Checks, func(c Check) bool { return c.Key == w.Key }) {
-			batch.Checks = append(batch.Checks, Check{Key: w.Key})
+			batch.Checks = append(batch.Checks, Check{Key: w.Key}) // version 0: the key must not exist
 		}
 		batch.Writes = append(batch.Writes, Write{Key: w.Key, Value: slices.Clone(w.Value)})
 	}

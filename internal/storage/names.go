@@ -62,10 +62,10 @@ func (n Names) Len() int { return max(0, len(n.starts)-1) }
 // JSON returns {"keys":[...]}. The caller must not change it.
 func (n Names) JSON() json.RawMessage { return slices.Clip(n.text) }
 
-// size returns the allocated bytes.
+// size returns the allocated bytes. An offset takes four.
 func (n Names) size() int { return cap(n.text) + 4*cap(n.starts) }
 
-// trimmed returns n, or a smaller copy if much of its memory is unused.
+// trimmed returns n, or a smaller copy if its spare capacity exceeds a sixteenth of its content.
 func (n Names) trimmed() Names {
 	if used := len(n.text) + 4*len(n.starts); n.size() > used+used/16 {
 		n.text, n.starts = slices.Clone(n.text), slices.Clone(n.starts)
@@ -75,7 +75,7 @@ func (n Names) trimmed() Names {
 
 // at decodes name i.
 func (n Names) at(i int) (name string) {
-	quoted := n.text[n.starts[i] : n.starts[i+1]-1]
+	quoted := n.text[n.starts[i] : n.starts[i+1]-1] // without the separator
 	if !slices.Contains(quoted, '\\') {
 		return string(quoted[1 : len(quoted)-1])
 	}
@@ -119,7 +119,7 @@ func beginNames(bytes, count int) namesWriter {
 }
 
 func (w *namesWriter) add(name string) {
-	if len(name)+4 > cap(w.text)-len(w.text) { // append grows long slices only by a quarter
+	if len(name)+len(`""]}`) > cap(w.text)-len(w.text) { // append grows long slices only by a quarter
 		w.text = slices.Grow(w.text, len(w.text)+len(name))
 	}
 
@@ -139,16 +139,17 @@ func (w *namesWriter) copy(n Names, from, to int) {
 		return
 	}
 
-	here := uint32(len(w.text))
-	w.text = append(append(w.text, n.text[n.starts[from]:n.starts[to]-1]...), ',')
+	oldBase, newBase := n.starts[from], uint32(len(w.text))
+	w.text = append(w.text, n.text[oldBase:n.starts[to]-1]...) // without the last separator, which may be the closing bracket
+	w.text = append(w.text, ',')
 	for _, start := range n.starts[from+1 : to+1] {
-		w.starts = append(w.starts, here+start-n.starts[from])
+		w.starts = append(w.starts, newBase+start-oldBase)
 	}
 }
 
 func (w *namesWriter) finish() Names {
 	if w.Len() > 0 {
-		w.text = w.text[:len(w.text)-1]
+		w.text = w.text[:len(w.text)-1] // drop the last comma
 	}
 	w.text = append(w.text, "]}"...)
 	return w.Names

@@ -145,7 +145,7 @@ func withoutProcessOutput(err error) error {
 // Redact removes the keys and tokens that r has read from untrusted text.
 func (r *Reader) Redact(text string) string {
 	for _, value := range r.secrets {
-		if len(value) >= 8 {
+		if len(value) >= 8 { // a shorter one would also match ordinary text
 			text = strings.NewReplacer(value, "[redacted]", url.QueryEscape(value), "[redacted]").Replace(text)
 		}
 	}

@@ -27,16 +27,16 @@ func (r *Reader) profileName() string {
 }
 
 func (r *Reader) sharedFiles() (credentialFiles, configFiles []string) {
-	keys, settings := config.DefaultSharedCredentialsFilename(), config.DefaultSharedConfigFilename()
+	credentialFile, configFile := config.DefaultSharedCredentialsFilename(), config.DefaultSharedConfigFilename()
 	if home := r.env("HOME", "USERPROFILE"); home != "" {
-		keys, settings = filepath.Join(home, ".aws", "credentials"), filepath.Join(home, ".aws", "config")
+		credentialFile, configFile = filepath.Join(home, ".aws", "credentials"), filepath.Join(home, ".aws", "config")
 	} else if r.config.Bucket {
-		keys, settings = "", ""
+		credentialFile, configFile = "", ""
 	}
 
-	keys = cmp.Or(r.config.CredentialsFile, r.env("AWS_SHARED_CREDENTIALS_FILE"), keys)
-	settings = cmp.Or(r.env("AWS_CONFIG_FILE"), settings)
-	return []string{keys}, []string{settings}
+	credentialFile = cmp.Or(r.config.CredentialsFile, r.env("AWS_SHARED_CREDENTIALS_FILE"), credentialFile)
+	configFile = cmp.Or(r.env("AWS_CONFIG_FILE"), configFile)
+	return []string{credentialFile}, []string{configFile}
 }
 
 // profileProvider returns nil if the profile has no credentials, and the configuration does not ask for any.
@@ -81,16 +81,19 @@ func (r *Reader) bucketProfile(ctx context.Context) (aws.CredentialsProvider, er
 
 		file := credentials.FileAWSCredentials{Filename: path, Profile: r.profileName()}
 		v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx, Client: r.HTTPClient(http.ProxyFromEnvironment)})
-		if err == nil && v.AccessKeyID != "" {
+		if err != nil {
+			if lacksProfile := strings.HasPrefix(err.Error(), "section "); lacksProfile {
+				continue
+			}
+			return nil, fmt.Errorf("in %s, it is unreadable, incomplete or expired", path) // err may quote the file
+		}
+		if v.AccessKeyID != "" {
 			return static(aws.Credentials{
 				AccessKeyID:     v.AccessKeyID,
 				SecretAccessKey: v.SecretAccessKey,
 				SessionToken:    v.SessionToken,
 				Expires:         v.Expiration,
 			}), nil
-		}
-		if err != nil && !strings.HasPrefix(err.Error(), "section ") { // the parser's other errors quote the file
-			return nil, fmt.Errorf("in %s, it is unreadable, incomplete or expired", path)
 		}
 	}
 	return nil, nil
@@ -137,7 +140,7 @@ func lookupFold(section *ini.Section, name string) string {
 	return ""
 }
 
-// readProfile reads ~/.aws or the files that replace it. Only the default profile may be missing.
+// readProfile reads ~/.aws or the files that replace it. A named profile must exist, unless an access key is set elsewhere.
 func (r *Reader) readProfile(ctx context.Context) error {
 	credentialFiles, configFiles := r.sharedFiles()
 	profile, err := config.LoadSharedConfigProfile(ctx, r.profileName(), func(o *config.LoadSharedConfigOptions) {

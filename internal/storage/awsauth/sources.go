@@ -57,7 +57,7 @@ func (r *Reader) findProvider(ctx context.Context) (provider aws.CredentialsProv
 		}
 	}
 
-	if provider == nil {
+	if provider == nil { // the profile has no credentials
 		tokenFile := r.env("AWS_WEB_IDENTITY_TOKEN_FILE")
 		sealHasRole := !c.Bucket && r.env("AWS_ROLE_ARN") != ""
 		sealHasContainerToken := !c.Bucket && r.env(containerTokenFile) != ""

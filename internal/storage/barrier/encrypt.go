@@ -32,6 +32,7 @@ func (b *Barrier) Decrypt(key string, box []byte) ([]byte, error) {
 			return plain, nil
 		}
 
+		// The key may be from a rotation that this node has not loaded yet.
 		next, refreshErr := b.refresh(context.Background()) // reads only local state
 		if refreshErr != nil {
 			return nil, refreshErr

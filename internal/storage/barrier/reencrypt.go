@@ -32,6 +32,7 @@ func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, va
 		return nil, ErrSealed
 	}
 
+	// The same term may have different keys in the two keyrings, so test each with an empty value.
 	missing := map[uint32]bool{}
 	for term := range theirs.aeads {
 		if _, err := ours.open("", theirs.sealUnder(term, "", nil)); err != nil {
@@ -43,9 +44,13 @@ func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, va
 	}
 
 	return func(key string, value []byte) []byte {
-		if len(value) < header || !missing[binary.BigEndian.Uint32(value[1:])] {
+		if len(value) < header {
 			return value
 		}
+		if term := binary.BigEndian.Uint32(value[1:]); !missing[term] {
+			return value
+		}
+
 		plain, err := theirs.open(key, value)
 		if err != nil { // a record from outside the barrier, or one that was already damaged
 			return value

@@ -21,7 +21,7 @@ func (b *Barrier) Refresh(ctx context.Context) error {
 func (b *Barrier) Invalidate() {
 	if r := b.ring.Load(); r != nil {
 		stale := *r
-		stale.version = math.MaxUint64
+		stale.version = math.MaxUint64   // matches no stored version
 		b.ring.CompareAndSwap(r, &stale) // fails after a concurrent seal or reload
 	}
 }
@@ -36,6 +36,7 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 		return r, nil
 	}
 
+	// Only one caller reloads at a time. The others then find the ring current.
 	select {
 	case b.turn <- struct{}{}:
 		defer func() { <-b.turn }()

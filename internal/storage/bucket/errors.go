@@ -62,13 +62,13 @@ func (b *Bucket) explain(ctx context.Context, verb, key string, err error) error
 }
 
 func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError {
-	is := func(codes ...string) bool { return slices.Contains(codes, r.Code) }
+	hasCode := func(codes ...string) bool { return slices.Contains(codes, r.Code) }
 	mentions := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.ToLower(r.Message), word) })
 	}
 
 	detail := fmt.Sprintf("HTTP %d", r.StatusCode)
-	if !is(codeNotS3) {
+	if !hasCode(codeNotS3) {
 		detail = b.credentials.sanitize(strings.TrimSuffix(r.Code+": "+r.Message, ": "))
 	}
 	fail := func(cause error, format string, args ...any) *causeError {
@@ -80,38 +80,40 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	isStorageCap := verb == "write" && mentions("storage cap exceeded")
 	isStorageQuota := verb == "write" && mentions("quota") && !mentions("bandwidth", "transaction", "request quota")
 
+	isServerFailure := r.StatusCode >= 500 && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusInsufficientStorage
+
+	// The first match applies. Providers use HTTP 403 for many causes, so that status comes after the codes and messages.
 	switch {
-	case r.StatusCode >= 500 && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusInsufficientStorage,
-		r.StatusCode == http.StatusTooManyRequests, r.StatusCode == http.StatusRequestTimeout,
-		is("RequestTimeout", "InternalError", "SlowDown", "BadDigest"):
+	case isServerFailure, r.StatusCode == http.StatusTooManyRequests, r.StatusCode == http.StatusRequestTimeout,
+		hasCode("RequestTimeout", "InternalError", "SlowDown", "BadDigest"):
 		return fail(ErrUnavailable, "the server at %s is failing or overloaded; try again later", b.endpoint.Host)
-	case is("PermanentRedirect", "TemporaryRedirect", "InvalidRegion", "InvalidRegionName", "IllegalLocationConstraintException"),
-		is("AuthorizationHeaderMalformed") && mentions("region", "scope"),
+	case hasCode("PermanentRedirect", "TemporaryRedirect", "InvalidRegion", "InvalidRegionName", "IllegalLocationConstraintException"),
+		hasCode("AuthorizationHeaderMalformed") && mentions("region", "scope"),
 		r.StatusCode == http.StatusMovedPermanently && r.Region != "":
 		if r.Region != "" && r.Region != b.config.Region {
 			return fail(ErrRegion, "the region %q is wrong; set it to %q", b.config.Region, b.credentials.sanitize(r.Region))
 		}
 		return fail(ErrRegion, "the region %q is wrong; set it to the bucket's region (for Cloudflare R2, use \"auto\")", b.config.Region)
-	case is(codeNotS3):
+	case hasCode(codeNotS3):
 		return notS3(b.endpoint.Host, r.StatusCode)
-	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
+	case hasCode("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
 		return fail(ErrClock, "this machine's clock differs from the object store's clock by %v; synchronize the clocks", skew.Abs())
-	case is("SignatureDoesNotMatch"), mentions("invalid signature"):
+	case hasCode("SignatureDoesNotMatch"), mentions("invalid signature"):
 		return fail(ErrCredentials, "the secret access key from %s does not match the access key ID; copy both again",
 			b.credentials.source())
-	case is("ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"):
+	case hasCode("ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"):
 		return fail(ErrCredentials, "the session token from %s is invalid or has expired; renew it", b.credentials.source())
-	case is("InvalidAccessKeyId", "Unauthorized"), r.StatusCode == http.StatusUnauthorized,
-		!is("NoSuchKey") && mentions("no such key", "access key"):
+	case hasCode("InvalidAccessKeyId", "Unauthorized"), r.StatusCode == http.StatusUnauthorized,
+		!hasCode("NoSuchKey") && mentions("no such key", "access key"):
 		return fail(ErrCredentials, "%s does not accept the access key that came from %s; check the key and the endpoint",
 			b.endpoint.Host, b.credentials.source())
-	case is("NoSuchBucket"):
+	case hasCode("NoSuchBucket"):
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
-	case is("NoSuchUpload"):
+	case hasCode("NoSuchUpload"):
 		return fail(ErrNotFound, "the object store no longer has the multipart upload; try again")
-	case is("NoSuchKey", "NoSuchVersion"):
+	case hasCode("NoSuchKey", "NoSuchVersion"):
 		return fail(ErrNotFound, "the object does not exist")
-	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
+	case hasCode("ObjectLockedByBucketPolicy", "ObjectLocked"):
 		return fail(ErrPermission, "Object Lock or a bucket lock rule protects the object")
 	case isStorageCap:
 		return fail(ErrFull, "the account's storage is full; raise its cap at the provider, or remove old file versions")
@@ -122,7 +124,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case r.StatusCode == http.StatusForbidden:
 		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name",
 			strings.Fields(verb)[0])
-	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
+	case b.encryption != nil && verb == "write" && (hasCode("NotImplemented") || mentions("encryption", "kms")):
 		return fail(ErrRefused, "the object store refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}
 	return fail(ErrRefused, "the object store refused the request")

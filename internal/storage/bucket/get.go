@@ -77,16 +77,20 @@ func (r *Reader) Read(p []byte) (int, error) {
 			r.failures = 0
 		}
 
+		isComplete := r.offset == r.Size
+		if r.Size < 0 { // the size is unknown
+			isComplete = err == io.EOF
+		}
 		switch {
 		case err == nil:
 			return n, nil
-		case r.offset == r.Size, err == io.EOF && r.Size < 0:
+		case isComplete:
 			r.err = io.EOF
 		default:
 			r.err = r.resume(err)
 		}
 		if n > 0 {
-			return n, nil
+			return n, nil // the next call returns r.err, if it is set
 		}
 	}
 	return 0, r.err

@@ -75,7 +75,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 
 	var responded atomic.Bool
 	if req.Body != nil {
-		req.Body = &requestBody{req.Body, func() {
+		req.Body = &requestBody{ReadCloser: req.Body, progress: func() {
 			if !responded.Load() {
 				timer.Reset(timeout)
 			}
@@ -88,7 +88,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		cancel(nil)
 		return nil, err
 	}
-	timer.Stop()
+	timer.Stop() // responseBody restarts it for each read
 
 	var skew time.Duration
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
@@ -113,9 +113,9 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 	query := req.URL.Query()
 	query.Del("versionId")
 	failed := resp.StatusCode >= 300
-	listing := query.Has("list-type")
-	object := req.Method == http.MethodGet && len(query) == 0
-	if !failed && object && resp.Header.Get("Last-Modified") != "" {
+	isListing := query.Has("list-type")
+	isDownload := req.Method == http.MethodGet && len(query) == 0
+	if !failed && isDownload && resp.Header.Get("Last-Modified") != "" {
 		return nil
 	}
 
@@ -134,9 +134,9 @@ func checkResponse(req *http.Request, resp *http.Response) error {
 		return &causeError{ErrEndpoint, req.URL.Host + " requires TLS; use https:// in the endpoint"}
 	case failed && !bytes.Contains(body, []byte("<Code>")):
 		body = []byte("<Error><Code>" + codeNotS3 + "</Code></Error>")
-	case !failed && object: // it has no Last-Modified header
+	case !failed && isDownload: // it has no Last-Modified header
 		return notS3(req.URL.Host, resp.StatusCode)
-	case !failed && listing && !bytes.Contains(body, []byte("<ListBucketResult")):
+	case !failed && isListing && !bytes.Contains(body, []byte("<ListBucketResult")):
 		return notS3(req.URL.Host, resp.StatusCode)
 	case !failed && req.Method == http.MethodDelete && !strings.Contains(resp.Header.Get("Content-Type"), "html"):
 		resp.StatusCode = http.StatusNoContent // some servers respond with 200

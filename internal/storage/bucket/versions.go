@@ -39,7 +39,7 @@ func (b *Bucket) listDeleted(ctx context.Context, options minio.ListObjectsOptio
 				}
 
 				seen[info.Key] = true
-				if info.IsLatest {
+				if info.IsLatest { // no delete marker hides it
 					continue
 				}
 				if !yield(Object{Key: info.Key, Version: info.VersionID, Size: info.Size, Modified: info.LastModified}, nil) {

@@ -48,6 +48,9 @@ func NewReader(r io.Reader) (*Reader, error) {
 	return in, nil
 }
 
+// nextLineNumber counts from 1, and includes the header. It is valid once the header has been read.
+func (r *Reader) nextLineNumber() int64 { return r.count + 2 }
+
 func (r *Reader) readLine() error {
 	r.line = r.line[:0]
 	for {
@@ -57,7 +60,7 @@ func (r *Reader) readLine() error {
 		case err == nil:
 			return nil
 		case len(r.line) > maxLine:
-			return damaged("line %d is longer than %d bytes", r.count+2, maxLine)
+			return damaged("line %d is longer than %d bytes", r.nextLineNumber(), maxLine)
 		case errors.Is(err, io.EOF):
 			return damaged("it is truncated after %d records", r.count)
 		case !errors.Is(err, bufio.ErrBufferFull):
@@ -72,6 +75,7 @@ func (r *Reader) Next() (*Record, error) {
 		return nil, io.EOF
 	}
 
+	lineNumber := r.nextLineNumber()
 	if err := r.readLine(); err != nil {
 		return nil, err
 	}
@@ -82,25 +86,25 @@ func (r *Reader) Next() (*Record, error) {
 		footer
 	}
 	if err := json.Unmarshal(r.line, &line); err != nil {
-		return nil, damaged("line %d is not a JSON object in the expected format", r.count+2)
+		return nil, damaged("line %d is not a JSON object in the expected format", lineNumber)
 	}
-	if line.Records != nil {
+	if isFooter := line.Records != nil; isFooter {
 		return nil, r.checkFooter(*line.Records, line.Sum)
 	}
 
 	r.sum.Write(r.line)
 	r.count++
 	if line.Key <= r.lastKey {
-		return nil, damaged("line %d is out of order; keys must be sorted and unique", r.count+1)
+		return nil, damaged("line %d is out of order; keys must be sorted and unique", lineNumber)
 	}
 	if !IncludesKey(line.Key) {
-		return nil, damaged("line %d has the key %q, which is not allowed in an export", r.count+1, line.Key)
+		return nil, damaged("line %d has the key %q, which is not allowed in an export", lineNumber, line.Key)
 	}
 	r.lastKey = line.Key
 	return &line.Record, nil
 }
 
-// checkFooter verifies the last line, and checks that nothing follows it.
+// checkFooter verifies the last line, and checks that nothing follows it. It returns io.EOF if the file is valid.
 func (r *Reader) checkFooter(records int64, sum string) error {
 	if records != r.count {
 		return damaged("it has %d records, but its last line says %d", r.count, records)

@@ -161,7 +161,7 @@ func (d directory) renameReceiptsBefore(snapshotKey string) {
 	entries, _ := os.ReadDir(string(d))
 	for _, entry := range entries {
 		key := keyOfFile(entry.Name())
-		if key == entry.Name() {
+		if hasFinalName := key == entry.Name(); hasFinalName {
 			continue
 		}
 

@@ -59,6 +59,7 @@ func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, own str
 		return lineage, nil
 	}
 
+	// An outlasted installation is obsolete. Its receipts matter only if all that outlast it are unchanged copies.
 	for i, h := range lineage {
 		newer := lineage[:i]
 		if slices.ContainsFunc(newer, func(other head) bool { return other.outlasts(h) && !other.receipt().Unchanged }) {
@@ -85,9 +86,10 @@ func (c *Catalog) readHead(ctx context.Context, h *head, snapshots []Snapshot) (
 		return err
 	}
 
-	first := slices.IndexFunc(snapshots, func(s Snapshot) bool { return s.WriterID == s.Installation() })
-	if first > 0 {
-		h.legacy, err = c.withReceipt(ctx, snapshots[first:])
+	// An earlier release's writer ID has no suffix, so it equals the installation ID.
+	newestLegacy := slices.IndexFunc(snapshots, func(s Snapshot) bool { return s.WriterID == s.Installation() })
+	if newestLegacy > 0 { // at 0, it is h.Snapshot itself
+		h.legacy, err = c.withReceipt(ctx, snapshots[newestLegacy:])
 	}
 	return err
 }

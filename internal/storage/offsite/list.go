@@ -36,14 +36,14 @@ func (l Listing) Uploads() []Snapshot { return slices.Concat(l.Snapshots, l.Unve
 // SplitExpired separates the valid snapshots that retention may have deleted on purpose.
 // Those are behind a delete marker, while a newer snapshot of the same writer and schedule is not.
 func (l Listing) SplitExpired() (current, expired []Snapshot) {
-	replaced := map[[2]string]bool{}
+	hasNewerLive := map[[2]string]bool{}
 	for _, s := range l.Snapshots {
 		owner := [2]string{s.WriterID, s.schedule}
-		if s.Deleted() && replaced[owner] {
+		if s.Deleted() && hasNewerLive[owner] {
 			expired = append(expired, s)
 		} else {
 			current = append(current, s)
-			replaced[owner] = !s.Deleted()
+			hasNewerLive[owner] = isLive(s)
 		}
 	}
 	return current, expired
@@ -114,7 +114,7 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 		if receipt, ok := receipts[key]; ok {
 			s.receiptVersion = receipt.receiptVersion
 			l.Snapshots = append(l.Snapshots, s)
-		} else if s.WriterID != "" {
+		} else if !s.hasForeignName() {
 			l.Unverified = append(l.Unverified, s)
 		} else {
 			l.Foreign = append(l.Foreign, s)
@@ -156,6 +156,7 @@ func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) 
 func newestFirst(snapshots []Snapshot) []Snapshot {
 	slices.SortFunc(snapshots, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
 
+	// Each installation keeps its positions in the list, and fills them in index order.
 	groups := groupByInstallation(snapshots)
 	for i, s := range snapshots {
 		id := s.Installation()
@@ -192,7 +193,9 @@ func (c *Catalog) deeperPrefixes(ctx context.Context) ([]string, error) {
 		}
 
 		directory, name := path.Split(strings.TrimSuffix(object.Key, receiptSuffix))
-		if url := c.bucket.URL(directory); strings.HasSuffix(name, snapshotSuffix) && url != c.URL() && !slices.Contains(found, url) {
+		url := c.bucket.URL(directory)
+		isDeeperSnapshot := strings.HasSuffix(name, snapshotSuffix) && url != c.URL()
+		if isDeeperSnapshot && !slices.Contains(found, url) {
 			found = append(found, url)
 		}
 	}

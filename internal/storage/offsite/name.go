@@ -112,6 +112,9 @@ func (s Snapshot) OfSchedule(name string) bool { return s.schedule == scheduleTa
 // Deleted reports whether s or its receipt is behind a delete marker.
 func (s Snapshot) Deleted() bool { return s.version != "" || s.receiptVersion != "" }
 
+// hasForeignName reports whether the name of s is not from formatName, as with an earlier release's files.
+func (s Snapshot) hasForeignName() bool { return s.WriterID == "" }
+
 func formatName(w Writer, filePrefix string, created time.Time, index uint64) string {
 	return fmt.Sprintf("%s-%s_%s_%s_%s_%d%s",
 		filePrefix, created.UTC().Format(timeLayout), w.ClusterID, w.ID, scheduleTag(w.Schedule), index, snapshotSuffix)

@@ -63,7 +63,7 @@ func readReceipt(ctx context.Context, from store, s Snapshot) ([]byte, error) {
 func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
 	var r Receipt
 	err := json.Unmarshal(content, &r)
-	if r.Version > receiptVersion {
+	if r.Version > receiptVersion { // before err, because a newer format may not decode
 		return nil, damagedError(s,
 			fmt.Sprintf("its upload receipt (a .json file) has version %d, which needs a newer Strongroom", r.Version))
 	}
@@ -74,7 +74,7 @@ func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {
 	}
 
 	matchesName := r.Writer == s.WriterID && r.ClusterID == s.ClusterID && r.Index == s.Index
-	if s.WriterID != "" && !matchesName {
+	if !s.hasForeignName() && !matchesName {
 		return nil, damagedError(s, "its upload receipt (a .json file) belongs to another snapshot")
 	}
 	return &r, nil

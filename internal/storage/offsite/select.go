@@ -114,11 +114,11 @@ func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, erro
 		return nil, refusalError(ErrAmbiguous, "%s has snapshots of several clusters: %s; "+
 			"choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
 			url, describeClusters(matching))
-	case matching[0].WriterID == "":
+	case matching[0].hasForeignName(): // legacy files come last
 		return nil, refusalError(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; "+
 			"specify one by name, such as %q", matching[0].URL)
 	}
-	return filter(matching, func(s Snapshot) bool { return s.WriterID != "" }), nil
+	return filter(matching, func(s Snapshot) bool { return !s.hasForeignName() }), nil
 }
 
 // skippedURL returns the URL of the newest deleted snapshot that is from another cluster, or is later and from another installation.
@@ -150,9 +150,10 @@ func ignoredURL(chosen Snapshot, candidates []Snapshot) string {
 // all includes the snapshots after the query's time, which show which installation continued. Both are sorted newest first.
 func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapshot) (Snapshot, error) {
 	matching := groupByInstallation(candidates)
-	contenders, err := c.contenders(ctx, filter(all, func(s Snapshot) bool {
+	ofMatchingInstallations := filter(all, func(s Snapshot) bool {
 		return s.ClusterID == candidates[0].ClusterID && matching[s.Installation()] != nil
-	}))
+	})
+	contenders, err := c.contenders(ctx, ofMatchingInstallations)
 	if err != nil {
 		return Snapshot{}, err
 	}

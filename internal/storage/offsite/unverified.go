@@ -40,11 +40,11 @@ func mayBeNewer(s, chosen Snapshot) bool {
 		return true
 	case s.Installation() == chosen.Installation():
 		return s.Index > chosen.Index
-	case !s.stored.IsZero():
+	case !s.stored.IsZero(): // a bucket's clock orders different installations
 		return s.stored.After(chosen.stored)
 	case s.ClusterID != chosen.ClusterID:
 		return false
-	case s.WriterID == "":
+	case s.hasForeignName():
 		return s.Index > chosen.Index
 	default: // another installation in a directory, which has no clock of its own
 		return s.Index > chosen.Receipt.Supersedes[s.Installation()]

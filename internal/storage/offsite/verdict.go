@@ -113,9 +113,11 @@ func (l Lineage) contenders() []Snapshot {
 
 // without drops each installation that another one removes. If none would remain, the receipts form a cycle, and prove nothing.
 func (l Lineage) without(removes func(h, other head) bool) Lineage {
-	kept := slices.DeleteFunc(slices.Clone(l), func(other head) bool {
+	isRemoved := func(other head) bool {
 		return slices.ContainsFunc(l, func(h head) bool { return h.Installation() != other.Installation() && removes(h, other) })
-	})
+	}
+
+	kept := slices.DeleteFunc(slices.Clone(l), isRemoved)
 	if len(kept) == 0 {
 		return l
 	}
@@ -174,10 +176,14 @@ func (s Snapshot) displaces(other Snapshot) bool {
 // hasUnchangedClone reports whether other still has the data with which it was cloned from s.
 func (s Snapshot) hasUnchangedClone(other Snapshot) bool {
 	revision := other.receipt().Revision
+	if revision == "" || !slices.Contains(s.receipt().Cloned, revision) {
+		return false
+	}
+
 	isDescendant := other.reach(s.Installation()) > 0
 	isSibling := s.reach(other.Installation()) == 0
-	claimsToo := isSibling && slices.Contains(other.receipt().Cloned, revision)
-	return revision != "" && slices.Contains(s.receipt().Cloned, revision) && !isDescendant && !claimsToo
+	isMutual := isSibling && slices.Contains(other.receipt().Cloned, revision) // each calls the other its clone
+	return !isDescendant && !isMutual
 }
 
 // isAheadOf reports whether s continues one of other's ancestors past the point at which other left it.

@@ -67,11 +67,11 @@ func (in *inbox) rewind(snapshot raft.InstallSnapshotRequest) error {
 // DropAbandonedLog empties the log if a snapshot of another history has replaced the state. A crash can come between the two,
 // and the log's terms may match by chance. Call it before anything reads the log.
 func DropAbandonedLog(log Log, snapshots raft.SnapshotStore) error {
-	wanted, err := log.GetUint64([]byte(abandonedKey))
+	timelineHash, err := log.GetUint64([]byte(abandonedKey))
 	if err != nil {
 		return err
 	}
-	if wanted == 0 {
+	if timelineHash == 0 { // no replacement is pending
 		return nil
 	}
 
@@ -84,7 +84,8 @@ func DropAbandonedLog(log Log, snapshots raft.SnapshotStore) error {
 		return err
 	}
 
-	if hashOf(snapshot.Peers) == wanted && last > 0 {
+	isStateReplaced := hashOf(snapshot.Peers) == timelineHash // Peers holds the snapshot's timeline
+	if isStateReplaced && last > 0 {
 		if err := log.DeleteRange(first, last); err != nil {
 			return fmt.Errorf("empty the log: %w", err)
 		}

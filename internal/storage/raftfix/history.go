@@ -71,6 +71,7 @@ func (t timeline) readUpTo(log Log, last uint64) (timeline, error) {
 		}
 		t = t.with(&entry)
 
+		// Terms never decrease, so a binary search counts the following entries of the same term.
 		var err error
 		sameTerm := sort.Search(int(last-entry.Index), func(i int) bool {
 			term, readErr := termAt(log, entry.Index+1+uint64(i))
@@ -158,7 +159,7 @@ func (h *history) stored(entries []*raft.Log) {
 	h.timeline = h.timeline.with(entries...)
 }
 
-// deleted ignores the entries that a snapshot includes.
+// recordDeleted shortens the timeline after the log has lost a range. It ignores the entries that a snapshot includes.
 func (h *history) deleted(from, to uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -188,8 +188,8 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 		return nil, errLeftOut
 	}
 
-	shown := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no more
-	forked, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), shown)
+	fromEntries := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no timeline
+	forked, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), fromEntries)
 	if err != nil {
 		return nil, err
 	}
@@ -201,8 +201,9 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 	verified := lastIndex(&req)
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, verified)
 
-	if verified > 0 {
-		defer in.log.phantom.Store(0)
+	isHeartbeat := verified == 0
+	if !isHeartbeat {
+		defer in.log.phantom.Store(0) // skipSnapshot may set it
 		if err := in.skipSnapshot(&req); err != nil {
 			return nil, err
 		}
@@ -214,7 +215,7 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 	}
 
 	in.state.Report().addTo(resp)
-	if !resp.Success || verified == 0 {
+	if !resp.Success || isHeartbeat {
 		return resp, nil
 	}
 	in.verifiedTerm = req.Term
@@ -239,7 +240,8 @@ func (in *inbox) skipSnapshot(req *raft.AppendEntriesRequest) error {
 		return err
 	}
 
-	startsInLog := first > 0 && max(req.PrevLogEntry, 1) >= first
+	isLogEmpty := first == 0
+	startsInLog := !isLogEmpty && max(req.PrevLogEntry, 1) >= first // without a previous entry, the request starts at 1
 	if startsInLog {
 		return nil
 	}
@@ -262,7 +264,7 @@ func (in *inbox) skipSnapshot(req *raft.AppendEntriesRequest) error {
 	included := min(snapshot.index, lastIndex(req)) - req.PrevLogEntry
 	req.Entries = req.Entries[included:]
 	req.PrevLogEntry, req.PrevLogTerm = 0, 0
-	if first == 0 {
+	if isLogEmpty {
 		in.log.phantom.Store(snapshot.index + 1)
 	}
 	return nil
@@ -274,8 +276,9 @@ func (in *inbox) continuesSnapshot(req *raft.AppendEntriesRequest, snapshot posi
 	case req.PrevLogEntry == snapshot.index:
 		return req.PrevLogTerm == snapshot.term
 	case lastIndex(req) >= snapshot.index:
-		return req.Entries[snapshot.index-req.PrevLogEntry-1].Term == snapshot.term
-	default:
+		atSnapshotEnd := req.Entries[snapshot.index-req.PrevLogEntry-1]
+		return atSnapshotEnd.Term == snapshot.term
+	default: // the request ends inside the snapshot, so it has no term to compare
 		return req.Term == in.verifiedTerm
 	}
 }

@@ -115,6 +115,7 @@ func (in *inbox) restore(req raft.InstallSnapshotRequest, received Received, t t
 	in.history.expect(&t)
 	defer in.history.expect(nil)
 
+	// The snapshot is already stored, so Raft gets an empty body.
 	received.Offer()
 	req.Size = 0
 	resp, err := deliver[*raft.InstallSnapshotResponse](in, raft.RPC{Command: &req, Reader: strings.NewReader("")})
@@ -134,7 +135,7 @@ func (in *inbox) hasEntry(entry position, leaderTerm uint64, leader timeline) (b
 	if err != nil {
 		return false, err
 	}
-	if term != 0 {
+	if isInLog := term != 0; isInLog {
 		return term == entry.term, nil
 	}
 

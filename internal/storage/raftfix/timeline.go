@@ -95,7 +95,7 @@ func (t timeline) with(entries ...*raft.Log) timeline {
 				next.began = uint64(entry.AppendedAt.UnixNano())
 			}
 
-			kept := t.epochs[max(len(t.epochs)+1-maxEpochs, 0):]
+			kept := t.epochs[max(len(t.epochs)+1-maxEpochs, 0):] // drop the oldest, to leave room for next
 			t.epochs = append(slices.Clip(kept), next)
 			t.last = entry.Index
 		}
@@ -131,7 +131,7 @@ func (t timeline) forksFrom(other timeline) bool {
 //
 // A wrong clock costs Raft no safety. Without a revert, other can never be elected, and t has all that other could still commit.
 func (t timeline) supersedes(other timeline) bool {
-	other.committed = other.last
+	other.committed = other.last // compare its uncommitted entries too
 	if !t.forksFrom(other) {
 		return false
 	}
@@ -191,7 +191,7 @@ func decodeTimeline(b []byte) timeline {
 		numbers = append(numbers, n)
 		rest = rest[size:]
 	}
-	if len(numbers) == 0 || len(numbers)%3 != 0 {
+	if len(numbers) == 0 || len(numbers)%3 != 0 { // the header and each epoch have three numbers
 		return timeline{}
 	}
 

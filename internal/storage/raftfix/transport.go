@@ -101,7 +101,7 @@ func (t *transport) AppendEntries(
 		return err
 	}
 
-	// A follower that rejects the entries is repaired at once, because Raft may wait ten seconds before it tries again.
+	// Repair before sending if that is due, or else right after a rejection: Raft may wait ten seconds before it tries again.
 	if !t.follower(id, req.Term).isRepairDue() {
 		if err := t.sendEntries(id, addr, req, resp); err != nil {
 			return err
