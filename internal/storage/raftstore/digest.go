@@ -156,7 +156,7 @@ func hashStream(stream *stateReader) (string, error) {
 			time.Sleep(hashPause)
 			resumed = time.Now()
 		}
-		stream.buf.Reset()
+		stream.buf.Reset() // only the checksum is needed
 		stream.fill()
 	}
 

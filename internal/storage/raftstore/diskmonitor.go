@@ -108,7 +108,7 @@ func (d *diskMonitor) check() error {
 	}
 }
 
-// admit returns an error if there is no room for entry.
+// admit returns an error if there is no room for entry. While a disk is full, it charges entry to fullAllowance.
 func (d *diskMonitor) admit(entry []byte) error {
 	if bytes.HasPrefix(entry, []byte{restoreVersion, restoreAbort}) { // frees space
 		return nil
@@ -161,7 +161,7 @@ func (d *diskMonitor) watchSpace(ctx context.Context) {
 	for awaitTick(ctx) {
 		d.measure()
 		isFull := d.full.Load() != nil
-		if wasFull {
+		if wasFull { // a start on a full disk deletes the reserve
 			d.home.ensureReserve()
 		}
 		wasFull = isFull
@@ -232,7 +232,7 @@ func findFullQuorum(p *peer) (full error) {
 		}
 	}
 
-	if 2*withRoom > voters {
+	if majorityHasRoom := 2*withRoom > voters; majorityHasRoom {
 		return nil
 	}
 	return full

@@ -94,14 +94,14 @@ func (s *Store) repairLog() error {
 	}
 
 	fs := s.home.slowFS(context.Background())
-	if damage := s.home.verifyVerdict(fs); damage != nil {
+	if verdictErr := s.home.verifyVerdict(fs); verdictErr != nil {
 		if err := s.home.writeVerdict(); err != nil {
 			return err
 		}
 	}
 
-	if damage := s.verifyLog(fs); damage != nil {
-		purgeErr := s.limit.purge()
+	if logErr := s.verifyLog(fs); logErr != nil {
+		purgeErr := s.limit.purge() // matters only if the damage remains
 		if err := s.verifyLog(fs); err != nil {
 			s.home.purgeFailed.Store(true)
 			return errors.Join(err, purgeErr)

@@ -40,10 +40,10 @@ func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 	return c
 }
 
-// version returns the version of folder, and starts tracking it. The caller holds f.mu.
+// version returns the version of folder, or 0 if it is unknown, and starts tracking it. The caller holds f.mu.
 func (f *folders) version(folder string) uint64 {
-	version, ok := f.m[folder]
-	if ok || f.last == 0 {
+	version, isTracked := f.m[folder]
+	if isTracked || f.last == 0 {
 		return version
 	}
 
@@ -52,7 +52,7 @@ func (f *folders) version(folder string) uint64 {
 	}
 
 	if f.busy {
-		f.open = append(f.open, folder)
+		f.open = append(f.open, folder) // its version stays 0 until the commit
 	} else {
 		version = f.last
 	}
@@ -93,6 +93,7 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 		return
 	}
 
+	// A move affects every folder above its key, up to the root "".
 	for _, move := range moves {
 		key := move.Key
 		for end := len(key); end >= 0; end-- {

@@ -26,7 +26,7 @@ const (
 // maxGroupWait returns how long a group may wait, given the duration of the last commit.
 func maxGroupWait(commit time.Duration) time.Duration { return min(2*commit, longestGather) }
 
-// shouldWait reports whether the next group waits, and sets wanted. committed is the size of the last group,
+// planWait decides whether the next group waits, and sets wanted. committed is the size of the last group,
 // and queued is the number of entries that arrived during its commit.
 func (g *batchDelay) shouldWait(committed, queued int) bool {
 	switch {
@@ -34,7 +34,7 @@ func (g *batchDelay) shouldWait(committed, queued int) bool {
 	case strays*queued <= committed: // its wait succeeded
 		g.penalty /= 2
 		g.retries = 0
-	case g.retries < gatherRetries:
+	case g.retries < gatherRetries: // it waited for too few
 		g.retries++
 	default:
 		g.backOff()
@@ -43,7 +43,7 @@ func (g *batchDelay) shouldWait(committed, queued int) bool {
 	g.wanted = 0
 	if g.pause > 0 {
 		g.pause--
-	} else if committed+queued > 1 {
+	} else if committed+queued > 1 { // a lone writer never waits
 		g.wanted = committed + queued
 	}
 	return g.wanted > 0

@@ -30,7 +30,8 @@ func (l *leadership) watch() {
 	for {
 		select {
 		case <-l.peer.raft.LeaderCh(): // keeps only the last change, which may be older than the announced term
-			if l.peer.raft.State() == raft.Leader && l.current.Load() == l.peer.raft.CurrentTerm() {
+			isAnnounced := l.peer.raft.State() == raft.Leader && l.current.Load() == l.peer.raft.CurrentTerm()
+			if isAnnounced {
 				continue
 			}
 

@@ -67,6 +67,7 @@ func (f *logFiles) SetStable(key, value []byte) error {
 	return f.write(func() error { return f.MetaStore.SetStable(key, value) })
 }
 
+// write runs change, which writes the index, and remembers the file's new checksum.
 func (f *logFiles) write(change func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -140,13 +141,14 @@ func (l *retryLog) verifySegments(fs vfs.FS) error {
 			continue
 		}
 
-		now, _, err := l.listSegments(files)
+		// The failure is damage only if the segment was not truncated or deleted meanwhile.
+		current, _, err := l.listSegments(files)
 		if err != nil {
 			return err
 		}
 
 		isSame := func(other types.SegmentInfo) bool { return other.ID == s.ID && other.MaxIndex == s.MaxIndex }
-		if slices.ContainsFunc(now, isSame) { // it may have been truncated or deleted
+		if slices.ContainsFunc(current, isSame) {
 			return damagedFile(path, damage)
 		}
 	}
@@ -185,7 +187,8 @@ func verifySegment(fs vfs.FS, path string, s types.SegmentInfo, last uint64) err
 	}
 
 	intact := scanTail(content)
-	lacksEntries := s.BaseIndex+uint64(len(intact.offsets)) <= last
+	firstUnreadable := s.BaseIndex + uint64(len(intact.offsets))
+	lacksEntries := firstUnreadable <= last
 	lacksIndex := isSealed && intact.index == 0
 	if lacksEntries || lacksIndex {
 		return fmt.Errorf("it is unreadable after byte %d", intact.end)

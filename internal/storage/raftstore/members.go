@@ -135,7 +135,7 @@ func (s *Store) transfer(ctx context.Context, id raft.ServerID) error {
 	}
 	defer s.transferring.Store(false)
 
-	// An entry that is still queued would make the successor's log too short to win.
+	// An entry that is still queued would make the successor's log too short to win. Acquiring all of inflight waits for those.
 	drain, cancel := context.WithTimeout(ctx, s.raft.ReloadableConfig().ElectionTimeout)
 	defer cancel()
 	if err := s.proposals.inflight.Acquire(drain, maxInflight); err != nil {

@@ -132,19 +132,19 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 	}
 	defer func() { err = errors.Join(err, existing.Close()) }()
 
-	other := s.place.Load().other()
-	staging, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{other}, UpperBound: []byte{other + 1}})
+	stagingPrefix := s.place.Load().other()
+	staging, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{stagingPrefix}, UpperBound: []byte{stagingPrefix + 1}})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, staging.Close()) }()
 
-	var wanted []byte
+	var stagingKey []byte
 	for ok := existing.First(); ok; ok = existing.Next() {
-		key := existing.Key()[1:]
-		wanted = append(append(wanted[:0], other), key...)
-		positioned := staging.SeekGE(wanted)
-		found := positioned && bytes.Equal(staging.Key(), wanted)
+		key := existing.Key()[1:] // without the prefix byte
+		stagingKey = append(append(stagingKey[:0], stagingPrefix), key...)
+		positioned := staging.SeekGE(stagingKey)
+		found := positioned && bytes.Equal(staging.Key(), stagingKey)
 		staged := found && bytes.HasPrefix(staging.Value(), make([]byte, versionSize)) // a staged pair has version 0
 
 		stored, err := existing.ValueAndErr()
@@ -169,7 +169,7 @@ func (s *state) copyExisting(deletes []storage.Write) error {
 		deleted[w.Key] = true
 	}
 
-	at := *s.place.Load()
+	place := *s.place.Load()
 	batch := s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // only frees memory
 
@@ -179,8 +179,9 @@ func (s *state) copyExisting(deletes []storage.Write) error {
 			return nil
 		}
 
-		binary.BigEndian.PutUint64(version[:], at.version(binary.BigEndian.Uint64(stored)))
-		if err := setDeferred(batch, at.other(), string(key), version[:], stored[versionSize:]); err != nil {
+		storedVersion, value := binary.BigEndian.Uint64(stored), stored[versionSize:]
+		binary.BigEndian.PutUint64(version[:], place.version(storedVersion))
+		if err := setDeferred(batch, place.other(), string(key), version[:], value); err != nil {
 			return err
 		}
 		if batch.Len() < restorePiece {

@@ -73,7 +73,7 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	defer p.waiters.Add(-1)
 	waiting := p.waiting.Add(size)
 	defer p.waiting.Add(-size)
-	if waiters > maxWaiters || waiting > maxWaiting {
+	if waiters > maxWaiters || waiting > maxWaiting { // both include this write, which the message leaves out
 		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, waiters-1, (waiting-size)>>20)
 	}
 
@@ -83,7 +83,7 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	defer stop()
 
 	if err := p.inflight.Acquire(wait, weight); err != nil {
-		if ctx.Err() == nil {
+		if ctx.Err() == nil { // so p.ending canceled the wait
 			return storage.ErrClosed
 		}
 		return fmt.Errorf("raftstore: wait to write: %w", err)

@@ -18,11 +18,12 @@ type recentLog [recentEntries]atomic.Pointer[raft.Log]
 // add caches stored entries, which must not change afterwards.
 func (r *recentLog) add(entries []*raft.Log) {
 	for _, e := range entries {
-		place := &r[e.Index%recentEntries]
+		slot := &r[e.Index%recentEntries]
 		if len(e.Data)+len(e.Extensions) > recentSize {
-			e = nil
+			slot.Store(nil)
+		} else {
+			slot.Store(e)
 		}
-		place.Store(e)
 	}
 }
 

@@ -47,7 +47,9 @@ func (m *sealingMeta) CommitState(state types.PersistentState) error {
 	state.Segments = slices.Clone(state.Segments)
 	indexStarts := map[uint64]uint64{}
 	for i, s := range state.Segments {
-		if s.SealTime.IsZero() || s.IndexStart != 0 {
+		isSealed := !s.SealTime.IsZero()
+		hasIndexFrame := s.IndexStart != 0
+		if !isSealed || hasIndexFrame {
 			continue
 		}
 
@@ -83,7 +85,8 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 		return 0, err
 	}
 	tail := scanTail(b)
-	if s.BaseIndex+uint64(len(tail.offsets)) <= s.MaxIndex {
+	firstUnreadable := s.BaseIndex + uint64(len(tail.offsets))
+	if firstUnreadable <= s.MaxIndex {
 		return 0, fmt.Errorf("the file is damaged near byte %d, before entry %d: %w", tail.stop, s.MaxIndex, errCorrupt)
 	}
 	if tail.index != 0 { // synced by the append that filled the file; after a failed write, repairTail has run instead

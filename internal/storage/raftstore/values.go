@@ -30,7 +30,7 @@ func (v values) cacheOverwritten(batch storage.Batch, version uint64) {
 	}
 }
 
-// read returns the entry of key. The caller owns its value.
+// read returns the entry of key, which has version 0 if the key does not exist. The caller owns its value.
 func (s *state) read(key string) (e storage.Entry, err error) {
 	version, seq, seenBefore := s.known.peek(key)
 	if seenBefore {

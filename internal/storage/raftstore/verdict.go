@@ -54,6 +54,7 @@ func (s *Store) SavedStates() ([]string, error) {
 	}
 
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, savedPrefix) })
+	// The names end in an index without leading zeros, so a shorter one is older.
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
 	return names, nil
 }
@@ -200,7 +201,7 @@ func (h *home) checkpoint(dir string) error {
 	return saved.writeManifest(manifest{Format: 1, State: stateName(1), Seq: 1, Snapshot: savedSnapshot(applied)})
 }
 
-// copyState copies what is left of a damaged state, which must not prevent its replacement.
+// copyState writes a checkpoint of s. If damage prevents that, it copies the files as they are, so that s can still be replaced.
 func (h *home) copyState(s *state, to string) error {
 	err := s.db.Checkpoint(to)
 	if err == nil {

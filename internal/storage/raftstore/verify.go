@@ -49,7 +49,7 @@ func (s *Store) Verify(ctx context.Context) error {
 	if err != nil {
 		st.trouble.logDamage(err)
 	}
-	st.trouble.verified.Store(err)
+	st.trouble.verified.Store(err) // nil clears an earlier finding
 
 	err = s.verifyLog(fs)
 	if isInconclusive(err) {
@@ -82,6 +82,7 @@ func (s *Store) verifyLog(fs vfs.FS) error {
 	return s.log.(*retryLog).verifySegments(fs)
 }
 
+// verifyVerdict loads the file into a temporary home, so that the verdict of h stays unchanged.
 func (h *home) verifyVerdict(fs vfs.FS) error { return (&home{fs: fs, dir: h.dir}).loadVerdict() }
 
 func (h *home) verifyManifest(fs vfs.FS) error {
@@ -114,6 +115,7 @@ func (h *home) verifyState(fs vfs.FS, s *state) error {
 	}
 
 	// Only opening the directory checks Pebble's other files. That also fails if a flush or a compaction interferes.
+	// So it is damage only if it fails twice, with the same tables and no job running.
 	for range reopenAttempts {
 		tables := tableNames(s.db)
 		check := func() error {

@@ -97,7 +97,7 @@ func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string
 		if len(a.expired(how)) == 0 {
 			continue
 		}
-		if announceErr := announce(""); announceErr != nil {
+		if announceErr := announce(""); announceErr != nil { // no URL, because no upload is in flight
 			continue // without proof that this node still leads, nothing may be deleted
 		}
 
@@ -159,7 +159,8 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 
 // transferLimit catches a transfer that is very slow. The client cancels one that has stalled.
 func transferLimit(size int64) time.Duration {
-	return 10*time.Minute + time.Duration(size/10_000)*time.Second
+	const slowestRate = 10_000 // bytes per second
+	return 10*time.Minute + time.Duration(size/slowestRate)*time.Second
 }
 
 // spool writes a snapshot to file. It returns the snapshot's upload, and its SHA-256.
@@ -231,13 +232,15 @@ func (a *attempt) markExtra(created time.Time) {
 	h := a.history
 	limit := a.plan.Retain + maxUndeleted
 	if len(h.Extra) >= limit {
-		h.Extra = slices.DeleteFunc(h.Extra, func(ms int64) bool {
-			return !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.Created.UnixMilli() == ms })
-		})
+		h.Extra = slices.DeleteFunc(h.Extra, func(ms int64) bool { return !a.isListed(ms) })
 	}
 
 	newest := h.Extra[:min(len(h.Extra), limit-1)]
 	h.Extra = slices.Insert(newest, 0, created.UnixMilli())
+}
+
+func (a *attempt) isListed(createdMillis int64) bool {
+	return slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.Created.UnixMilli() == createdMillis })
 }
 
 // maxUndeleted bounds history.Extra while uploads or deletions fail.
@@ -258,14 +261,15 @@ const cloneGrace = 2 * forkCheckEvery
 // So it spares the last snapshot from before each recent election, unless an upload needs the space.
 func (a *attempt) expired(how pruning) []Snapshot {
 	expired := a.plan.expired(a.describe(), how)
-	if !a.stored {
+	if !a.stored { // the upload needs the space
 		return expired
 	}
 
 	own := a.listing.Own(a.self.Writer)
-	for _, index := range a.uploads.termEndsSince(time.Now().Add(-cloneGrace)) {
-		if i := slices.IndexFunc(own, func(s offsite.Snapshot) bool { return s.Index <= index }); i >= 0 {
-			expired = slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == own[i].URL })
+	for _, termEnd := range a.uploads.termEndsSince(time.Now().Add(-cloneGrace)) {
+		spared := slices.IndexFunc(own, func(s offsite.Snapshot) bool { return s.Index <= termEnd }) // own is newest first
+		if spared >= 0 {
+			expired = slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == own[spared].URL })
 		}
 	}
 	return expired

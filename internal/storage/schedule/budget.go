@@ -58,8 +58,8 @@ func (p Plan) excessiveDelay(st Status, changed time.Time) time.Duration {
 		return 0
 	}
 
-	wait := min(p.changeDue(st, changed).Sub(changed), p.Interval)
-	if wait-p.OnChange <= max(p.OnChange, toleratedDelay) {
+	wait := min(p.changeDue(st, changed).Sub(changed), p.Interval) // an interval snapshot ignores the limits
+	if excess := wait - p.OnChange; excess <= max(p.OnChange, toleratedDelay) {
 		return 0
 	}
 	return wait
@@ -90,7 +90,8 @@ func (t *throttle) recordChange() {
 func (t *throttle) waiveDebt(st Status, now time.Time) Status {
 	changed := time.Unix(0, t.quietEnded.Load())
 	clockWentBack := changed.After(now)
-	if !changed.Before(st.LastStart) && !clockWentBack {
+	awaitsSnapshot := !changed.Before(st.LastStart)
+	if awaitsSnapshot && !clockWentBack {
 		st.PaidUntil = time.Time{}
 	}
 	return st

@@ -33,7 +33,7 @@ func isRoutine(key string) bool {
 			"lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/")
 	}
 
-	_, rest, _ = strings.Cut(rest, "/")
+	_, rest, _ = strings.Cut(rest, "/") // skip the namespace's ID
 	return hasAnyPrefix(rest,
 		"token/id/", "token/accessor/", "token/custom/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
 		"lease/", "quota/held/", "quota/freed/", "mfa/login/", "oidc/code/", "oidc/access/")

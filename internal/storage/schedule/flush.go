@@ -38,7 +38,7 @@ func (s *Scheduler) flushPlan(ctx context.Context, name string) error {
 			return nil
 		}
 		if errors.Is(err, errWorkerStopped) {
-			continue
+			continue // a changed plan gets a new worker
 		}
 
 		if !s.HasPending(name) { // the snapshot may be stored although pruning timed out

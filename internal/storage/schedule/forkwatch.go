@@ -45,13 +45,16 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	}
 
 	return w.update(ctx, func(st *Status) {
-		showsRival := strings.Contains(st.LastError, path.Base(st.Bucket.Rival)) // it may show a failed deletion instead
+		// Replace LastError only if it is the old warning. It may show a failed deletion instead.
+		var showsWarning bool
 		if st.Bucket.Rival == "" {
-			showsRival = st.LastError == st.Bucket.warning(w.name)
+			showsWarning = st.LastError == st.Bucket.warning(w.name)
+		} else {
+			showsWarning = strings.Contains(st.LastError, path.Base(st.Bucket.Rival))
 		}
 
 		st.Bucket.setRival(verdict, i)
-		if showsRival {
+		if showsWarning {
 			st.LastError = st.Bucket.warning(w.name)
 		}
 	})

@@ -57,9 +57,9 @@ func (h history) warning(name string) string {
 	}
 
 	missing := "That snapshot may have changes that this cluster lacks"
-	if !h.Missing[0].IsZero() && h.Missing[0].Before(h.Missing[1]) {
+	if from, to := h.Missing[0], h.Missing[1]; !from.IsZero() && from.Before(to) {
 		missing = fmt.Sprintf("This cluster lacks any changes that were made there between %s and %s",
-			h.Missing[0].Format(time.RFC3339), h.Missing[1].Format(time.RFC3339))
+			from.Format(time.RFC3339), to.Format(time.RFC3339))
 	}
 
 	return fmt.Sprintf("the snapshot was stored, but a restore would not choose it, because another copy of this cluster stored %s. "+
@@ -78,7 +78,8 @@ func (a *attempt) identify(ctx context.Context) error {
 	resumed := slices.Contains(w.Resumed, a.name)
 
 	// An earlier release changes data without deleting the revision.
-	if len(w.Uploads) > 0 && w.Ledgers == nil {
+	writtenByEarlierRelease := len(w.Uploads) > 0 && w.Ledgers == nil
+	if writtenByEarlierRelease {
 		if err := dropRevision(ctx, a.Raw()); err != nil {
 			return err
 		}
@@ -197,6 +198,7 @@ func (a *attempt) checkOriginal() error {
 		return nil
 	}
 
+	// The first listing sets the baseline. Only a later snapshot shows that the original still runs.
 	if a.history.Seen == nil {
 		a.history.Seen = new(a.judge().LastIndexes[offsite.InstallationOf(origin.Writer)])
 	}
@@ -229,7 +231,7 @@ func (a *attempt) checkRival(ctx context.Context) error {
 	}
 	a.Logger.Warn(a.history.warning(a.name))
 
-	index := a.listing.Snapshots[0].Index
+	index := a.listing.Snapshots[0].Index // upload put its snapshot first
 	if index > verdict.ObsoleteUpTo {
 		return nil
 	}

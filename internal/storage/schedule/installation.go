@@ -65,7 +65,8 @@ func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta, r
 	if err := json.Unmarshal(record, &source); err != nil || source.ID == "" {
 		return nil
 	}
-	_, err := ensureRevision(ctx, raw, fmt.Sprintf("%s-%08x%08x", source.ID, uint32(meta.Created.UnixMilli()), uint32(meta.Index)))
+	revision := fmt.Sprintf("%s-%08x%08x", source.ID, uint32(meta.Created.UnixMilli()), uint32(meta.Index))
+	_, err := ensureRevision(ctx, raw, revision)
 	return err
 }
 

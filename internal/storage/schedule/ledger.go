@@ -100,9 +100,9 @@ func (l ledger) add(u offsite.Upload, sum string) ledger {
 		Revision: u.Revision,
 	})
 
-	// The upload at i+1 is no longer one of the exactUploads newest.
-	if i := len(l) - exactUploads - 2; i >= 0 && l[i].Term == l[i+1].Term {
-		return l.mergeWithNext(i)
+	agedOut := len(l) - exactUploads - 1 // this upload has just left the exactUploads newest
+	if agedOut > 0 && l[agedOut-1].Term == l[agedOut].Term {
+		return l.mergeWithNext(agedOut - 1)
 	}
 	if len(l) > maxSpans {
 		return l.mergeWithNext(0)

@@ -30,7 +30,9 @@ func (s *Scheduler) SnapshotNow(ctx context.Context, name string) (Status, error
 		if err != nil {
 			return Status{}, err
 		}
-		if st, err := w.submit(ctx, snapshotRequest{}); !errors.Is(err, errWorkerStopped) {
+
+		st, err := w.submit(ctx, snapshotRequest{})
+		if !errors.Is(err, errWorkerStopped) { // otherwise try the plan's next worker
 			return st, err
 		}
 	}
@@ -139,6 +141,7 @@ func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
 		return st, err
 	}
 
+	// snapshot reports its outcome only in the status, where the start time identifies this attempt.
 	st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
 	if err != nil {
 		return st, err

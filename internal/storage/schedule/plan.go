@@ -81,7 +81,7 @@ func (p Plan) keys() keys {
 // Key returns the storage key of the plan with this name.
 func (p Plan) Key(name string) string { return p.keys().config + name }
 
-// location identifies where the plan's snapshots are stored, and under which names.
+// location identifies where the plan's snapshots are stored, and under which names: host, bucket, path prefix and file prefix.
 func (p Plan) location() [4]string {
 	if p.S3 == nil {
 		return [4]string{2: p.PathPrefix, 3: p.FilePrefix}
@@ -147,7 +147,8 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 		if err != nil {
 			return err
 		}
-		st.Due = st.Due || st.URL != "" || st.ConsecutiveErrors > 0
+		isInFlight := st.URL != ""
+		st.Due = st.Due || isInFlight || st.ConsecutiveErrors > 0
 		st.URL = ""
 	} else {
 		// A Resume is valid only for the location that the plan had then.
@@ -156,7 +157,7 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 		}
 	}
 
-	Delete(tx, name)
+	Delete(tx, name) // the plan may move between basicKeys and extendedKeys
 	if err := storage.PutJSON(tx, p.keys().status+name, st); err != nil {
 		return err
 	}

@@ -116,13 +116,15 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 		return selected.Rehearsal
 	}
 
+	const maxDownloadAge = rehearseEvery + 2*time.Hour // leaves time for the next download to finish
 	last := r.downloaded.Load()
-	if last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > rehearseEvery+2*time.Hour {
+	if last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > maxDownloadAge {
 		return Rehearsal{Err: ErrRehearsing}
 	}
 	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownload)}
 }
 
+// request asks run for a download, and waits for it for at most rehearsalWait.
 func (r *rehearser) request(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
 	defer cancel()
@@ -195,6 +197,7 @@ func (t *outcome) continueFailure(last *outcome) {
 
 // retryDue reports whether the backoff after the failure t has passed. A new snapshot shortens it, because it may be the repair.
 func (t *outcome) retryDue(st Status) bool {
+	// Waiting as long as the failures have lasted doubles the wait each time.
 	wait := min(max(t.failingFor, rehearsalRetry), longestRehearsalRetry)
 	if t.status.LastURL != st.LastURL {
 		wait = min(t.failingFor, longestRetry)
@@ -266,6 +269,7 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 	return t
 }
 
+// dryRunRestore selects a snapshot, and optionally downloads and verifies it. It records the bytes read and the restore block's errors in t.
 func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) error {
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
@@ -302,7 +306,7 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 		return unrestorableError{err}
 	}
 
-	if t.RestoreBlock == nil {
+	if blockChoseIt := t.RestoreBlock == nil; blockChoseIt {
 		read, err := w.RestoreBlock.checkDownload(ctx, w.plan, chosen)
 		t.read += read
 		t.blockDownload = err

@@ -61,7 +61,8 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	r.Name = name
 	r.Next = r.Plan.next(st, changed, now).UTC()
 	if delay := max(r.Plan.excessiveDelay(st, changed), recentDelay); delay > 0 {
-		r.Delay = max(delay, min(r.lastCost(), r.Plan.Interval))
+		longestWait := min(r.lastCost(), r.Plan.Interval) // see charge
+		r.Delay = max(delay, longestWait)
 	}
 	if !changed.IsZero() {
 		r.Behind = max(now.Sub(changed), 0).Truncate(time.Second) + time.Second

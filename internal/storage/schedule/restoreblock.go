@@ -48,7 +48,8 @@ func (b *RestoreBlock) checkDownload(ctx context.Context, p Plan, s offsite.Snap
 	if b == nil {
 		return 0, nil
 	}
-	if p.S3.AccessKeyID == "" && !b.usesOtherEndpoint(p) {
+	sharesCredentials := p.S3.AccessKeyID == "" // both then use the server's
+	if sharesCredentials && !b.usesOtherEndpoint(p) {
 		return 0, nil
 	}
 

@@ -90,7 +90,7 @@ type periodRule struct {
 	period time.Time // of the snapshot that it kept last
 }
 
-// keeps must be called in order, newest first.
+// claimPeriod uses up one of the rule's periods, and reports true, if created is in a new one. Call it in order, newest first.
 func (r *periodRule) keeps(created time.Time) bool {
 	period := created.Truncate(r.length)
 	if r.left <= 0 || period.Equal(r.period) {

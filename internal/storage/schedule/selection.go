@@ -61,7 +61,7 @@ func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Durati
 		done, started := r.selector.start(ctx, r.selectAgain)
 		select {
 		case <-done:
-			if started {
+			if started { // another caller's selection may already be stale, so the loop checks it
 				return r.selected.Load()
 			}
 		case <-ctx.Done():

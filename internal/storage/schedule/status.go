@@ -100,22 +100,25 @@ func (st *Status) fail(now time.Time, c time.Duration, cause string) {
 // next returns the start of the next attempt, or zero if the plan is paused.
 // changed is the time of the oldest change that is not backed up, or zero.
 func (p Plan) next(st Status, changed, now time.Time) time.Time {
-	next := st.Start.Add(p.Interval)
+	afterInterval := st.Start.Add(p.Interval)
+	hasChange := !changed.IsZero()
+
+	// The first match applies, so the backoff after a failure takes precedence over a change.
 	switch {
 	case st.Bucket.Paused:
 		return time.Time{}
 	case st.Due || st.Start.IsZero() || st.Start.After(now): // a start in the future: the clock was set back
 		return now
-	case st.ConsecutiveErrors >= lastingFailure && changed.IsZero():
-		return earliest(next, latest(st.RetryAt, st.Start.Add(idleRetry)))
+	case st.ConsecutiveErrors >= lastingFailure && !hasChange:
+		return earliest(afterInterval, latest(st.RetryAt, st.Start.Add(idleRetry)))
 	case st.ConsecutiveErrors > 0 && !st.RetryAt.IsZero():
-		return earliest(next, st.RetryAt)
-	case p.OnChange > 0 && !changed.IsZero():
-		return earliest(next, p.changeDue(st, changed))
+		return earliest(afterInterval, st.RetryAt)
+	case p.OnChange > 0 && hasChange:
+		return earliest(afterInterval, p.changeDue(st, changed))
 	case st.ConsecutiveErrors == 0 && !st.IntervalStart.IsZero(): // extra snapshots do not postpone it
 		return st.IntervalStart.Add(p.Interval)
 	}
-	return next
+	return afterInterval
 }
 
 // extraAfter returns the start of the last interval snapshot if a snapshot at now would be an extra one, and otherwise zero.

@@ -59,7 +59,8 @@ func (w *worker) run(ctx context.Context) {
 	}
 
 	for {
-		if err := w.tick(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, errPlanChanged) {
+		err := w.tick(ctx)
+		if err != nil && ctx.Err() == nil && !errors.Is(err, errPlanChanged) {
 			w.Logger.Error("cannot update the status of a snapshot schedule; trying again", "name", w.name, "error", err)
 		}
 
@@ -90,7 +91,7 @@ func (w *worker) tick(ctx context.Context) error {
 
 	now := time.Now()
 	changed := w.backlog.oldest()
-	if st.URL != "" {
+	if st.URL != "" { // an attempt announced its upload, but recorded no outcome
 		return w.update(ctx, func(st *Status) {
 			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
 		})
@@ -106,7 +107,7 @@ func (w *worker) tick(ctx context.Context) error {
 	}
 
 	next := w.plan.next(w.throttle.waiveDebt(st, now), changed, now)
-	if !next.IsZero() && !now.Before(next) {
+	if isPaused := next.IsZero(); !isPaused && !now.Before(next) {
 		return w.snapshot(ctx, st, now)
 	}
 
@@ -142,7 +143,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	w.backlog.begin()
 
 	var url string
-	size, failure := a.store(ctx, &h, func(announced string) error {
+	announce := func(announced string) error {
 		url = announced
 		return w.update(ctx, func(st *Status) {
 			st.Start = start.UTC()
@@ -150,7 +151,8 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 			st.Due = false
 			st.Bucket = h
 		})
-	})
+	}
+	size, failure := a.store(ctx, &h, announce)
 	if ctx.Err() != nil || errors.Is(failure, errPlanChanged) {
 		return nil
 	}

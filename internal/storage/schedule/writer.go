@@ -54,7 +54,7 @@ func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
 
 // forgot reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
 func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
-	if s.WriterID != w.ID {
+	if s.WriterID != w.ID { // the installation's earlier writers all stopped at the last restore
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}
 
@@ -63,7 +63,7 @@ func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
 			return !w.ledger(name).has(s)
 		}
 	}
-	return true
+	return true // no upload of that plan is recorded
 }
 
 // ledger returns the uploads of the plan called name. An earlier release recorded only the last index.
@@ -74,6 +74,7 @@ func (w writer) ledger(name string) ledger {
 	return w.Ledgers[name]
 }
 
+// isRestored reports whether key has not been written since a restore. See anchorKey.
 func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
 	anchor, err := tx.Version(ctx, anchorKey)
 	if err != nil {
@@ -148,7 +149,7 @@ func (w writer) successor(i installation) writer {
 		}
 	}
 
-	delete(next.Supersedes, i.ID)
+	delete(next.Supersedes, i.ID) // after a rollback, the parent is of this installation
 	return next
 }
 

@@ -144,12 +144,12 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) (wrapped []byte, err error)
 			return err
 		}
 
-		again, err := c.decrypt(ctx, e.DataKey)
-		defer clear(again)
+		decrypted, err := c.decrypt(ctx, e.DataKey)
+		defer clear(decrypted)
 		if err != nil {
 			return err
 		}
-		if subtle.ConstantTimeCompare(again, dataKey) != 1 {
+		if subtle.ConstantTimeCompare(decrypted, dataKey) != 1 {
 			return errWrongDataKey
 		}
 		return nil
@@ -277,14 +277,15 @@ func (c *client) explainDecrypt(ctx context.Context, keyARN string, failure erro
 		return failure
 	}
 
-	current, err := c.resolveKey(ctx)
+	current, resolveErr := c.resolveKey(ctx)
+	keyChanged := resolveErr == nil && keyARN != "" && !sameKey(current, keyARN)
 	switch {
-	case err == nil && keyARN != "" && !sameKey(current, keyARN):
+	case keyChanged:
 		return fmt.Errorf("the data is encrypted with the key %s, but kms_key_id now refers to %s. "+
 			"The old key must stay enabled and accessible in this region "+
 			"until the data is rewrapped (%v): %w", sanitize(keyARN), current, failure, secret.ErrOpen)
-	case errors.Is(err, seal.ErrNoKey) && errors.Is(failure, seal.ErrRefused):
-		return err
+	case errors.Is(resolveErr, seal.ErrNoKey) && errors.Is(failure, seal.ErrRefused): // the missing key explains the denial
+		return resolveErr
 	}
 	return failure
 }

@@ -27,13 +27,13 @@ type client struct {
 // BucketOwnsVariables reports whether variables such as AWS_ACCESS_KEY_ID and AWS_REGION are for a non-AWS bucket, such as MinIO or R2.
 // If so, the seal must ignore them. endpoint is the seal's, because an emulator may serve both.
 func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
-	bucket := strings.TrimSpace(
+	bucketEndpoint := strings.TrimSpace(
 		cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), getenv("AWS_ENDPOINTS"), getenv("AWS_S3_ENDPOINT")))
-	if bucket == "" {
+	if bucketEndpoint == "" {
 		return false
 	}
 
-	u, err := parseEndpoint(bucket)
+	u, err := parseEndpoint(bucketEndpoint)
 	if err != nil {
 		return true
 	}
@@ -43,8 +43,9 @@ func BucketOwnsVariables(getenv func(string) string, endpoint string) bool {
 		}
 	}
 
-	own, err := parseEndpoint(endpoint)
-	return err != nil || own.Host != u.Host
+	sealURL, err := parseEndpoint(endpoint)
+	servesBoth := err == nil && sealURL.Host == u.Host
+	return !servesBoth
 }
 
 // parseEndpoint accepts a URL, or a host name, which implies HTTPS.
