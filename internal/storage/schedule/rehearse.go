@@ -269,7 +269,8 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 	return t
 }
 
-// dryRunRestore selects a snapshot, and optionally downloads and verifies it. It records the bytes read and the restore block's errors in t.
+// dryRunRestore selects a snapshot, and optionally downloads and verifies it.
+// It records the bytes read and the restore block's errors in t.
 func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) error {
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))

@@ -47,10 +47,10 @@ func (c Config) ForInvitation() Config {
 
 // Describe lists the seals of c for a message, as in `"kms" (awskms), "shamir"`. It is safe for a Config from an unverified snapshot.
 func (c Config) Describe() string {
-	const most = 10
+	const maxListed = 10
 	var names []string
 	for i, p := range c.AllCopies() {
-		if i == most {
+		if i == maxListed {
 			names = append(names, "and more")
 			break
 		}

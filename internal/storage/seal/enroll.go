@@ -87,7 +87,8 @@ type EnrollRequest struct {
 // Every seal must pass a round trip. A single seal is stored in the format that all releases read.
 func Enroll(ctx context.Context, r EnrollRequest) (Sealing, error) {
 	seals := Enabled(r.Seals)
-	if !slices.ContainsFunc(seals, func(n Named) bool { return !n.PerNode }) {
+	hasPortableSeal := slices.ContainsFunc(seals, func(n Named) bool { return !n.PerNode })
+	if !hasPortableSeal {
 		return Sealing{}, ErrOnlyPerNode
 	}
 
@@ -124,10 +125,11 @@ func (s *Sealing) add(ctx context.Context, n Named, r EnrollRequest) (err error)
 	p := Copy{Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}
 	e := Enrolled{Name: n.Name, Type: n.Type, Key: n.Key}
 
+	isShamir := n.Auto == nil
 	switch {
-	case n.Auto == nil && len(r.Held) != secret.KeySize:
+	case isShamir && len(r.Held) != secret.KeySize:
 		err = errors.New("the key shares are missing")
-	case n.Auto == nil:
+	case isShamir:
 		p.Sealed, err = secret.Seal(secret.Bytes(r.Held), s.UnsealKey, copyAAD)
 	case n.PerNode:
 		e.NodeKey = r.Previous.nodeKey(n)

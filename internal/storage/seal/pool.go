@@ -30,7 +30,7 @@ type given struct {
 // Find adds a copy of share from source, and returns a key that isValid accepts and share helps to form, or nil.
 // It leaves that key's shares in the pool, for Reset to drop.
 func (p *Pool) Find(share []byte, source string, threshold int, isValid func(Key) bool) Key {
-	if threshold < 2 || len(share) != secret.KeySize+1 {
+	if threshold < 2 || len(share) != secret.KeySize+1 { // a share ends with its x-coordinate
 		return nil
 	}
 
@@ -48,9 +48,10 @@ func (p *Pool) Find(share []byte, source string, threshold int, isValid func(Key
 		p.evictOldest()
 	}
 
+	newest := len(p.kept) - 1
 	set := make([][]byte, 1, threshold)
-	set[0] = p.kept[len(p.kept)-1].share
-	return p.complete(set, len(p.kept)-2, threshold, isValid)
+	set[0] = p.kept[newest].share
+	return p.complete(set, newest-1, threshold, isValid)
 }
 
 // complete extends set with shares from p.kept[:last+1], newest first, until threshold of them form a key that isValid accepts.
@@ -65,7 +66,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, isValid func(Key) boo
 	}
 
 	needed := threshold - len(set)
-	for i := last; i >= needed-1; i-- {
+	for i := last; i >= needed-1; i-- { // below that, too few shares remain
 		next := p.kept[i].share
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
 			continue // same x-coordinate, so one of them is wrong
@@ -87,14 +88,14 @@ func (p *Pool) evictOldest() {
 	}
 	count[newest]--
 
-	most := newest
+	largest := newest
 	for _, g := range p.kept {
-		if count[g.source] > count[most] {
-			most = g.source
+		if count[g.source] > count[largest] {
+			largest = g.source
 		}
 	}
 
-	i := slices.IndexFunc(p.kept, func(g given) bool { return g.source == most })
+	i := slices.IndexFunc(p.kept, func(g given) bool { return g.source == largest })
 	clear(p.kept[i].share)
 	p.kept = slices.Delete(p.kept, i, i+1)
 }
@@ -122,7 +123,7 @@ func (p *Pool) discardShares(which func(given) bool) {
 // poolSize returns the most shares for which trying every set with the newest one costs at most maxWork.
 // That is 64 for a threshold of 3, and 17 for a threshold of 5.
 func poolSize(threshold int) int {
-	workPerSet := threshold * (15*threshold + secret.KeySize)
+	workPerSet := threshold * (15*threshold + secret.KeySize) // estimates the multiplications of one Combine
 	maxSets := maxWork / workPerSet
 
 	size := threshold

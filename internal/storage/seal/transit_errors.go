@@ -53,9 +53,10 @@ func (e *transitError) explain() error {
 			"check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
 	case e.status == http.StatusServiceUnavailable:
 		kind, remedy = ErrUnreachable, "the transit server is sealed or not ready; unseal it"
-	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed, e.status >= 470:
+	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed,
+		e.status >= 470: // Vault's 47x codes for a node's state, and all server errors
 		kind, remedy = ErrUnreachable, "the transit server cannot handle the request now; check its log and its rate limits"
-	case e.text == "":
+	case e.text == "": // the body is not a Vault API error
 		kind, remedy = ErrBadResponse, checkAddress
 	case e.status == http.StatusNotFound:
 		kind, remedy = ErrNoKey, "no transit engine is mounted at mount_path; check mount_path and namespace"

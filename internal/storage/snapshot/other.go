@@ -56,7 +56,7 @@ func CheckOther(r io.Reader) error {
 	}
 
 	var meta Meta
-	if err := json.Unmarshal(texts[metaName], &meta); err != nil || meta.ServerVersion != "" {
+	if err := json.Unmarshal(texts[metaName], &meta); err != nil || meta.ServerVersion != "" { // only Strongroom writes that field
 		return damaged("%s is not in the format of Vault or OpenBao", metaName)
 	}
 	return nil

@@ -117,7 +117,8 @@ func (s *Scratch) Get(ctx context.Context, key string) (storage.Entry, error) {
 	defer closer.Close()
 
 	version, n := binary.Uvarint(stored)
-	value, err := s.aead.Open([]byte{}, nil, stored[max(n, 0):], []byte(key))
+	ciphertext := stored[max(n, 0):] // n is negative if the version is corrupt, and decryption then fails
+	value, err := s.aead.Open([]byte{}, nil, ciphertext, []byte(key))
 	if err != nil {
 		return storage.Entry{}, fmt.Errorf("stage: the staged value of %s is corrupt", key)
 	}

@@ -98,11 +98,11 @@ func folderVersions(t *testing.T, s storage.Store) {
 
 		version := changes.Version
 		names := strings.Join(list(t, s, folder, ""), "\n")
-		name := fmt.Sprint(folder, version)
-		if before, ok := seen[name]; version != 0 && ok && before != names {
+		folderAtVersion := fmt.Sprint(folder, version)
+		if before, ok := seen[folderAtVersion]; version != 0 && ok && before != names {
 			t.Fatalf("seed %d, step %d: %q at version %d was\n%s\nand is\n%s", seed, step, folder, version, before, names)
 		}
-		seen[name] = names
+		seen[folderAtVersion] = names
 
 		CheckListings(t, small, s, folder)
 		CheckListings(t, roomy, s, folder)
@@ -127,7 +127,8 @@ func listingsFollow(t *testing.T, s storage.Store) {
 					t.Error(err)
 					return
 				}
-				if got, err := names(t, kept, s); err != nil || slices.Contains(got, own) == write.Delete {
+				wantListed := !write.Delete
+				if got, err := names(t, kept, s); err != nil || slices.Contains(got, own) != wantListed {
 					t.Errorf("after write %d of %s: %q, %v", i, own, got, err)
 					return
 				}

@@ -124,7 +124,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 		if err != nil {
 			return nil, nil, archiveError(err)
 		}
-		if sums[h.Name] != "" || len(sums) > 8 {
+		if isDuplicate := sums[h.Name] != ""; isDuplicate || len(sums) > 8 {
 			return nil, nil, damagedSnapshot("the archive contains too many files")
 		}
 
@@ -249,7 +249,7 @@ func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 		offset := len(b)
 		part := min(n, step)
 		for cap(b) < offset+part {
-			b = append(b[:cap(b)], 0)
+			b = append(b[:cap(b)], 0) // appending to a full slice grows it
 		}
 		b = b[:offset+part]
 
@@ -270,7 +270,7 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 		}
 		b = b[n:]
 
-		if wireType != protowire.BytesType || number > 2 {
+		if isUnknown := wireType != protowire.BytesType || number > 2; isUnknown {
 			n = protowire.ConsumeFieldValue(number, wireType, b)
 			if n < 0 {
 				return "", nil, damagedSnapshot("a record is malformed")
@@ -299,8 +299,13 @@ func parseEntry(b []byte) (key string, value []byte, err error) {
 
 // cutRecord parses one record in the format that copyAndIndex writes.
 func cutRecord(b []byte) (key, value, rest []byte) {
-	size, n := binary.Uvarint(b)
-	key, b = b[n:n+int(size)], b[n+int(size):]
-	size, n = binary.Uvarint(b)
-	return key, b[n : n+int(size)], b[n+int(size):]
+	key, rest = cutLengthPrefixed(b)
+	value, rest = cutLengthPrefixed(rest)
+	return key, value, rest
+}
+
+func cutLengthPrefixed(b []byte) (field, rest []byte) {
+	size, start := binary.Uvarint(b)
+	end := start + int(size)
+	return b[start:end], b[end:]
 }

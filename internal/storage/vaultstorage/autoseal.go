@@ -78,19 +78,19 @@ type Unwrapper func(context.Context, WrappedValue) (secret.Bytes, error)
 // parseWrapped parses the protobuf message that all seal types use for an encrypted value.
 func parseWrapped(sealType string, b []byte) (WrappedValue, error) {
 	b = bytes.Clone(b)
-	blob, ok1 := parseMessage(b)
-	key, ok2 := parseMessage(blob.field(5).bytes)
+	blob, blobOK := parseMessage(b)
+	keyInfo, keyInfoOK := parseMessage(blob.field(5).bytes)
 
 	w := WrappedValue{
 		SealType:   sealType,
 		Ciphertext: blob.field(1).bytes,
 		IV:         blob.field(2).bytes,
-		KeyID:      string(key.field(3).bytes),
-		DataKey:    key.field(5).bytes,
-		Mechanism:  key.field(1).varint,
+		KeyID:      string(keyInfo.field(3).bytes),
+		DataKey:    keyInfo.field(5).bytes,
+		Mechanism:  keyInfo.field(1).varint,
 		Encoded:    b,
 	}
-	if !ok1 || !ok2 || len(w.Ciphertext) == 0 {
+	if !blobOK || !keyInfoOK || len(w.Ciphertext) == 0 {
 		return WrappedValue{}, damagedRecord("a key encrypted by the seal is missing or malformed")
 	}
 	return w, nil

@@ -71,9 +71,10 @@ func readBoltMeta(reader io.ReaderAt, offset uint64) *boltFile {
 		return nil
 	}
 
+	const checksumOffset = 56
 	sum := fnv.New64a()
-	sum.Write(m[:56])
-	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[56:]) != sum.Sum64() {
+	sum.Write(m[:checksumOffset])
+	if le.Uint32(m) != boltMagic || le.Uint32(m[4:]) != boltVersion || le.Uint64(m[checksumOffset:]) != sum.Sum64() {
 		return nil
 	}
 
@@ -94,7 +95,7 @@ func (db *boltFile) malformed() error { return damagedDir("%s has a malformed pa
 
 // readPage reads a page with its overflow pages.
 func (db *boltFile) readPage(id uint64) ([]byte, error) {
-	if id < 2 || id >= db.pages {
+	if id < 2 || id >= db.pages { // 0 and 1 are the meta pages
 		return nil, db.malformed()
 	}
 
@@ -103,8 +104,10 @@ func (db *boltFile) readPage(id uint64) ([]byte, error) {
 		return nil, fmt.Errorf("read %s: %w", db.name, err)
 	}
 
-	count := uint64(le.Uint32(page[12:])) + 1
-	if le.Uint64(page) != id || count > db.pages-id || count*db.pageSize > boltMaxPage {
+	storedID := le.Uint64(page)
+	overflowPages := uint64(le.Uint32(page[12:]))
+	count := 1 + overflowPages
+	if storedID != id || count > db.pages-id || count*db.pageSize > boltMaxPage {
 		return nil, db.malformed()
 	}
 	if count > 1 {
@@ -118,6 +121,7 @@ func (db *boltFile) readPage(id uint64) ([]byte, error) {
 
 // scan calls visit for each pair in a top-level bucket, in key order, beginning at start. A missing bucket is treated as empty.
 func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
+	// The root tree maps each bucket's name to its header.
 	var header []byte
 	find := boltWalk{db: db, start: []byte(bucket), visit: func(key, value []byte) (bool, error) {
 		if string(key) == bucket {
@@ -151,7 +155,7 @@ func (db *boltFile) get(bucket, key string) (found []byte, err error) {
 		if string(k) == key {
 			found = value
 		}
-		return false, nil
+		return false, nil // only the first pair can match
 	})
 	return found, err
 }
@@ -250,7 +254,7 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 		return nil, false
 	}
 	count := int(le.Uint16(page[10:]))
-	if boltHeader*(count+1) > len(page) {
+	if boltHeader*(count+1) > len(page) { // the page header and each element have the same size
 		return nil, false
 	}
 

@@ -38,7 +38,7 @@ func (s *Snapshot) Seal() (Seal, error) {
 		return Seal{}, err
 	}
 	if !found {
-		r.value = nil
+		r.value = nil // r may be the next record, and parseSeal reports the missing one
 	}
 	return parseSeal(r.value)
 }
@@ -158,11 +158,11 @@ func (s *Snapshot) openKeyring(root secret.Bytes) error {
 		return damagedRecord("the keyring is missing")
 	}
 
-	first, err := newCipher(root)
+	rootCipher, err := newCipher(root)
 	if err != nil {
 		return ErrKeys
 	}
-	plain, err := keyring{1: first}.decrypt(keyringPath, r.value)
+	plain, err := keyring{1: rootCipher}.decrypt(keyringPath, r.value) // the keyring's own record always has term 1
 	if err != nil {
 		return ErrKeys
 	}
@@ -213,17 +213,18 @@ const valueHeaderSize = 5
 
 // decrypt decrypts a stored value. Format version 2 also authenticates the path.
 func (k keyring) decrypt(path string, ciphertext []byte) ([]byte, error) {
-	if len(ciphertext) < valueHeaderSize+12 {
+	const nonceSize = 12
+	if len(ciphertext) < valueHeaderSize+nonceSize {
 		return nil, damagedRecord("the value at %s is malformed", path)
 	}
 
 	var additionalData []byte
-	switch ciphertext[4] {
+	switch version := ciphertext[4]; version {
 	case 1:
 	case 2:
 		additionalData = []byte(path)
 	default:
-		return nil, damagedRecord("the value at %s has an unknown format version (%d)", path, ciphertext[4])
+		return nil, damagedRecord("the value at %s has an unknown format version (%d)", path, version)
 	}
 
 	term := binary.BigEndian.Uint32(ciphertext)

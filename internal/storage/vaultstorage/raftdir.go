@@ -115,10 +115,10 @@ func readApplied(state *boltFile, info *Info) error {
 		return err
 	}
 
-	position, ok1 := parseMessage(applied)
-	config, ok2 := parseMessage(members)
-	servers, ok3 := config.repeated(2)
-	if !ok1 || !ok2 || !ok3 {
+	position, positionOK := parseMessage(applied)
+	config, configOK := parseMessage(members)
+	servers, serversOK := config.repeated(2)
+	if !positionOK || !configOK || !serversOK {
 		return damagedDir("the Raft configuration in %s is malformed", state.name)
 	}
 
@@ -128,7 +128,7 @@ func readApplied(state *boltFile, info *Info) error {
 		info.Servers = append(info.Servers, Server{
 			ID:      string(s.field(2).bytes),
 			Address: string(s.field(3).bytes),
-			Voter:   s.field(1).varint == 0,
+			Voter:   s.field(1).varint == 0, // the suffrage: raft.Voter is 0
 		})
 	}
 	return nil
@@ -150,22 +150,24 @@ func (r *raftDir) get(key string) ([]byte, error) {
 
 // forEachRecord merges the pending writes with the records of vault.db, in key order.
 func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) error {
-	pending := slices.Sorted(maps.Keys(r.pending))
-	visitPending := func(due func(key string) bool) error {
-		for ; len(pending) > 0 && due(pending[0]); pending = pending[1:] {
-			if value := r.pending[pending[0]]; value != nil {
-				if err := visit(pending[0], value); err != nil {
-					return err
-				}
-			}
+	unvisited := slices.Sorted(maps.Keys(r.pending))
+	visitNextPending := func() error {
+		key := unvisited[0]
+		unvisited = unvisited[1:]
+
+		value := r.pending[key]
+		if value == nil { // deleted
+			return nil
 		}
-		return nil
+		return visit(key, value)
 	}
 
 	err := r.state.scan(dataBucket, nil, func(k, value []byte) (bool, error) {
 		key := string(k)
-		if err := visitPending(func(next string) bool { return next <= key }); err != nil {
-			return false, err
+		for len(unvisited) > 0 && unvisited[0] <= key {
+			if err := visitNextPending(); err != nil {
+				return false, err
+			}
 		}
 
 		if _, replaced := r.pending[key]; replaced || strings.HasPrefix(key, chunkPrefix) {
@@ -176,5 +178,11 @@ func (r *raftDir) forEachRecord(visit func(key string, value []byte) error) erro
 	if err != nil {
 		return err
 	}
-	return visitPending(func(string) bool { return true })
+
+	for len(unvisited) > 0 {
+		if err := visitNextPending(); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -83,7 +83,8 @@ func (r *replayer) add(e logEntry) error {
 			return damagedDir("log entries are missing: the next entry in %s is %d, but %s ends at entry %d; "+
 				"copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
 		}
-		r.size += len(e.Data) + 64
+		const entryOverhead = 64 // so that empty entries count too
+		r.size += len(e.Data) + entryOverhead
 		if r.size > maxPending {
 			return r.cannotReplay(e)
 		}
@@ -135,6 +136,7 @@ func (r *replayer) applyConfiguration(e logEntry) error {
 }
 
 // assemble joins the chunks of a large write. Vault splits each write of over 512 KiB into chunks.
+// complete is false until the last chunk. ok is false for a chunk that is malformed or out of order.
 func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	if len(e.Extensions) == 0 {
 		return e.Data, true, true
@@ -162,18 +164,19 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 
 // apply adds one Raft command to r.writes. It returns false for an unknown operation, such as OpenBao's conditional transactions.
 func (r *replayer) apply(data []byte) bool {
-	entry, ok1 := parseMessage(data)
-	operations, ok2 := entry.repeated(1)
+	entry, entryOK := parseMessage(data)
+	operations, operationsOK := entry.repeated(1)
 	for _, op := range operations {
 		key := string(op.field(3).bytes)
 		switch kind := op.field(1).varint; {
 		case kind == opPut && key != "":
-			r.writes[key] = append([]byte{}, op.field(4).bytes...)
+			r.writes[key] = append([]byte{}, op.field(4).bytes...) // never nil, which means deleted
 		case kind == opDelete:
 			r.writes[key] = nil
-		case kind != opRestore:
+		case kind == opRestore: // changes no record
+		default:
 			return false
 		}
 	}
-	return ok1 && ok2
+	return entryOK && operationsOK
 }

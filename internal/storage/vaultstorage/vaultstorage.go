@@ -136,12 +136,13 @@ func (s *recordFile) loadBlock(blockNumber int) ([]byte, error) {
 		return s.cached.bytes, nil
 	}
 
+	start := s.blocks[blockNumber-1].offset
 	end := s.size
 	if blockNumber < len(s.blocks) {
-		end = s.blocks[blockNumber].offset
+		end = s.blocks[blockNumber].offset // where the next block starts
 	}
-	b := make([]byte, end-s.blocks[blockNumber-1].offset)
-	if _, err := s.file.ReadAt(b, s.blocks[blockNumber-1].offset); err != nil {
+	b := make([]byte, end-start)
+	if _, err := s.file.ReadAt(b, start); err != nil {
 		return nil, fmt.Errorf("foreign: read the received snapshot: %w", err)
 	}
 
@@ -167,7 +168,7 @@ func (s *Snapshot) ListKeys(prefix string) iter.Seq2[string, error] {
 
 // Unread yields the keys under prefix, except those whose records have been read or skipped.
 func (s *Snapshot) Unread(prefix string) iter.Seq2[string, error] {
-	return s.filterKeys(prefix, func(n int) bool { return s.readBits[n/64]&(1<<(n%64)) == 0 })
+	return s.filterKeys(prefix, s.isUnread)
 }
 
 func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Seq2[string, error] {
@@ -192,6 +193,8 @@ func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Se
 }
 
 func (s *Snapshot) MarkAllUnread() { clear(s.readBits) }
+
+func (s *recordFile) isUnread(number int) bool { return s.readBits[number/64]&(1<<(number%64)) == 0 }
 
 func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (number % 64) }
 

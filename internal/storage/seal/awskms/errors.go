@@ -31,6 +31,9 @@ func classify(err error) (cause string, class error) {
 	netErr, isNet := errors.AsType[net.Error](err)
 	_, malformed := errors.AsType[*smithy.DeserializationError](err)
 	netTimeout := isNet && netErr.Timeout()
+	hasErrorCode := isAPI && api.ErrorCode() != "" && api.ErrorCode() != "UnknownError"
+
+	// An AWS error code takes precedence over the HTTP status, which is 0 if no response arrived.
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "the call was canceled", context.Canceled
@@ -38,7 +41,7 @@ func classify(err error) (cause string, class error) {
 		return "the request timed out", seal.ErrTimeout
 	case errors.Is(err, awsauth.ErrTooLarge):
 		return awsauth.ErrTooLarge.Error(), seal.ErrBadResponse
-	case isAPI && api.ErrorCode() != "" && api.ErrorCode() != "UnknownError":
+	case hasErrorCode:
 		message, _, _ := strings.Cut(api.ErrorMessage(), "\n") // a signature error quotes the request in later lines
 		return strings.TrimSuffix(api.ErrorCode()+": "+message, ": "), classifyCode(api.ErrorCode(), status)
 	case status >= 500 || status == http.StatusTooManyRequests:
@@ -95,7 +98,7 @@ func (c *client) kmsError(operation string, err error) error {
 
 func (c *client) credentialsError(err error) error {
 	cause, class := classify(err)
-	if class == seal.ErrNoKey || class == secret.ErrOpen {
+	if class == seal.ErrNoKey || class == secret.ErrOpen { // only KMS can tell that about the key
 		class = seal.ErrRefused
 	}
 

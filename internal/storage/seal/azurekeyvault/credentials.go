@@ -83,12 +83,14 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 				"the server does not run commands, such as the Azure CLI, to get credentials")
 	}
 
-	if getenv("AZURE_USERNAME") != "" && c.Method == "" && c.method() == managedIdentity {
+	fallsBackToManaged := c.Method == "" && c.method() == managedIdentity
+	if getenv("AZURE_USERNAME") != "" && fallsBackToManaged {
 		return c, errors.New("AZURE_USERNAME is not supported: use a client secret, a certificate, workload identity or a managed identity")
 	}
 	return c, nil
 }
 
+// method returns the configured auth_method, or else the first one that has credentials.
 func (c Credentials) method() string {
 	switch {
 	case c.Method != "" && c.Method != "default" && c.Method != environment:
@@ -98,7 +100,7 @@ func (c Credentials) method() string {
 	case c.CertificatePath != "":
 		return certificate
 	case c.Method == environment:
-		return clientSecret
+		return clientSecret // identity then reports that the secret is missing
 	case c.TokenFile != "":
 		return workloadIdentity
 	}

@@ -126,7 +126,8 @@ var errNotJSON = errors.New("the credentials are not a JSON file from Google Clo
 
 func (c Config) readCredentials() (content []byte, file credentialsFile, err error) {
 	content = []byte(c.Credentials)
-	if !strings.HasPrefix(strings.TrimLeft(c.Credentials, "\ufeff \t\r\n"), "{") {
+	isInlineJSON := strings.HasPrefix(strings.TrimLeft(c.Credentials, "\ufeff \t\r\n"), "{")
+	if !isInlineJSON {
 		content, err = restkms.ReadFile(c.Credentials)
 		if err != nil {
 			return nil, file, err

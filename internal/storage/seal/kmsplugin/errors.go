@@ -109,11 +109,12 @@ func secretValues(params map[string]string, public []string, c pluginhost.Comman
 	}
 	for _, entry := range c.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
-		if slices.Contains(c.Env, entry) || slices.Contains(c.Env, name) {
+		isConfigured := slices.Contains(c.Env, entry) || slices.Contains(c.Env, name) // as NAME=VALUE, or as NAME alone
+		if isConfigured {
 			add(value)
 		}
 	}
-	if pin := params["pin"]; pin != "" {
+	if pin := params["pin"]; pin != "" { // however short it is
 		values = append(values, pin)
 	}
 

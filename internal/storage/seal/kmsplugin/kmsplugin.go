@@ -110,12 +110,12 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 			return nil, errGarbage
 		}
 
-		back, err := in.decrypt(ctx, encrypted.Ciphertext)
-		defer clear(back)
-		if err != nil && classify(err) != secret.ErrOpen {
+		decrypted, err := in.decrypt(ctx, encrypted.Ciphertext)
+		defer clear(decrypted)
+		if err != nil && classify(err) != secret.ErrOpen { // ErrOpen fails the comparison below
 			return nil, err
 		}
-		if subtle.ConstantTimeCompare(back, sent) != 1 {
+		if subtle.ConstantTimeCompare(decrypted, sent) != 1 {
 			return nil, errGarbage
 		}
 

@@ -57,7 +57,9 @@ func (c *Client) Post(ctx context.Context, url string, in, out any) error {
 
 	if token := c.token.Load(); token != nil && time.Until(token.Expiry) > refreshMargin {
 		err := c.post(ctx, url, token, body, out)
-		if status, ok := errors.AsType[*StatusError](err); !ok || status.Status != http.StatusUnauthorized {
+		status, isStatus := errors.AsType[*StatusError](err)
+		tokenRejected := isStatus && status.Status == http.StatusUnauthorized
+		if !tokenRejected {
 			return err
 		}
 		c.token.Store(nil) // revoked, or the clock was corrected after a power cut
@@ -108,7 +110,7 @@ func (c *Client) fetchToken(ctx context.Context) (*Token, error) {
 		return &token, nil
 	}
 
-	last := observer.last.Load()
+	last := observer.last.Load() // nil if Fetch sent no request
 	switch {
 	case last == nil && ctx.Err() != nil:
 		return nil, networkError(ctx, "the identity provider", ctx.Err())
@@ -116,7 +118,7 @@ func (c *Client) fetchToken(ctx context.Context) (*Token, error) {
 		return nil, fmt.Errorf("%w: %v. %s", seal.ErrRefused, err, c.identity.Remedy)
 	case last.err != nil:
 		return nil, last.err
-	case last.status == nil:
+	case last.status == nil: // the request succeeded
 		return nil, BadResponse(last.host, "no valid access token")
 	case last.status.temporary():
 		return nil, last.status.Unexpected()

@@ -44,7 +44,10 @@ func parseDevice(path string) (device, error) {
 
 	path = filepath.Clean(path)
 	match := devicePath.FindStringSubmatch(path)
-	return device{path: path, socket: match == nil, managed: match != nil && match[1] != ""}, nil
+	if match == nil {
+		return device{path: path, socket: true}, nil
+	}
+	return device{path: path, managed: match[1] == "rm"}, nil
 }
 
 // open connects to the TPM. It checks the file's type first, so that it never writes to another kind of file.
@@ -102,7 +105,8 @@ func (c *conn) Send(command []byte) ([]byte, error) {
 			return nil, err
 		}
 
-		switch tpm2.TPMRC(binary.BigEndian.Uint32(response[6:])) {
+		code := tpm2.TPMRC(binary.BigEndian.Uint32(response[6:])) // follows the tag and the size
+		switch code {
 		case tpm2.TPMRCRetry, tpm2.TPMRCYielded, tpm2.TPMRCTesting, tpm2.TPMRCCanceled, tpm2.TPMRCNVRate, tpm2.TPMRCNVUnavailable:
 			timing.Sleep(c.ctx, pause)
 		default:
@@ -150,7 +154,7 @@ func (c *conn) flushAll() error {
 	for _, kind := range []tpm2.TPMHT{tpm2.TPMHTTransient, tpm2.TPMHTHMACSession} { // the latter lists policy sessions too
 		response, err := tpm2.GetCapability{
 			Capability:    tpm2.TPMCapHandles,
-			Property:      uint32(kind) << 24,
+			Property:      uint32(kind) << 24, // the first handle of that kind, which is a handle's top byte
 			PropertyCount: maxHandles,
 		}.Execute(c)
 		if err != nil {

@@ -76,7 +76,7 @@ func (d device) openError(err error) error {
 	case errors.Is(err, fs.ErrPermission) && d.socket:
 		return failure(seal.ErrRefused, "user %d is not allowed to connect to the socket: "+
 			"set uid, gid or mode in swtpm's --server option", os.Getuid())
-	case errors.Is(err, syscall.EPERM):
+	case errors.Is(err, syscall.EPERM): // before fs.ErrPermission, which matches it too
 		return failure(seal.ErrRefused, "the device cgroup denies access: "+
 			"a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
 	case errors.Is(err, fs.ErrPermission):

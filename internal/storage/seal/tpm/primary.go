@@ -32,7 +32,8 @@ func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	}
 
 	derived, err := c.derivePrimary()
-	if err != nil && !errors.Is(err, tpm2.TPMRCBadAuth) {
+	hasOwnerPassword := errors.Is(err, tpm2.TPMRCBadAuth)
+	if err != nil && !hasOwnerPassword {
 		return nil, fmt.Errorf("create the primary key: %w", err)
 	}
 	if accepted(derived) {
@@ -80,7 +81,9 @@ func (c *conn) readPersistentPrimary() (*primary, error) {
 	}
 
 	// Without noDA, the TPM counts each power cut as a wrong password, and locks the key after a few.
-	if a := p.public.ObjectAttributes; !a.NoDA || !a.FixedTPM || !a.Restricted || !a.Decrypt || !a.UserWithAuth {
+	a := p.public.ObjectAttributes
+	isSuitable := a.NoDA && a.FixedTPM && a.Restricted && a.Decrypt && a.UserWithAuth
+	if !isSuitable {
 		return nil, nil
 	}
 	return p, nil
