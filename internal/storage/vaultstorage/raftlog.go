@@ -166,6 +166,7 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 func (r *replayer) apply(data []byte) bool {
 	entry, entryOK := parseMessage(data)
 	operations, operationsOK := entry.repeated(1)
+
 	for _, op := range operations {
 		key := string(op.field(3).bytes)
 		switch kind := op.field(1).varint; {
