@@ -52,20 +52,20 @@ func (l *Listings) Get(ctx context.Context, v View, f Folder) (Names, error) {
 // refreshListing applies changes to old. If they do not determine the result, it lists the folder again.
 func refreshListing(ctx context.Context, tx *Tx, f Folder, old Names, changes Changes) (Names, error) {
 	if changes.Complete && !old.lossy {
-		present, sure, err := presence(ctx, tx, f, changes)
+		present, isReliable, err := resolveChanges(ctx, tx, f, changes)
 		if err != nil {
 			return Names{}, err
 		}
-		if sure {
+		if isReliable {
 			return old.withChanges(present), nil
 		}
 	}
 	return tx.View("").Names(ctx, f, "", 0)
 }
 
-// presence reports whether each changed name exists at changes.Version. It must ask the store whether a subfolder has lost
-// its last key. If the folder changes meanwhile, sure is false.
-func presence(ctx context.Context, tx *Tx, f Folder, changes Changes) (present map[string]bool, sure bool, err error) {
+// resolveChanges reports whether each changed name exists at changes.Version. It must ask the store whether a subfolder has lost
+// its last key. If the folder changes meanwhile, isReliable is false.
+func resolveChanges(ctx context.Context, tx *Tx, f Folder, changes Changes) (present map[string]bool, isReliable bool, err error) {
 	present = make(map[string]bool, len(changes.Moves))
 	for _, move := range changes.Moves {
 		present[f.name(move.Key)] = !move.Gone
@@ -119,12 +119,12 @@ func (l *Listings) put(f Folder, listing cachedListing) {
 	l.add(f, listing)
 }
 
-// listedOverhead estimates the bytes of an entry besides its strings.
-const listedOverhead = 128
+// listingOverhead estimates the bytes of an entry besides its strings.
+const listingOverhead = 128
 
 // add inserts into the young generation, and first rotates the generations if it is full.
 func (l *Listings) add(f Folder, listing cachedListing) {
-	size := func(m cachedListing) int { return listedOverhead + len(f.Path) + m.names.size() }
+	size := func(m cachedListing) int { return listingOverhead + len(f.Path) + m.names.size() }
 	if size(listing) > l.limit {
 		return
 	}

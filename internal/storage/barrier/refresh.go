@@ -28,7 +28,7 @@ func (b *Barrier) Invalidate() {
 
 // refresh is like Refresh, but also returns the ring, which is nil only with an error.
 func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
-	r, err := b.current(ctx)
+	r, err := b.ringIfCurrent(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	}
 
 	for {
-		r, err = b.current(ctx)
+		r, err = b.ringIfCurrent(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 		}
 
 		tx := storage.Begin(b.store)
-		next, k, root, readErr := b.read(ctx, tx, r)
+		next, k, root, readErr := b.decryptStoredKeys(ctx, tx, r)
 		if k != nil {
 			k.zero()
 			root.Zero()
@@ -84,8 +84,8 @@ func (b *Barrier) refresh(ctx context.Context) (*ring, error) {
 	}
 }
 
-// current returns the ring, or nil if the stored keyring has changed.
-func (b *Barrier) current(ctx context.Context) (*ring, error) {
+// ringIfCurrent returns the ring, or nil if the stored keyring has changed.
+func (b *Barrier) ringIfCurrent(ctx context.Context) (*ring, error) {
 	r := b.ring.Load()
 	if r == nil {
 		return nil, ErrSealed
@@ -101,8 +101,9 @@ func (b *Barrier) current(ctx context.Context) (*ring, error) {
 	return r, nil
 }
 
-// read decrypts the stored root key with r, and the stored keyring with that root key. It returns ErrReplaced if either fails.
-func (b *Barrier) read(ctx context.Context, tx *storage.Tx, r *ring) (*ring, *keyring, secret.Bytes, error) {
+// decryptStoredKeys decrypts the root key with r, and the stored keyring with that root key.
+// It returns ErrReplaced if either fails.
+func (b *Barrier) decryptStoredKeys(ctx context.Context, tx *storage.Tx, r *ring) (*ring, *keyring, secret.Bytes, error) {
 	rootBox, err := tx.Get(ctx, RootKeyPath)
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("barrier: read root key: %w", err)

@@ -79,7 +79,7 @@ func (b *Barrier) readStoredKeys(ctx context.Context, tx *storage.Tx) (*keyring,
 		return nil, nil, err
 	}
 
-	ring, k, root, err := b.read(ctx, tx, r)
+	ring, k, root, err := b.decryptStoredKeys(ctx, tx, r)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -40,7 +40,7 @@ func parseLegacyKey(key string) (filePrefix string, created time.Time, ok bool) 
 func (c *Catalog) describeForeign(ctx context.Context, foreign []Snapshot) []Snapshot {
 	var described []Snapshot
 	for _, s := range foreign {
-		s.Created = s.stored
+		s.Created = s.storedAt
 		if c.bucket == nil {
 			meta := c.readMeta(ctx, s.Key)
 			s.Created = meta.Created

@@ -51,8 +51,8 @@ func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, own str
 
 	var lineage Lineage
 	for _, snapshots := range installations {
-		last := slices.MaxFunc(snapshots, func(a, b Snapshot) int { return a.stored.Compare(b.stored) })
-		lineage = append(lineage, head{Snapshot: snapshots[0], lastStored: last.stored})
+		last := slices.MaxFunc(snapshots, func(a, b Snapshot) int { return a.storedAt.Compare(b.storedAt) })
+		lineage = append(lineage, head{Snapshot: snapshots[0], lastStored: last.storedAt})
 	}
 	slices.SortFunc(lineage, compareNewestFirst)
 	if len(lineage) == 1 && lineage[0].Installation() == own {

@@ -22,7 +22,7 @@ type Listing struct {
 	Lost       []Snapshot // receipts whose snapshot is missing
 	Foreign    []Snapshot // .snap objects with other names, in no order
 
-	directories bool // whether the prefix has subdirectories
+	hasSubdirectories bool
 }
 
 // Own returns the valid snapshots that w owns and has not deleted, newest first.
@@ -72,7 +72,7 @@ func (c *Catalog) List(ctx context.Context) (Listing, error) {
 	if err != nil {
 		return Listing{}, err
 	}
-	return c.pair(objects), nil
+	return c.buildListing(objects), nil
 }
 
 // appendObjects appends the entries of a listing, and fails if the total exceeds the catalog's limit.
@@ -89,14 +89,14 @@ func (c *Catalog) appendObjects(objects []bucket.Object, listing iter.Seq2[bucke
 	return objects, nil
 }
 
-// pair matches snapshots with their receipts. If a key appears again, the last entry applies.
-func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
+// buildListing matches snapshots with their receipts. If a key appears again, the last entry applies.
+func (c *Catalog) buildListing(entries []bucket.Object) (l Listing) {
 	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
 	for _, object := range entries {
 		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
 		s, ours := parseKey(key)
 		s.URL = c.store.URL(key)
-		s.stored = object.Modified
+		s.storedAt = object.Modified
 
 		switch {
 		case ours && isReceipt:
@@ -106,7 +106,7 @@ func (c *Catalog) pair(entries []bucket.Object) (l Listing) {
 			s.Size, s.version = object.Size, object.Version
 			objects[key] = s
 		case strings.HasSuffix(object.Key, "/") && object.Key != c.prefix:
-			l.directories = true
+			l.hasSubdirectories = true
 		}
 	}
 

@@ -92,7 +92,7 @@ type Snapshot struct {
 	Ignored  string   // set by Select: the URL of a later snapshot from another copy of the cluster
 
 	schedule string
-	stored   time.Time // by the bucket's clock; zero if unknown
+	storedAt time.Time // by the bucket's clock; zero if unknown
 
 	version, receiptVersion string // of the objects, if they are behind delete markers
 }

@@ -214,7 +214,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 			"to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
 
-	if l.directories {
+	if l.hasSubdirectories {
 		below, err := c.deeperPrefixes(ctx)
 		if err != nil {
 			return err

@@ -40,8 +40,8 @@ func mayBeNewer(s, chosen Snapshot) bool {
 		return true
 	case s.Installation() == chosen.Installation():
 		return s.Index > chosen.Index
-	case !s.stored.IsZero(): // a bucket's clock orders different installations
-		return s.stored.After(chosen.stored)
+	case !s.storedAt.IsZero(): // a bucket's clock orders different installations
+		return s.storedAt.After(chosen.storedAt)
 	case s.ClusterID != chosen.ClusterID:
 		return false
 	case s.hasForeignName():

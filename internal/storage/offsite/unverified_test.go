@@ -16,7 +16,7 @@ func TestCheckUnverified(t *testing.T) {
 		return Snapshot{Key: key, ClusterID: "c", Created: at(hour), Index: index}
 	}
 	stored := func(s Snapshot, hour int) Snapshot {
-		s.stored = at(hour)
+		s.storedAt = at(hour)
 		return s
 	}
 	const legacy = "p-20260301T000000.000Z.snap"

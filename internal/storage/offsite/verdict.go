@@ -102,7 +102,7 @@ func (l Lineage) contenders() []Snapshot {
 	l = l.without(func(h, other head) bool { return h.hasUnchangedClone(other.Snapshot) })
 	l = l.without(func(h, other head) bool { return h.displaces(other.Snapshot) })
 	l = l.without(func(h, other head) bool { return h.supersedes(other.Snapshot) || h.legacy.supersedes(other.Snapshot) })
-	l = l.without(head.standsFor)
+	l = l.without(head.winsTie)
 
 	var snapshots []Snapshot
 	for _, h := range l {
@@ -124,8 +124,8 @@ func (l Lineage) without(removes func(h, other head) bool) Lineage {
 	return kept
 }
 
-// standsFor breaks the tie between two snapshots of one revision. An unchanged copy loses, and otherwise the older snapshot.
-func (h head) standsFor(other head) bool {
+// winsTie breaks the tie between two snapshots of one revision. An unchanged copy loses, and otherwise the older snapshot.
+func (h head) winsTie(other head) bool {
 	a, b := h.receipt(), other.receipt()
 	if a.Revision == "" || a.Revision != b.Revision {
 		return false
@@ -156,7 +156,7 @@ func (s Snapshot) supersedes(other Snapshot) bool {
 	if origin == nil || origin.Index != 0 {
 		return false
 	}
-	return other.Created.Before(origin.Restored) && !other.stored.After(s.stored)
+	return other.Created.Before(origin.Restored) && !other.storedAt.After(s.storedAt)
 }
 
 // displaces reports whether other is an unchanged copy of data that s continues. A restore then acts as if that copy had never started.

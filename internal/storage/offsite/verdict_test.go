@@ -16,8 +16,8 @@ func atHour(hour int) time.Time { return time.Date(2026, 3, 1, hour, 0, 0, 0, ti
 
 // last returns the newest snapshot of an installation.
 func last(installation string, index uint64, hour int, r Receipt) head {
-	s := Snapshot{WriterID: installation + "-1", Index: index, Created: atHour(hour), stored: atHour(hour), Receipt: &r}
-	return head{Snapshot: s, lastStored: s.stored}
+	s := Snapshot{WriterID: installation + "-1", Index: index, Created: atHour(hour), storedAt: atHour(hour), Receipt: &r}
+	return head{Snapshot: s, lastStored: s.storedAt}
 }
 
 // unchanged returns the receipt of a copy that still has the revision prod-a.

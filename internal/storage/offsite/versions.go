@@ -53,7 +53,7 @@ func (c *Catalog) listWithDeletedSince(ctx context.Context, cutoff func(live Lis
 		return Listing{}, err
 	}
 
-	live := c.pair(objects)
+	live := c.buildListing(objects)
 	if c.bucket == nil {
 		return live, nil
 	}
@@ -65,7 +65,7 @@ func (c *Catalog) listWithDeletedSince(ctx context.Context, cutoff func(live Lis
 	if err != nil {
 		return Listing{}, err
 	}
-	return c.pair(objects), nil
+	return c.buildListing(objects), nil
 }
 
 // deletedSince yields the deleted objects of all snapshots taken since cutoff, and some older ones.

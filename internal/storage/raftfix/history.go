@@ -29,12 +29,12 @@ type history struct {
 	state  State
 	logger hclog.Logger
 
-	mu       sync.Mutex
-	timeline timeline   // committed covers only the snapshot and the state that came with it
-	proven   uint64     // at the start, the log showed that the entries up to here are committed
-	incoming *timeline  // of the snapshot that is being installed
-	forkedIn uint64     // the leader of this term has another history
-	refused  leadership // the last one that got ErrMinority
+	mu           sync.Mutex
+	timeline     timeline   // committed covers only the snapshot and the state that came with it
+	provenCommit uint64     // at the start, the log showed that the entries up to here are committed
+	incoming     *timeline  // of the snapshot that is being installed
+	forkedTerm   uint64     // the leader of this term has another history
+	refused      leadership // the last one that got ErrMinority
 }
 
 // readTimeline returns the timeline of the snapshot and the log.
@@ -148,25 +148,25 @@ func (h *history) withVoters(t timeline) timeline {
 func (h *history) currentLocked() timeline {
 	t := h.timeline
 	if h.incoming == nil { // otherwise the state may be that of either timeline
-		t.committed = min(t.last, max(t.committed, h.proven, h.state.Applied(), h.raft.CommitIndex()))
+		t.committed = min(t.last, max(t.committed, h.provenCommit, h.state.Applied(), h.raft.CommitIndex()))
 	}
 	return t
 }
 
-func (h *history) stored(entries []*raft.Log) {
+func (h *history) recordStored(entries []*raft.Log) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.timeline = h.timeline.with(entries...)
 }
 
 // recordDeleted shortens the timeline after the log has lost a range. It ignores the entries that a snapshot includes.
-func (h *history) deleted(from, to uint64) {
+func (h *history) recordDeleted(from, to uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	if to > h.timeline.committed {
 		h.timeline = h.timeline.upTo(max(from-1, h.timeline.committed))
-		h.proven = min(h.proven, h.timeline.last)
+		h.provenCommit = min(h.provenCommit, h.timeline.last)
 	}
 }
 
@@ -182,22 +182,22 @@ func (h *history) beginSnapshot(index uint64) timeline {
 	return h.timeline.upTo(h.timeline.committed)
 }
 
-// expect sets the timeline of the snapshot that is being installed. Call it with nil afterwards.
-func (h *history) expect(t *timeline) {
+// setIncoming sets the timeline of the snapshot that is being installed. Call it with nil afterwards.
+func (h *history) setIncoming(t *timeline) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.incoming = t
 }
 
-// restored switches to the timeline of the snapshot that the state now has.
-func (h *history) restored() {
+// adoptIncoming switches to the timeline of the snapshot that the state now has.
+func (h *history) adoptIncoming() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	if h.incoming != nil {
 		h.timeline = *h.incoming
-		h.proven = 0
-		h.forkedIn = 0
+		h.provenCommit = 0
+		h.forkedTerm = 0
 	}
 }
 
@@ -225,7 +225,7 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 		return own.forksFrom(theirs)
 	}
 	if !contradicts(leader) && !slices.ContainsFunc(parts, contradicts) {
-		return h.forkedIn == term, nil
+		return h.forkedTerm == term, nil
 	}
 
 	if h.withVoters(own).outnumbers(leader.voters, term) {
@@ -234,8 +234,8 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 		return false, ErrMinority
 	}
 
-	h.forkedIn = max(h.forkedIn, term)
-	return h.forkedIn == term, nil
+	h.forkedTerm = max(h.forkedTerm, term)
+	return h.forkedTerm == term, nil
 }
 
 // Forked reports whether this node's data is from another history than its leader's. That leader then replaces it.
@@ -243,7 +243,7 @@ func (n *Node) Forked() bool {
 	h := n.transport.inbox.history
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.forkedIn != 0 && h.forkedIn >= n.CurrentTerm()
+	return h.forkedTerm != 0 && h.forkedTerm >= n.CurrentTerm()
 }
 
 // Refusal returns why this node has no leader, if it has refused the latest one.

@@ -76,7 +76,7 @@ func (l *logStore) DeleteRange(from, to uint64) error {
 	if err := l.Log.DeleteRange(from, to); err != nil {
 		return err
 	}
-	l.history.deleted(from, to)
+	l.history.recordDeleted(from, to)
 	return nil
 }
 
@@ -92,7 +92,7 @@ func (l *logStore) StoreLogs(entries []*raft.Log) error {
 	if err := l.Log.StoreLogs(entries); err != nil {
 		return err
 	}
-	l.history.stored(entries)
+	l.history.recordStored(entries)
 	return nil
 }
 

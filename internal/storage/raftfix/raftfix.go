@@ -117,7 +117,7 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 
-	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline, proven: proven}
+	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline, provenCommit: proven}
 	log := &logStore{Log: c.Log, history: history}
 	fsm := newStateMachine(c.FSM, history)
 	in, err := newInbox(c, log, fsm)

@@ -112,8 +112,8 @@ func (in *inbox) skipInstall(req raft.InstallSnapshotRequest) (*raft.InstallSnap
 
 // restore has Raft replace the state and the log. The caller holds fsm.busy.
 func (in *inbox) restore(req raft.InstallSnapshotRequest, received Received, t timeline) (*raft.InstallSnapshotResponse, error) {
-	in.history.expect(&t)
-	defer in.history.expect(nil)
+	in.history.setIncoming(&t)
+	defer in.history.setIncoming(nil)
 
 	// The snapshot is already stored, so Raft gets an empty body.
 	received.Offer()
@@ -197,7 +197,7 @@ func (m *stateMachine) Restore(snapshot io.ReadCloser) error {
 		return err
 	}
 
-	m.history.restored()
+	m.history.adoptIncoming()
 	return nil
 }
 

@@ -16,7 +16,7 @@ func TestExhaustiveBusy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ size, fit int }{
 		"number": {1, maxWaiters},
-		"bytes":  {4 << 20, maxWaiting / (4<<20 + 100)},
+		"bytes":  {4 << 20, maxWaitingBytes / (4<<20 + 100)},
 	} {
 		if raceEnabled && name == "bytes" { // 64 MiB through a race detector
 			continue
@@ -44,8 +44,8 @@ func TestExhaustiveBusy(t *testing.T) {
 			if v, err := s.Version(t.Context(), "late"); v != 0 || err != nil {
 				t.Errorf("a refused write happened: version %d, %v", v, err)
 			}
-			if s.proposals.waiters.Load() != 0 || s.proposals.waiting.Load() != 0 {
-				t.Errorf("%d writes of %d bytes wait for ever", s.proposals.waiters.Load(), s.proposals.waiting.Load())
+			if s.proposals.waiters.Load() != 0 || s.proposals.waitingBytes.Load() != 0 {
+				t.Errorf("%d writes of %d bytes wait for ever", s.proposals.waiters.Load(), s.proposals.waitingBytes.Load())
 			}
 			must(t, s, "then", "on")
 		})

@@ -9,12 +9,12 @@ import (
 // folders tracks the version at which a key was last created or deleted in each requested folder, to validate cached listings.
 // A version is a Raft index. The log determines the state, so a version means the same names on every node.
 type folders struct {
-	mu   sync.Mutex
-	m    map[string]uint64 // 0: a commit in flight may change the folder
-	last uint64            // version of the last creation or deletion in any folder
-	// busy is set while such a change commits. open lists the folders that it affects, and those first requested meanwhile.
-	busy bool
-	open []string
+	mu         sync.Mutex
+	versions   map[string]uint64 // 0: a commit in flight may change the folder
+	lastChange uint64            // version of the last creation or deletion in any folder
+	// committing is set while such a change commits. pending lists the folders that it affects, and those first requested meanwhile.
+	committing bool
+	pending    []string
 
 	journals journals
 }
@@ -24,8 +24,8 @@ const folderLimit = 4096
 
 // begin initializes f for a state that has all entries up to applied. It must run before any read.
 func (f *folders) begin(applied uint64) {
-	f.m = map[string]uint64{}
-	f.last = applied
+	f.versions = map[string]uint64{}
+	f.lastChange = applied
 }
 
 // changes implements storage.Store.FolderChanges.
@@ -42,21 +42,21 @@ func (f *folders) changes(folder string, since uint64) (c storage.Changes) {
 
 // version returns the version of folder, or 0 if it is unknown, and starts tracking it. The caller holds f.mu.
 func (f *folders) version(folder string) uint64 {
-	version, isTracked := f.m[folder]
-	if isTracked || f.last == 0 {
+	version, isTracked := f.versions[folder]
+	if isTracked || f.lastChange == 0 {
 		return version
 	}
 
-	if len(f.m) >= folderLimit {
-		clear(f.m) // change restores the folders in f.open after its commit
+	if len(f.versions) >= folderLimit {
+		clear(f.versions) // change restores the folders in f.pending after its commit
 	}
 
-	if f.busy {
-		f.open = append(f.open, folder) // its version stays 0 until the commit
+	if f.committing {
+		f.pending = append(f.pending, folder) // its version stays 0 until the commit
 	} else {
-		version = f.last
+		version = f.lastChange
 	}
-	f.m[folder] = version
+	f.versions[folder] = version
 	return version
 }
 
@@ -74,12 +74,12 @@ func (f *folders) change(moves []storage.Move, index uint64, commit func() error
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, folder := range f.open {
-		f.m[folder] = index
+	for _, folder := range f.pending {
+		f.versions[folder] = index
 	}
-	f.busy = false
-	f.open = nil
-	f.last = index
+	f.committing = false
+	f.pending = nil
+	f.lastChange = index
 	return nil
 }
 
@@ -88,8 +88,8 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	f.busy = true
-	if len(f.m) == 0 {
+	f.committing = true
+	if len(f.versions) == 0 {
 		return
 	}
 
@@ -104,9 +104,9 @@ func (f *folders) mark(moves []storage.Move, index uint64) {
 
 			folder := key[:end]
 			f.journals.record(folder, move, index)
-			if version := f.m[folder]; version != 0 {
-				f.m[folder] = 0
-				f.open = append(f.open, folder)
+			if version := f.versions[folder]; version != 0 {
+				f.versions[folder] = 0
+				f.pending = append(f.pending, folder)
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (f *folders) replace(index uint64, swap func()) {
 	defer f.mu.Unlock()
 
 	swap()
-	clear(f.m)
-	f.last = index
+	clear(f.versions)
+	f.lastChange = index
 	f.journals = journals{}
 }

@@ -15,8 +15,8 @@ type batchDelay struct {
 }
 
 const (
-	// A wait succeeded if at most 1/strays of the group's size arrives during its commit. Otherwise it waited for too few.
-	strays = 8
+	// A wait succeeded if at most 1/stragglerRatio of the group's size arrives during its commit. Otherwise it waited for too few.
+	stragglerRatio = 8
 	// gatherRetries limits the repeated waits for more writers, because independent clients never stop arriving.
 	gatherRetries = 3
 	longestPause  = 512
@@ -28,10 +28,10 @@ func maxGroupWait(commit time.Duration) time.Duration { return min(2*commit, lon
 
 // planWait decides whether the next group waits, and sets wanted. committed is the size of the last group,
 // and queued is the number of entries that arrived during its commit.
-func (g *batchDelay) shouldWait(committed, queued int) bool {
+func (g *batchDelay) planWait(committed, queued int) bool {
 	switch {
 	case g.wanted == 0: // the last group did not wait
-	case strays*queued <= committed: // its wait succeeded
+	case stragglerRatio*queued <= committed: // its wait succeeded
 		g.penalty /= 2
 		g.retries = 0
 	case g.retries < gatherRetries: // it waited for too few

@@ -84,7 +84,7 @@ func (g *groups) dequeue() ([]*proposal, context.CancelFunc) {
 func (g *groups) expectWriters(committed int) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.gather.shouldWait(committed, len(g.queue)) {
+	if g.gather.planWait(committed, len(g.queue)) {
 		g.full = make(chan struct{})
 	}
 	return g.full

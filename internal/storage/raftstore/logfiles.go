@@ -73,7 +73,7 @@ func (f *logFiles) write(change func() error) error {
 	defer f.mu.Unlock()
 
 	// The next checksum would include any damage. Both reads use the page cache, because an election waits for them.
-	_ = f.compareSum(os.ReadFile)
+	_ = f.recordIndexDamage(os.ReadFile)
 	err := change()
 
 	sum, sumErr := f.readSum(os.ReadFile)
@@ -89,8 +89,8 @@ func (f *logFiles) readSum(read func(string) ([]byte, error)) (uint32, error) {
 	return crc32.Checksum(content, castagnoli), err
 }
 
-// compareSum records damage, and returns an error only if it could not check.
-func (f *logFiles) compareSum(read func(string) ([]byte, error)) error {
+// recordIndexDamage compares the index with its remembered checksum. It returns an error only if it could not check.
+func (f *logFiles) recordIndexDamage(read func(string) ([]byte, error)) error {
 	if !f.hasSum {
 		return fmt.Errorf("raftstore: the last write to %s failed", f.indexPath())
 	}
@@ -115,7 +115,7 @@ func (f *logFiles) verifyIndex() error {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.compareSum(readUncached)
+	return f.recordIndexDamage(readUncached)
 }
 
 // indexDamage returns the damage that nothing repairs. The node must be replaced.

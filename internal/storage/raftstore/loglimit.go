@@ -8,14 +8,14 @@ import (
 
 // logLimit bounds the log's disk usage.
 type logLimit struct {
-	log      logStore
-	peer     *peer
-	trailing uint64 // TrailingLogs, as configured
-	most     int64  // bytes
-	bounded  uint64 // the applied index when the log was last truncated for its size
+	log         logStore
+	peer        *peer
+	trailing    uint64 // TrailingLogs, as configured
+	maxBytes    int64
+	truncatedAt uint64 // the applied index when the log was last truncated for its size
 }
 
-// enforce lowers TrailingLogs and takes a snapshot while the log exceeds l.most. Entries kept for followers can be large.
+// enforce lowers TrailingLogs and takes a snapshot while the log exceeds l.maxBytes. Entries kept for followers can be large.
 func (l *logLimit) enforce() error {
 	sized, ok := l.log.(interface{ Size() (int64, error) })
 	if !ok {
@@ -28,7 +28,7 @@ func (l *logLimit) enforce() error {
 
 	config := l.peer.raft.ReloadableConfig()
 	keep := l.trailing
-	if size > l.most {
+	if size > l.maxBytes {
 		first, err := l.log.FirstIndex()
 		if err != nil {
 			return err
@@ -37,9 +37,9 @@ func (l *logLimit) enforce() error {
 		if err != nil {
 			return err
 		}
-		fitting := uint64(float64(last-first+1) * float64(l.most) / float64(size)) // entries of average size
+		fitting := uint64(float64(last-first+1) * float64(l.maxBytes) / float64(size)) // entries of average size
 		keep = min(config.TrailingLogs, max(minTrailing, fitting))
-	} else if size > l.most/2 {
+	} else if size > l.maxBytes/2 {
 		return nil // too close to the limit to raise TrailingLogs again
 	}
 
@@ -52,8 +52,8 @@ func (l *logLimit) enforce() error {
 	}
 
 	applied := l.peer.fsm.applied.Load()
-	alreadyTruncated := !changed && applied == l.bounded
-	if size <= l.most || alreadyTruncated {
+	alreadyTruncated := !changed && applied == l.truncatedAt
+	if size <= l.maxBytes || alreadyTruncated {
 		return nil
 	}
 
@@ -65,7 +65,7 @@ func (l *logLimit) enforce() error {
 		return err
 	}
 
-	l.bounded = applied
+	l.truncatedAt = applied
 	return nil
 }
 

@@ -19,19 +19,19 @@ const (
 	// so they all fit in Raft's queue, and submitting one never blocks.
 	maxInflight = 64 << 20
 	minWeight   = maxInflight / maxAppend
-	// maxWaiters and maxWaiting bound the number and bytes of writes that wait for admission. Further writes get storage.ErrBusy.
-	maxWaiters = 4096
-	maxWaiting = 64 << 20
+	// maxWaiters and maxWaitingBytes bound the number and bytes of writes that wait for admission. Further writes get storage.ErrBusy.
+	maxWaiters      = 4096
+	maxWaitingBytes = 64 << 20
 )
 
 // proposals submits entries to Raft in groups, and bounds how many are in flight.
 type proposals struct {
-	peer     *peer
-	ending   context.Context     // done once Close stops waiting for writes
-	inflight *semaphore.Weighted // bytes in flight
-	waiters  atomic.Int64        // writes that wait for inflight
-	waiting  atomic.Int64        // the bytes of their entries
-	groups   groups
+	peer         *peer
+	ending       context.Context     // done once Close stops waiting for writes
+	inflight     *semaphore.Weighted // bytes in flight
+	waiters      atomic.Int64        // writes that wait for inflight
+	waitingBytes atomic.Int64        // the bytes of their entries
+	groups       groups
 }
 
 // proposal is an entry that waits for its outcome.
@@ -63,7 +63,7 @@ func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint
 	return p.submit(ctx, entry, weight, applied)
 }
 
-// admit acquires weight from inflight. If it must wait, size counts against maxWaiting.
+// admit acquires weight from inflight. If it must wait, size counts against maxWaitingBytes.
 func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	if acquired := p.inflight.TryAcquire(weight); acquired {
 		return nil
@@ -71,10 +71,10 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 
 	waiters := p.waiters.Add(1)
 	defer p.waiters.Add(-1)
-	waiting := p.waiting.Add(size)
-	defer p.waiting.Add(-size)
-	if waiters > maxWaiters || waiting > maxWaiting { // both include this write, which the message leaves out
-		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, waiters-1, (waiting-size)>>20)
+	waitingBytes := p.waitingBytes.Add(size)
+	defer p.waitingBytes.Add(-size)
+	if waiters > maxWaiters || waitingBytes > maxWaitingBytes { // both include this write, which the message leaves out
+		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, waiters-1, (waitingBytes-size)>>20)
 	}
 
 	wait, cancel := context.WithCancel(ctx)

@@ -209,7 +209,7 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 	proposals := newProposals(p, ctx)
 	s := &Store{
 		Reader: Reader{h}, addr: cfg.Transport.LocalAddr(), peer: p, proposals: proposals,
-		limit: &logLimit{log: log, peer: p, trailing: rc.TrailingLogs, most: cmp.Or(cfg.maxLog, maxLog)},
+		limit: &logLimit{log: log, peer: p, trailing: rc.TrailingLogs, maxBytes: cmp.Or(cfg.maxLog, maxLog)},
 		log:   log, transport: cfg.Transport, logger: cfg.Logger,
 	}
 	s.restorer = &restorer{proposals: s.proposals, reader: s.Reader, logger: cfg.Logger}

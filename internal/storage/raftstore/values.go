@@ -4,7 +4,7 @@ import "github.com/strongroom/strongroom/internal/storage"
 
 // values caches small, repeatedly read values, because a Pebble lookup takes up to a third of a request's CPU time.
 // They stay encrypted. A cached value is used only while its key has the same version, which implies the same value.
-type values struct{ kept *storage.Cache[[]byte] }
+type values struct{ cache *storage.Cache[[]byte] }
 
 // The cache holds up to 2*valueLimit values of at most valueSize bytes.
 const (
@@ -17,7 +17,7 @@ func newValues() values { return values{storage.NewCache[[]byte](valueLimit)} }
 // cacheValue caches a copy of value, which is valid only during the call.
 func (v values) cacheValue(key string, version uint64, value []byte) {
 	if len(value) <= valueSize {
-		v.kept.Keep(key, version, append(make([]byte, 0, len(value)), value...))
+		v.cache.Keep(key, version, append(make([]byte, 0, len(value)), value...))
 	}
 }
 
@@ -37,7 +37,7 @@ func (s *state) read(key string) (e storage.Entry, err error) {
 		if version == 0 {
 			return e, nil
 		}
-		if value, ok := s.values.kept.Peek(key, version); ok {
+		if value, ok := s.values.cache.Peek(key, version); ok {
 			return storage.Entry{Value: append(make([]byte, 0, len(value)), value...), Version: version}, nil
 		}
 	}

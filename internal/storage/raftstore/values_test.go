@@ -15,7 +15,7 @@ func TestAReplacedValueIsCached(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, ok := s.home.current.Load().values.kept.Peek("k", version); ok != cached {
+		if _, ok := s.home.current.Load().values.cache.Peek("k", version); ok != cached {
 			t.Errorf("%q: cached is %t, want %t", want, ok, cached)
 		}
 		e, err := s.Get(t.Context(), "k")

@@ -53,7 +53,7 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 }
 
 func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error) (size int64, err error) {
-	if err := a.identify(ctx); err != nil {
+	if err := a.resolveWriter(ctx); err != nil {
 		return 0, err
 	}
 

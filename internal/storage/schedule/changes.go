@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// matters reports whether a batch warrants a snapshot. Every write does, unless it is known to be routine and b is not essential.
-func matters(b storage.Batch) bool {
+// warrantsSnapshot is true for every write, unless it is known to be routine and b is not essential.
+func warrantsSnapshot(b storage.Batch) bool {
 	if b.Essential {
 		return true
 	}

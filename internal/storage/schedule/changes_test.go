@@ -139,7 +139,7 @@ func TestEarlierReleasesSeeOnlyBasicPlans(t *testing.T) {
 // Every restored cluster replaces its CA, and may record a newer version. No restore needs either.
 func TestWhatARestoredClusterWritesIsRoutine(t *testing.T) {
 	for _, key := range []string{"core/cluster-ca", "core/cluster-ca-next", "core/cluster-trust", "core/versions/1.0.0"} {
-		if matters(storage.Batch{Writes: []storage.Write{{Key: key}}}) {
+		if warrantsSnapshot(storage.Batch{Writes: []storage.Write{{Key: key}}}) {
 			t.Errorf("%s counts as a change", key)
 		}
 	}

@@ -25,7 +25,7 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 			return err
 		}
 
-		found = slices.DeleteFunc(slices.Clone(snapshots), func(s offsite.Snapshot) bool { return !w.forgot(s, lastRestore) })
+		found = slices.DeleteFunc(slices.Clone(snapshots), func(s offsite.Snapshot) bool { return !w.isUnrecorded(s, lastRestore) })
 		return nil
 	})
 	return found, err

@@ -120,7 +120,7 @@ func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {
 
 	a := w.newAttempt()
 	a.catalog = catalog
-	if err := a.survey(ctx); err != nil {
+	if err := a.listAndLoadSelf(ctx); err != nil {
 		return offsite.Verdict{}, err
 	}
 

@@ -68,8 +68,8 @@ func (h history) warning(name string) string {
 		path.Base(h.Rival), missing, name)
 }
 
-// identify lists the snapshots, and sets the writer as offsite's verdict demands. It fails if the plan must pause.
-func (a *attempt) identify(ctx context.Context) error {
+// resolveWriter lists the snapshots, and sets the writer as offsite's verdict demands. It fails if the plan must pause.
+func (a *attempt) resolveWriter(ctx context.Context) error {
 	// A resume applies only to a listing that follows it.
 	w, err := loadWriter(ctx, storage.Begin(a.Store))
 	if err != nil {
@@ -85,7 +85,7 @@ func (a *attempt) identify(ctx context.Context) error {
 		}
 	}
 
-	if err := a.survey(ctx); err != nil {
+	if err := a.listAndLoadSelf(ctx); err != nil {
 		return err
 	}
 	_ = a.readLineage(ctx) // an unreadable receipt must not stop backups, and checkRival reports it
@@ -109,8 +109,8 @@ func (a *attempt) identify(ctx context.Context) error {
 
 func (a *attempt) judge() offsite.Verdict { return a.lineage.Judge(a.self) }
 
-// survey lists the snapshots, and compares them with the cluster's records.
-func (a *attempt) survey(ctx context.Context) (err error) {
+// listAndLoadSelf lists the snapshots, and compares them with the cluster's records.
+func (a *attempt) listAndLoadSelf(ctx context.Context) (err error) {
 	a.listing, err = a.catalog.List(ctx)
 	if err != nil {
 		return err

@@ -72,11 +72,11 @@ type rehearser struct {
 // outcome is the result of a selection or download, and the plan's status before it.
 type outcome struct {
 	Rehearsal
-	status Status
-	read   int64 // bytes
-	again  bool  // an earlier snapshot failed too, so a new one is unlikely to help
+	status        Status
+	bytesRead     int64
+	earlierFailed bool // an earlier snapshot failed too, so a new one is unlikely to help
 
-	blockDownload error // why the restore block cannot download the snapshot that it chooses
+	blockDownloadErr error // why the restore block cannot download the snapshot that it chooses
 
 	failingFor time.Duration // from the first of the consecutive failures to this one
 }
@@ -121,7 +121,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	if last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > maxDownloadAge {
 		return Rehearsal{Err: ErrRehearsing}
 	}
-	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownload)}
+	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownloadErr)}
 }
 
 // request asks run for a download, and waits for it for at most rehearsalWait.
@@ -159,7 +159,7 @@ func (r *rehearser) run(ctx context.Context) {
 
 		last := r.downloaded.Load()
 		requested := done != nil
-		if st, err := r.status(ctx); err == nil && last.due(st, requested) {
+		if st, err := r.status(ctx); err == nil && last.isDownloadDue(st, requested) {
 			next := r.fetchSnapshot(ctx, true)
 			if ctx.Err() != nil {
 				return
@@ -175,7 +175,7 @@ func (r *rehearser) run(ctx context.Context) {
 
 // recordDownload stores next, the outcome that follows last. last is nil for the first download.
 func (r *rehearser) recordDownload(last, next *outcome) {
-	next.again = last.failedBefore(next)
+	next.earlierFailed = last.failedBefore(next)
 	if last != nil && last.downloadFailed() {
 		next.continueFailure(last)
 	}
@@ -188,7 +188,7 @@ func (r *rehearser) recordDownload(last, next *outcome) {
 
 func (t *outcome) failed() bool { return t.Err != nil || t.RestoreBlock != nil }
 
-func (t *outcome) downloadFailed() bool { return t.Err != nil || t.blockDownload != nil }
+func (t *outcome) downloadFailed() bool { return t.Err != nil || t.blockDownloadErr != nil }
 
 // continueFailure lengthens the backoff of t, which follows the failure last.
 func (t *outcome) continueFailure(last *outcome) {
@@ -219,15 +219,15 @@ func (t *outcome) stale(st Status, maxAge time.Duration) bool {
 
 // failedBefore reports whether a snapshot other than next's has failed, with no success since. t may be nil.
 func (t *outcome) failedBefore(next *outcome) bool {
-	failedAfterReading := t != nil && t.Err != nil && t.read > 0
+	failedAfterReading := t != nil && t.Err != nil && t.bytesRead > 0
 	if !failedAfterReading {
 		return false
 	}
-	return t.again || t.status.LastURL != next.status.LastURL
+	return t.earlierFailed || t.status.LastURL != next.status.LastURL
 }
 
-// due reports whether a download should follow t, which is nil before the first.
-func (t *outcome) due(st Status, requested bool) bool {
+// isDownloadDue reports whether a download should follow t, which is nil before the first.
+func (t *outcome) isDownloadDue(st Status, requested bool) bool {
 	if st.LastURL == "" {
 		return false
 	}
@@ -236,11 +236,11 @@ func (t *outcome) due(st Status, requested bool) bool {
 	}
 
 	age := time.Since(t.At)
-	badSnapshotReplaced := t.Err != nil && t.read > 0 && !t.again && t.status.LastURL != st.LastURL
+	badSnapshotReplaced := t.Err != nil && t.bytesRead > 0 && !t.earlierFailed && t.status.LastURL != st.LastURL
 	if age >= rehearseEvery || badSnapshotReplaced {
 		return true
 	}
-	if pause := time.Duration(t.read/rehearsalRate) * time.Second; age < pause {
+	if pause := time.Duration(t.bytesRead/rehearsalRate) * time.Second; age < pause {
 		return false
 	}
 
@@ -263,7 +263,7 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 
 		t = &outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}
 		if err == nil {
-			t.Err = r.restore(ctx, t, download)
+			t.Err = r.dryRunRestore(ctx, t, download)
 		}
 	}
 	return t
@@ -271,7 +271,7 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 
 // dryRunRestore selects a snapshot, and optionally downloads and verifies it.
 // It records the bytes read and the restore block's errors in t.
-func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) error {
+func (r *rehearser) dryRunRestore(ctx context.Context, t *outcome, download bool) error {
 	w := r.worker
 	ctx, cancel := context.WithTimeout(ctx, transferLimit(t.status.LastSize))
 	defer cancel()
@@ -300,7 +300,7 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 	}
 	defer file.Close()
 
-	if err := catalog.Download(ctx, chosen, file, func(done, _ int64) { t.read = done }); err != nil {
+	if err := catalog.Download(ctx, chosen, file, func(done, _ int64) { t.bytesRead = done }); err != nil {
 		return err
 	}
 	if err := w.Verify(ctx, file); err != nil && ctx.Err() == nil {
@@ -309,8 +309,8 @@ func (r *rehearser) restore(ctx context.Context, t *outcome, download bool) erro
 
 	if blockChoseIt := t.RestoreBlock == nil; blockChoseIt {
 		read, err := w.RestoreBlock.checkDownload(ctx, w.plan, chosen)
-		t.read += read
-		t.blockDownload = err
+		t.bytesRead += read
+		t.blockDownloadErr = err
 	}
 	return ctx.Err()
 }

@@ -45,20 +45,20 @@ func TestExtraDownloadsAreRateLimited(t *testing.T) {
 	passed := Rehearsal{At: time.Now().Add(-time.Hour)}
 	failed := Rehearsal{At: passed.At, Err: ErrOldKeys}
 	for last, want := range map[*outcome]bool{
-		{Rehearsal: passed, read: 1 << 20}:                true,
-		{Rehearsal: passed, read: 100 << 20}:              false,
-		{Rehearsal: failed, read: 100 << 20}:              true,
-		{Rehearsal: failed, read: 100 << 20, again: true}: false,
-		{Rehearsal: failed, again: true}:                  true,
+		{Rehearsal: passed, bytesRead: 1 << 20}:                        true,
+		{Rehearsal: passed, bytesRead: 100 << 20}:                      false,
+		{Rehearsal: failed, bytesRead: 100 << 20}:                      true,
+		{Rehearsal: failed, bytesRead: 100 << 20, earlierFailed: true}: false,
+		{Rehearsal: failed, earlierFailed: true}:                       true,
 	} {
-		if last.due(Status{LastURL: "newer", LastSize: 100 << 20}, true) != want {
+		if last.isDownloadDue(Status{LastURL: "newer", LastSize: 100 << 20}, true) != want {
 			t.Errorf("an hour after %+v, due must be %t", last, want)
 		}
 	}
 }
 
 func TestRetryOfOneSnapshotDoesNotDelayTheNext(t *testing.T) {
-	first := &outcome{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, read: 1}
+	first := &outcome{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, bytesRead: 1}
 	if first.failedBefore(first) || !first.failedBefore(&outcome{status: Status{LastURL: "b"}}) {
 		t.Error("only the failure of a second snapshot may slow the rehearsals")
 	}

@@ -70,7 +70,7 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 			keep = keep || intervals <= p.Retain
 		}
 		for r := range rules {
-			keptByRule := rules[r].keeps(s.Created) // every rule must see every snapshot, to count its periods
+			keptByRule := rules[r].claimPeriod(s.Created) // every rule must see every snapshot, to count its periods
 			keep = keep || keptByRule
 		}
 
@@ -91,7 +91,7 @@ type periodRule struct {
 }
 
 // claimPeriod uses up one of the rule's periods, and reports true, if created is in a new one. Call it in order, newest first.
-func (r *periodRule) keeps(created time.Time) bool {
+func (r *periodRule) claimPeriod(created time.Time) bool {
 	period := created.Truncate(r.length)
 	if r.left <= 0 || period.Equal(r.period) {
 		return false

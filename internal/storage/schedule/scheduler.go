@@ -76,7 +76,7 @@ func (s *Scheduler) WatchChanges() (stop func()) {
 	if s.config.Watch == nil {
 		return func() {}
 	}
-	return s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange, Invalidates: RevisionKey})
+	return s.config.Watch(&storage.Watcher{Wants: warrantsSnapshot, Applied: s.recordChange, Invalidates: RevisionKey})
 }
 
 // run gives each plan its own goroutine, so a bucket that hangs delays no other plan.

@@ -52,8 +52,8 @@ func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
 	return merged
 }
 
-// forgot reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
-func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
+// isUnrecorded reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
+func (w writer) isUnrecorded(s offsite.Snapshot, lastRestore uint64) bool {
 	if s.WriterID != w.ID { // the installation's earlier writers all stopped at the last restore
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}

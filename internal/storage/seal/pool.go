@@ -18,11 +18,11 @@ const (
 // Submitting a share needs no token, so eviction starts with the source that has the most.
 // Safe for concurrent use. The zero Pool is empty.
 type Pool struct {
-	mu   sync.Mutex
-	kept []given // oldest first
+	mu     sync.Mutex
+	shares []submission // oldest first
 }
 
-type given struct {
+type submission struct {
 	share  []byte
 	source string
 }
@@ -38,23 +38,23 @@ func (p *Pool) Find(share []byte, source string, threshold int, isValid func(Key
 	defer p.mu.Unlock()
 
 	// A share that is submitted again becomes the newest.
-	isDuplicate := func(g given) bool { return subtle.ConstantTimeCompare(g.share, share) == 1 }
-	if i := slices.IndexFunc(p.kept, isDuplicate); i >= 0 {
-		clear(p.kept[i].share)
-		p.kept = slices.Delete(p.kept, i, i+1)
+	isDuplicate := func(s submission) bool { return subtle.ConstantTimeCompare(s.share, share) == 1 }
+	if i := slices.IndexFunc(p.shares, isDuplicate); i >= 0 {
+		clear(p.shares[i].share)
+		p.shares = slices.Delete(p.shares, i, i+1)
 	}
-	p.kept = append(p.kept, given{slices.Clone(share), source})
-	for len(p.kept) > poolSize(threshold) {
+	p.shares = append(p.shares, submission{slices.Clone(share), source})
+	for len(p.shares) > poolSize(threshold) {
 		p.evictOldest()
 	}
 
-	newest := len(p.kept) - 1
+	newest := len(p.shares) - 1
 	set := make([][]byte, 1, threshold)
-	set[0] = p.kept[newest].share
+	set[0] = p.shares[newest].share
 	return p.complete(set, newest-1, threshold, isValid)
 }
 
-// complete extends set with shares from p.kept[:last+1], newest first, until threshold of them form a key that isValid accepts.
+// complete extends set with shares from p.shares[:last+1], newest first, until threshold of them form a key that isValid accepts.
 func (p *Pool) complete(set [][]byte, last, threshold int, isValid func(Key) bool) Key {
 	if len(set) == threshold {
 		key, err := Combine(set)
@@ -67,7 +67,7 @@ func (p *Pool) complete(set [][]byte, last, threshold int, isValid func(Key) boo
 
 	needed := threshold - len(set)
 	for i := last; i >= needed-1; i-- { // below that, too few shares remain
-		next := p.kept[i].share
+		next := p.shares[i].share
 		if slices.ContainsFunc(set, func(s []byte) bool { return s[secret.KeySize] == next[secret.KeySize] }) {
 			continue // same x-coordinate, so one of them is wrong
 		}
@@ -81,43 +81,43 @@ func (p *Pool) complete(set [][]byte, last, threshold int, isValid func(Key) boo
 // evictOldest evicts the oldest share of the source that has the most. It never evicts the newest share, whose source is spared in a tie.
 func (p *Pool) evictOldest() {
 	// Each share counts twice, so that subtracting one only breaks a tie.
-	newest := p.kept[len(p.kept)-1].source
+	newest := p.shares[len(p.shares)-1].source
 	count := map[string]int{}
-	for _, g := range p.kept {
-		count[g.source] += 2
+	for _, s := range p.shares {
+		count[s.source] += 2
 	}
 	count[newest]--
 
 	largest := newest
-	for _, g := range p.kept {
-		if count[g.source] > count[largest] {
-			largest = g.source
+	for _, s := range p.shares {
+		if count[s.source] > count[largest] {
+			largest = s.source
 		}
 	}
 
-	i := slices.IndexFunc(p.kept, func(g given) bool { return g.source == largest })
-	clear(p.kept[i].share)
-	p.kept = slices.Delete(p.kept, i, i+1)
+	i := slices.IndexFunc(p.shares, func(s submission) bool { return s.source == largest })
+	clear(p.shares[i].share)
+	p.shares = slices.Delete(p.shares, i, i+1)
 }
 
 // Forget drops the shares of source.
 func (p *Pool) Forget(source string) {
-	p.discardShares(func(g given) bool { return g.source == source })
+	p.discardShares(func(s submission) bool { return s.source == source })
 }
 
 // Reset drops all shares.
-func (p *Pool) Reset() { p.discardShares(func(given) bool { return true }) }
+func (p *Pool) Reset() { p.discardShares(func(submission) bool { return true }) }
 
-func (p *Pool) discardShares(which func(given) bool) {
+func (p *Pool) discardShares(matches func(submission) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	for _, g := range p.kept {
-		if which(g) {
-			clear(g.share)
+	for _, s := range p.shares {
+		if matches(s) {
+			clear(s.share)
 		}
 	}
-	p.kept = slices.DeleteFunc(p.kept, which)
+	p.shares = slices.DeleteFunc(p.shares, matches)
 }
 
 // poolSize returns the most shares for which trying every set with the newest one costs at most maxWork.

@@ -27,8 +27,8 @@ func TestPool(t *testing.T) {
 			right := func(k Key) bool { tried++; return bytes.Equal(k, key) }
 			var p Pool
 			for i := range threshold {
-				for len(p.kept) < poolSize(threshold) { // Find would try each of them
-					p.kept = append(p.kept, given{wrong(), "stranger"})
+				for len(p.shares) < poolSize(threshold) { // Find would try each of them
+					p.shares = append(p.shares, submission{wrong(), "stranger"})
 				}
 				if p.Find(wrong(), "stranger", threshold, right) != nil {
 					t.Fatal("a wrong share was found right")
@@ -42,8 +42,8 @@ func TestPool(t *testing.T) {
 				if found := got != nil; found != (i == threshold-1) {
 					t.Errorf("threshold %d, %s: after %d right shares found: %v", threshold, holders, i+1, found)
 				}
-				if tried > 3000 || len(p.kept) > maxPool {
-					t.Errorf("threshold %d: one share had %d keys tried, with %d kept", threshold, tried, len(p.kept))
+				if tried > 3000 || len(p.shares) > maxPool {
+					t.Errorf("threshold %d: one share had %d keys tried, with %d kept", threshold, tried, len(p.shares))
 				}
 			}
 			if p.Find(shares[0], "holder", threshold, right) == nil {
@@ -51,7 +51,7 @@ func TestPool(t *testing.T) {
 			}
 			p.Forget("stranger")
 			p.Reset()
-			if len(p.kept) != 0 || p.Find(shares[0], "holder", threshold, right) != nil {
+			if len(p.shares) != 0 || p.Find(shares[0], "holder", threshold, right) != nil {
 				t.Error("the pool remembers after Reset")
 			}
 		}

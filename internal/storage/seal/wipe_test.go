@@ -14,7 +14,7 @@ func TestPoolWipesShares(t *testing.T) {
 	for name, drop := range map[string]func(*Pool){"Reset": (*Pool).Reset, "Forget": func(p *Pool) { p.Forget("holder") }, "overflow": (*Pool).evictOldest} {
 		var p Pool
 		p.Find(shares[0], "holder", 3, func(Key) bool { return false })
-		memory := p.kept[0].share
+		memory := p.shares[0].share
 		drop(&p)
 		if slices.Max(memory) != 0 {
 			t.Errorf("a share stays in memory after %s", name)

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cached lists f through l.
-func cached(ctx context.Context, l *storage.Listings, s storage.Store, f storage.Folder) ([]string, error) {
+// cachedListing lists f through l.
+func cachedListing(ctx context.Context, l *storage.Listings, s storage.Store, f storage.Folder) ([]string, error) {
 	names, err := l.Get(ctx, storage.Begin(s).View(""), f)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func CheckListings(t testing.TB, l *storage.Listings, s storage.Store, folders .
 			}
 
 			for range 2 { // the first call updates the cache, the second reads it
-				if got, err := cached(t.Context(), l, s, f); err != nil || !slices.Equal(got, want) {
+				if got, err := cachedListing(t.Context(), l, s, f); err != nil || !slices.Equal(got, want) {
 					t.Fatalf("the listing of %+v is\n%q, %v, and should be\n%q", f, got, err, want)
 				}
 			}
@@ -111,7 +111,7 @@ func folderVersions(t *testing.T, s storage.Store) {
 
 // listingsFollow checks that a listing includes every write that the caller has made or seen, under concurrent writes and listings.
 func listingsFollow(t *testing.T, s storage.Store) {
-	kept := storage.NewListings(1 << 20)
+	listings := storage.NewListings(1 << 20)
 	var all sync.WaitGroup
 	for w := range 4 {
 		own := fmt.Sprintf("f/%d", w)
@@ -128,7 +128,7 @@ func listingsFollow(t *testing.T, s storage.Store) {
 					return
 				}
 				wantListed := !write.Delete
-				if got, err := names(t, kept, s); err != nil || slices.Contains(got, own) != wantListed {
+				if got, err := cachedKeys(t, listings, s); err != nil || slices.Contains(got, own) != wantListed {
 					t.Errorf("after write %d of %s: %q, %v", i, own, got, err)
 					return
 				}
@@ -138,7 +138,7 @@ func listingsFollow(t *testing.T, s storage.Store) {
 		all.Go(func() {
 			for range 600 {
 				before, beforeErr := s.Get(t.Context(), next)
-				got, listErr := names(t, kept, s)
+				got, listErr := cachedKeys(t, listings, s)
 				after, afterErr := s.Get(t.Context(), next)
 				if err := errors.Join(beforeErr, listErr, afterErr); err != nil {
 					t.Error(err)
@@ -155,8 +155,8 @@ func listingsFollow(t *testing.T, s storage.Store) {
 	all.Wait()
 }
 
-func names(t *testing.T, kept *storage.Listings, s storage.Store) ([]string, error) {
-	keys, err := cached(t.Context(), kept, s, storage.Folder{Path: "f/", Deep: true})
+func cachedKeys(t *testing.T, listings *storage.Listings, s storage.Store) ([]string, error) {
+	keys, err := cachedListing(t.Context(), listings, s, storage.Folder{Path: "f/", Deep: true})
 	for i := range keys {
 		keys[i] = "f/" + keys[i]
 	}

@@ -190,7 +190,7 @@ func (s *Snapshot) readWrapped(path string) (WrappedValue, error) {
 		return WrappedValue{}, damagedRecord("%s is missing", path)
 	}
 
-	sealing, err := newSealing(c, r.value)
+	sealing, err := newSealInfo(c, r.value)
 	return sealing.Root, err
 }
 

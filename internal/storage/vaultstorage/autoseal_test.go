@@ -168,7 +168,7 @@ func TestAutoSealShowsWithoutKeys(t *testing.T) {
 func FuzzWrapped(f *testing.F) {
 	f.Add(bytesField(bytesField(bytesField(nil, 1, make([]byte, 40)), 2, make([]byte, 12)), 5, bytesField(nil, 5, []byte("k"))))
 	f.Fuzz(func(t *testing.T, stored []byte) {
-		sealing, err := newSealing(Seal{Type: "awskms"}, stored)
+		sealing, err := newSealInfo(Seal{Type: "awskms"}, stored)
 		if err == nil && (len(sealing.Root.Sealed()) == 0 || sealing.Root.Accepts(make([]byte, 32))) {
 			t.Error("nothing to unwrap, or a key of zeros opens it")
 		}

@@ -179,7 +179,7 @@ func (d *Dir) SealInfo() (SealInfo, error) {
 	if err != nil {
 		return SealInfo{}, err
 	}
-	return newSealing(d.Seal, stored)
+	return newSealInfo(d.Seal, stored)
 }
 
 // loadInfo fills in Info from the unencrypted records.

@@ -17,8 +17,8 @@ type SealInfo struct {
 	Root WrappedValue // the encrypted root key; set only if the seal is an auto seal
 }
 
-// newSealing expects stored to be the value at storedKeysPath.
-func newSealing(c Seal, stored []byte) (SealInfo, error) {
+// newSealInfo expects stored to be the value at storedKeysPath.
+func newSealInfo(c Seal, stored []byte) (SealInfo, error) {
 	if c.Shamir() {
 		return SealInfo{Seal: c}, nil
 	}
@@ -83,7 +83,7 @@ func readSeal(state *bufio.Reader) (c SealInfo, err error) {
 			if err != nil {
 				return c, err
 			}
-			return newSealing(c.Seal, stored)
+			return newSealInfo(c.Seal, stored)
 		}
 	}
 }

@@ -72,9 +72,9 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		}
 	}
 
-	again, err := s.open(ctx, e)
-	defer clear(again)
-	mismatch := err == nil && subtle.ConstantTimeCompare(again, key) != 1
+	unwrapped, err := s.open(ctx, e)
+	defer clear(unwrapped)
+	mismatch := err == nil && subtle.ConstantTimeCompare(unwrapped, key) != 1
 	if mismatch || errors.Is(err, secret.ErrOpen) {
 		return nil, s.wrapError("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
 	}

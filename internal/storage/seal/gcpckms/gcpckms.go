@@ -99,9 +99,9 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	again, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
-	defer again.Zero()
-	mismatch := err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1
+	decrypted, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
+	defer decrypted.Zero()
+	mismatch := err == nil && subtle.ConstantTimeCompare(decrypted, dataKey) != 1
 	if mismatch || errors.Is(err, secret.ErrOpen) {
 		return nil, s.wrapError("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
 	}
