@@ -73,6 +73,7 @@ func hashSettings(paths []string) map[string]string {
 	return hashes
 }
 
+// writeField encodes f for hashing. A block's field count keeps different nestings apart.
 func writeField(w io.Writer, f settings.Field) {
 	block, ok := f.Value.(*settings.Block)
 	if !ok {

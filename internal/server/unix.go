@@ -17,6 +17,7 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	l.Socket = &access
 
 	for name := range known {
+		// The two exceptions are still decoded: checkUnix overrides the first, and rejects the second.
 		if strings.HasPrefix(name, tlsPrefix) && name != "tls_disable" && name != "tls_require_and_verify_client_cert" {
 			known[name] = d.Ignored("a Unix socket serves plain HTTP")
 		}

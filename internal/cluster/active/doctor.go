@@ -83,17 +83,7 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		d.RestorePinned, d.RestoreClusterID = pinned, correctID
 
 		if !d.Stale {
-			rehearsals.Go(func() {
-				result := s.schedules.Rehearse(ctx, r.Name, maxAge)
-				d.Rehearsed = result.At
-				d.Rehearsal = result.Err
-				d.Unrestorable = result.Unrestorable()
-				d.RestoreBlock = result.RestoreBlock
-				d.Listed = result.Listed
-				d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
-				d.Copies = errors.Is(result.Err, offsite.ErrCopies)
-				d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !d.Copies
-			})
+			rehearsals.Go(func() { s.rehearseRestore(ctx, d, maxAge) })
 		}
 	}
 	rehearsals.Wait()
@@ -102,4 +92,17 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		all[i].Peers = s.schedules.Peers(all[i].Name)
 	}
 	return all, err
+}
+
+// rehearseRestore tests a restore from the bucket of d, and records the outcome in d.
+func (s *Session) rehearseRestore(ctx context.Context, d *doctor.Schedule, maxAge time.Duration) {
+	result := s.schedules.Rehearse(ctx, d.Name, maxAge)
+	d.Rehearsed = result.At
+	d.Rehearsal = result.Err
+	d.Unrestorable = result.Unrestorable()
+	d.RestoreBlock = result.RestoreBlock
+	d.Listed = result.Listed
+	d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
+	d.Copies = errors.Is(result.Err, offsite.ErrCopies)
+	d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !d.Copies
 }

@@ -54,11 +54,14 @@ func (c *leaseCounter) refresh(ctx context.Context) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	unchanged := err == nil && version != 0 && version == c.version && c.last != nil
-	if c.running == nil && !unchanged && !time.Now().Before(c.notBefore) {
-		c.running = make(chan struct{})
-		go c.count(version) // read-only; exits when the Session closes
+	hasVersion := err == nil && version != 0
+	isCurrent := hasVersion && version == c.version && c.last != nil
+	if c.running != nil || isCurrent || time.Now().Before(c.notBefore) {
+		return c.running
 	}
+
+	c.running = make(chan struct{})
+	go c.count(version) // read-only; exits when the Session closes
 	return c.running
 }
 

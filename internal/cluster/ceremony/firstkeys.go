@@ -40,14 +40,15 @@ func requireHolders(ctx context.Context, m *member.Member) error {
 // CreateFirstKeys creates the first recovery keys of a self-initialized cluster. Only the caller's token authorizes it. The
 // keys always need verification: CreateFirstKeys works only once, and a lost response must not use that up.
 func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, error) {
-	m, _, release, err := k.lockCeremonies(true)
+	const recovery = true
+	m, _, release, err := k.lockCeremonies(recovery)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
 
 	req.RequireVerification = true
-	r, err := k.prepareRekey(true, req)
+	r, err := k.prepareRekey(recovery, req)
 	if err != nil {
 		return nil, err
 	}

@@ -205,7 +205,8 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 	defer release()
 
 	r := k.now
-	if err := k.leadership.checkNonce("rekey", nonce, r.status(0).Nonce, rekeyAgain); err != nil {
+	wantNonce := r.status(0).Nonce // "" if r is nil, which checkNonce refuses
+	if err := k.leadership.checkNonce("rekey", nonce, wantNonce, rekeyAgain); err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
 	if r.key != nil {

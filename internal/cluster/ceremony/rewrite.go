@@ -33,7 +33,8 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 
 	c := stored.config
 	c.Shares, c.Threshold = r.to.Shares, r.to.Threshold
-	if c.Auto() && !stored.sharesEnrolled() {
+	isRecoveryKeyOnly := c.Auto() && !stored.sharesEnrolled()
+	if isRecoveryKeyOnly {
 		marker, err = putMarker(tx, m, member.RecoveryKeyPath, r.key.Verifier())
 		err = errors.Join(err, storage.PutJSON(tx, member.SealPath, c))
 	} else {
@@ -141,7 +142,7 @@ func refuseRekey(err error) error {
 const settleLimit = 20 * time.Second
 
 // resolveUnknownCommit resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch
-// is in its state or never will be. On timeout, it returns unknown. ctx is the node's, because the client may have disconnected.
+// is in its state or never will be. On timeout, it returns commitErr. ctx is the node's, because the client may have disconnected.
 func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()

@@ -159,11 +159,13 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 		// An unchanged key ID proves nothing: the seal is kept only if it also opens its copy.
 		if step.Action == sys.SealRekey && step.PreviousKey == n.Key {
 			step.PreviousKey = ""
-			switch err := s.checkCopy(ctx, n); {
-			case err == nil:
-				step.Action = sys.SealKeep
-			case !errors.Is(err, secret.ErrOpen):
+			err := s.checkCopy(ctx, n)
+			hasOtherKey := errors.Is(err, secret.ErrOpen)
+			if err != nil && !hasOtherKey {
 				return nil, unusableSeal(fmt.Errorf("seal %q: %w", n.Name, err))
+			}
+			if !hasOtherKey {
+				step.Action = sys.SealKeep
 			}
 		}
 		plan = append(plan, step)

@@ -39,7 +39,7 @@ func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 	}
 	defer release()
 
-	if k.now == nil {
+	if k.now == nil { // checkNonce has the error for a ceremony that is not in progress
 		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyAgain)
 	}
 	return r.verifyStatus(), nil
@@ -90,5 +90,6 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 	done := r.verifyStatus()
 	done.Complete = true
 	done.Progress = r.to.Threshold
-	return done, k.commitKey(ctx, m, r)
+	err = k.commitKey(ctx, m, r)
+	return done, err
 }

@@ -130,7 +130,7 @@ func (c *Collector) Run(ctx context.Context) {
 				r.Report = doctor.Evaluate(c.collectFacts(ctx, session, req.maxAge))
 			}
 
-			if session == nil || session != c.Node.Session() {
+			if session == nil || session != c.Node.Session() { // not active, or leadership changed during the checks
 				r = nil
 			}
 			c.last.Store(r)
@@ -143,7 +143,7 @@ func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Durati
 	req := request{since, maxAge, make(chan *result, 1)}
 	select {
 	case c.requests <- req:
-	case <-ctx.Done():
+	case <-ctx.Done(): // the next select returns the error
 	}
 
 	select {

@@ -28,7 +28,8 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
-	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, maxAge > 0) })
+	allowsCached := maxAge > 0
+	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, allowsCached) })
 	checks.Go(func() { f.Ceremonies, ceremoniesErr = c.Ceremonies.InProgress(ctx) })
 
 	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)
@@ -68,6 +69,7 @@ func describeKeys(ctx context.Context, m *member.Member) (k doctor.Keys, err err
 		return k, err
 	}
 
+	// Self-initialization discards a recovery key of one share, and earlier releases did not record that.
 	if !k.SharesUnseal && k.Shares == 1 {
 		k.MaybeDiscarded, err = declare.Applied(ctx, m.Barrier)
 	}

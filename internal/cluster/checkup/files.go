@@ -45,7 +45,7 @@ func newVerifier(verify func(context.Context) error) *verifier {
 func (v *verifier) run(ctx context.Context) {
 	pause := firstVerification
 	for {
-		done := make(chan struct{})
+		done := make(chan struct{}) // nobody waits for it, unless a request replaces it
 		select {
 		case <-ctx.Done():
 			return

@@ -237,7 +237,7 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 		dirs = append(dirs, c.Files.Path())
 		_, err := os.Stat(c.Files.IdentityPath())
 		isAbsent := err != nil || !raftstore.Present(c.Files.RaftDir())
-		l.DataMissing = isAbsent && c.findForbiddenFile(checkAccess) == ""
+		l.DataMissing = isAbsent && c.findForbiddenFile(checkAccess) == "" // without permission, the data only seems absent
 	}
 
 	readingOf := map[volume]int{}

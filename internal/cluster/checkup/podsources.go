@@ -69,6 +69,7 @@ func ChangedVariables(list string) map[string]string {
 	return variables
 }
 
+// check compares the source's current keys with those that the container uses. An error means that it cannot tell.
 func (s source) check() (doctor.PodObject, error) {
 	object := s.PodObject
 	present, err := listKeys(s.Dir)

@@ -239,7 +239,8 @@ func (p *polling) record(own raftstore.Digest, reports map[string]*member.DataSt
 	if own.Marker != p.marker {
 		*p = polling{marker: own.Marker}
 	}
-	p.done = len(reports) >= others && !anyPending(own, reports) && !anyHashing(reports)
+	allResponded := len(reports) >= others
+	p.done = allResponded && !anyPending(own, reports) && !anyHashing(reports)
 	p.next = time.Now().Add(p.backoff)
 	p.backoff = min(p.backoff+tick/2, maxBackoff)
 }

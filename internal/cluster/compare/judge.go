@@ -36,23 +36,7 @@ func (j *judge) dropRemovedMembers(v raftstore.Verdict, servers []raftstore.Serv
 func (j *judge) update(
 	v raftstore.Verdict, servers []raftstore.Server, own []raftstore.Digest, reports map[string]*member.DataState, applied uint64,
 ) raftstore.Verdict {
-	var differs []string
-	for _, s := range servers {
-		report := reports[s.ID]
-		if report != nil && report.Empty { // a new disk
-			continue
-		}
-
-		equal, compared := Equal(own, report)
-		if !compared {
-			equal = !slices.Contains(v.Differs, s.ID)
-		}
-		if !equal {
-			differs = append(differs, s.ID)
-		}
-	}
-	slices.Sort(differs)
-	v.Differs = differs
+	v.Differs = differingMembers(v.Differs, servers, own, reports)
 
 	if own[0].Index < j.decided { // this node has taken a shorter history
 		j.decided = 0
@@ -82,6 +66,30 @@ func (j *judge) update(
 		v.SuspectSince = cmp.Or(v.SuspectSince, applied)
 	}
 	return v
+}
+
+// differingMembers returns the sorted IDs of the members whose data differs from this node's.
+// A member that cannot be compared is listed only if it is in previous.
+func differingMembers(
+	previous []string, servers []raftstore.Server, own []raftstore.Digest, reports map[string]*member.DataState,
+) (ids []string) {
+	for _, s := range servers {
+		report := reports[s.ID]
+		if report != nil && report.Empty { // a new disk
+			continue
+		}
+
+		equal, compared := Equal(own, report)
+		if !compared {
+			equal = !slices.Contains(previous, s.ID)
+		}
+		if !equal {
+			ids = append(ids, s.ID)
+		}
+	}
+
+	slices.Sort(ids)
+	return ids
 }
 
 // majorityHash returns the hash on which a majority of all voters agrees at the marker of own.

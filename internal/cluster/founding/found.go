@@ -268,7 +268,7 @@ func (f *Founder) writeInitialData(
 }
 
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
-// unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
+// unsealed. writeContents writes the rest, through the barrier or with barrierTx. The seal is written last.
 func (f *Founder) writeCluster(
 	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error,
 ) error {

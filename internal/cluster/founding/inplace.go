@@ -161,7 +161,7 @@ func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
 	}
 
 	if seals.Multi && !vaultSeal.Auto() {
-		return seal.Enabled(nil)[0]
+		return seal.Enabled(nil)[0] // the default seal, Shamir
 	}
 	return enabled[0] // Authorize will reject this seal
 }

@@ -68,6 +68,7 @@ func (f *Founder) warnOfUnlistedMembers(ctx context.Context) {
 	}
 
 	for timing.Sleep(ctx, peerGrace) {
+		// listed includes this node, so the list is too short once there are as many other members.
 		if m := f.node.Member(); m != nil && len(m.OtherMembers()) >= max(listed, 1) {
 			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: " +
 				"add a retry_join block for each member, with this node first")
@@ -113,14 +114,16 @@ func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
 		evidence = "a node in retry_join had data, and does not respond now"
 	}
 
-	switch nodes := f.countNodes(s); {
+	nodes := f.countNodes(s)
+	majorityIsEmpty := s.Empty > nodes/2
+	switch {
 	case s.DataSeen && r.alone:
 		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. "+
 			"If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)
 	case s.DataSeen && !r.Force:
 		return engine.Invalidf("Vault is already initialized: %s. Start and unseal that cluster's nodes, "+
 			"then unseal this node to join them. To create a separate cluster instead, add -force", evidence)
-	case r.alone && s.Empty <= nodes/2:
+	case r.alone && !majorityIsEmpty:
 		// A person may initialize the first node before the others exist, as with Vault.
 		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. "+
 			"Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))

@@ -112,7 +112,8 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *vaultstorage.Snapshot,
 func unsealSnapshot(ctx context.Context, snapshot *vaultstorage.Snapshot, keys Keys) (combined secret.Bytes, err error) {
 	if keys.Auto == nil {
 		err = snapshot.Unseal(keys.Shares)
-		return append(combined, snapshot.UnsealKey()...), err
+		combined = append(combined, snapshot.UnsealKey()...) // a copy, for the caller to zero
+		return combined, err
 	}
 
 	combined, err = snapshot.VerifyRecovery(ctx, vaultstorage.WithSeal(keys.Auto), keys.Shares)

@@ -59,10 +59,10 @@ func Open(root string) (*Volume, error) {
 	v := &Volume{root: root}
 	usesSubdirectory := exists(v.path(nodeIDFile))
 	switch {
-	case vaultstorage.Detect(root) == "" && !usesSubdirectory:
+	case vaultstorage.Detect(root) == "" && !usesSubdirectory: // a new directory
 		v.inRoot.Store(true)
 		return v, nil
-	case vaultstorage.Detect(root) == "":
+	case vaultstorage.Detect(root) == "": // Vault's files were deleted, or this node joined an imported cluster without any
 		return v, nil
 	case usesSubdirectory && hasOnlyLog(root):
 		return v, nil

@@ -207,13 +207,18 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 			continue
 		}
 
-		text := err.Error()
-		last := j.failed.Swap(&text)
-		if last == nil || *last != text { // log each error once
+		if changed := storeErrorText(&j.failed, err); changed {
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
 		}
 	}
 	return targets
+}
+
+// storeErrorText stores the text of err in last, so that the caller logs a repeated error only once.
+func storeErrorText(last *atomic.Pointer[string], err error) (changed bool) {
+	text := err.Error()
+	previous := last.Swap(&text)
+	return previous == nil || *previous != text
 }
 
 func (j *Joiner) wantsNoVote() bool {
@@ -279,6 +284,7 @@ func (j *Joiner) PollTargets(ctx context.Context) bool {
 			if err != nil {
 				j.config.Logger.Debug("cannot get a join challenge from the cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
 			}
+			// A node whose Vault data awaits its import responds with 409.
 			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.status == http.StatusConflict {
 				waiting.Store(&t.LeaderAPIAddr)
 			}
@@ -315,9 +321,8 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 	}
 
 	if err := j.checkInvitation(inv); err != nil {
-		text := err.Error()
-		if last := j.refused.Swap(&text); last == nil || *last != text {
-			j.config.Logger.Warn(text, "leader_api_addr", t.LeaderAPIAddr)
+		if changed := storeErrorText(&j.refused, err); changed {
+			j.config.Logger.Warn(err.Error(), "leader_api_addr", t.LeaderAPIAddr)
 		}
 		return nil, err
 	}

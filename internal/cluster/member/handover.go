@@ -109,7 +109,7 @@ func transferToFirst(ctx context.Context, m *Member, ids []string) error {
 		attempt, cancel := context.WithTimeout(ctx, transferLimit)
 		err := m.reads.TransferLeadership(attempt, id)
 		cancel()
-		if err == nil || m.Term() == 0 {
+		if err == nil || m.Term() == 0 { // this node may have lost leadership despite an error
 			return nil
 		}
 		m.logger.Warn("a node did not accept leadership; trying the next node", "node_id", id, "error", err)
@@ -155,7 +155,7 @@ func (m *Member) findCandidates(ctx context.Context, fit func(PeerState) bool, l
 	}
 
 	var candidates []Candidate
-	var graceOver <-chan time.Time
+	var graceOver <-chan time.Time // nil until there is a candidate without a fault
 	whyNone := ErrNobodyElse
 collect:
 	for range voters {

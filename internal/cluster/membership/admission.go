@@ -176,7 +176,7 @@ func (a *Admission) refuseAnswer(err error) error {
 	return engine.Errorf(engine.Denied, "the join challenge was not answered correctly")
 }
 
-// takesPlace reports whether the joining node is already a voter. It refuses a node that has another member's ID or address.
+// takesPlace refuses a joining node that has another member's ID or address. It reports whether the node is already a voter.
 func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter bool, err error) {
 	for _, s := range m.Store.Servers() {
 		sameID := s.ID == answer.NodeID

@@ -131,7 +131,7 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 
 		status := rpc.Status(err)
 		isFirstRefusal := status == statusRefused && refusal == nil
-		if status == statusDuplicate || isFirstRefusal {
+		if status == statusDuplicate || isFirstRefusal { // a duplicate takes precedence, because it makes Run stop
 			refusal = fmt.Errorf("the node at %s responded %w", addrs[i], err)
 		}
 	}

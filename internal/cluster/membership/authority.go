@@ -92,12 +92,13 @@ func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *c
 		return err
 	}
 
-	if now == *idle && time.Since(idle.made) < maxCAAge {
+	isUnchanged := now == *idle
+	if isUnchanged && time.Since(idle.made) < maxCAAge {
 		return nil
 	}
 
 	st, err := a.stepRotation(ctx, m)
-	*idle = caState{}
+	*idle = caState{} // so that the next call steps again, unless this step was idle
 	if err != nil {
 		return err
 	}
@@ -176,6 +177,7 @@ func (a *CARotator) advanceRotation(
 		return ids
 	}
 
+	// Every member must trust the new CA before it issues certificates.
 	waiting = pendingMembers(func(p member.PeerState) bool { return p.Trust >= trust.Version })
 	switch {
 	case len(waiting) > 0:
@@ -186,6 +188,7 @@ func (a *CARotator) advanceRotation(
 		return waiting, a.publishTrust(ctx, m, trust.First(issuing))
 	}
 
+	// Every member must have a certificate from the new CA before the old one is dropped.
 	waiting = pendingMembers(func(p member.PeerState) bool { return p.Issuer == issuing.ID() })
 	if len(waiting) > 0 {
 		return waiting, nil

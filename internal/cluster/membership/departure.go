@@ -105,7 +105,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 
 // askToLeave makes one attempt. It returns nil if the cluster confirms that this node is removed.
 func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
-	if errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved) {
+	if isOwnCertificateRevoked(m) {
 		return nil
 	}
 
@@ -143,6 +143,10 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	return err
 }
 
+func isOwnCertificateRevoked(m *member.Member) bool {
+	return errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved)
+}
+
 // Removed reports whether this node knows that it was removed from its cluster.
 func (d *Departure) Removed() bool { return d.removed.Load() }
 
@@ -151,7 +155,7 @@ func (d *Departure) detectRemoval(ctx context.Context, m *member.Member) {
 	if d.removed.Load() || d.leaving.Load() {
 		return
 	}
-	if errors.Is(m.CheckCertificate(m.Port.Identity().Serial()), cluster.ErrRemoved) {
+	if isOwnCertificateRevoked(m) {
 		d.stopServing(ctx)
 		return
 	}

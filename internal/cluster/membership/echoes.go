@@ -33,11 +33,12 @@ func (e *peerReports) reset() {
 func (e *peerReports) put(id string, st member.PeerState, took time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.last != nil {
+	if e.last != nil { // nil until the first reset
 		e.last[id] = peerReport{st, time.Now(), took}
 	}
 }
 
+// get returns the last report of id. If there is none, only its time is set, to when this node became active.
 func (e *peerReports) get(id string) (peerReport, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

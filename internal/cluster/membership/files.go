@@ -26,7 +26,7 @@ type leaveIntent struct {
 // markerFile returns the path of the file that records this node's removal.
 func (f leavingFiles) markerFile() string { return f.Path("removed-from-cluster") }
 
-// setAside moves the identity and then the data to asideFolder, replacing its contents. begin is false if an
+// setAside moves the identity and then the data to asideFolder, replacing its contents. hasIdentity is false if an
 // interrupted process has already moved the identity.
 func (f leavingFiles) setAside(begin bool) error {
 	aside := f.Path(asideFolder)

@@ -287,5 +287,7 @@ func canGrow(path string) bool {
 	if err != nil {
 		return true
 	}
-	return usage.Total == 0 || usage.Free >= 1<<20
+	const minFree = 1 << 20
+	isSizeUnknown := usage.Total == 0
+	return isSizeUnknown || usage.Free >= minFree
 }

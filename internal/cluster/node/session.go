@@ -69,7 +69,8 @@ func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	leads := m.Term() != 0
 	canServe := !m.Barrier.Sealed() && !m.Diverged()
 
-	n.settleReader(ctx, m, state, !leads && canServe)
+	wantsReader := !leads && canServe
+	n.settleReader(ctx, m, state, wantsReader)
 
 	if isActive := n.session.Load() != nil; isActive {
 		if leads && canServe {
@@ -114,7 +115,7 @@ func (n *Node) retryRecordLeadership(ctx context.Context, m *member.Member) {
 	n.retryAt = time.Now().Add(time.Second)
 }
 
-// settleReader opens or closes the standby's Session. state is Store.Replaced from before the keyring was loaded.
+// settleReader opens or closes the standby's Session. generation is Store.Replaced from before the keyring was loaded.
 func (n *Node) settleReader(ctx context.Context, m *member.Member, state uint64, wanted bool) {
 	if !wanted || n.readerState.Load() != state {
 		n.reader.Store(nil) // no Close: it has no background work, and requests in flight finish by themselves

@@ -163,7 +163,9 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 	if err == nil {
 		return nil
 	}
-	if status := rpc.Status(err); status != 0 && status != http.StatusServiceUnavailable {
+	status := rpc.Status(err)
+	activeNodeResponded := status != 0 && status != http.StatusServiceUnavailable
+	if activeNodeResponded {
 		return err
 	}
 	if ctx.Err() != nil {

@@ -88,7 +88,7 @@ func replicationLag(
 			if st, err := ask(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
 				index = st.LastIndex
 				known.SetLastIndex(peer.ID, index)
-			} else if index == 0 {
+			} else if index == 0 { // it has never reported an index
 				return
 			}
 
@@ -190,7 +190,7 @@ func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.S
 
 		series, err := historyCopyRoute.WithQuery("node="+url.QueryEscape(s.ID)).Call(ctx, m, peer.Address, rpc.None{})
 		if err != nil {
-			return rpc.IsUnsupported(err)
+			return rpc.IsUnsupported(err) // an earlier release has no copies to fetch
 		}
 
 		if s.ID == h.NodeID {

@@ -41,7 +41,7 @@ func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
 		return false
 	}
 
-	wall := now.Round(0).Sub(c.begun.Round(0))
+	wall := now.Round(0).Sub(c.begun.Round(0)) // Round(0) strips the monotonic reading
 	return now.Sub(c.begun) < length && wall >= 0 && wall < length
 }
 
@@ -102,7 +102,7 @@ func (g *Guard) ensureLease(ctx context.Context) error {
 	}
 
 	c := &confirmation{begun: time.Now(), term: g.Term()}
-	if g.lease.isValid(c.begun, c.term, length) {
+	if g.lease.isValid(c.begun, c.term, length) { // another caller renewed it while this one waited
 		return nil
 	}
 

@@ -73,7 +73,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 	s, err = source.Select(ctx)
 	expectsSnapshot := !source.At.IsZero() || source.ClusterID != "" || r.config.Trial
 	if errors.Is(err, offsite.ErrEmpty) && expectsSnapshot {
-		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
+		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err) // %v, so that it no longer matches ErrEmpty
 	}
 
 	if r.ctx.Err() == nil && r.config.Node.Member() == nil {

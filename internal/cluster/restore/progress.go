@@ -61,18 +61,19 @@ func (p *progress) recordSelection(err error) {
 	p.empty = errors.Is(err, offsite.ErrEmpty)
 
 	switch {
-	case p.empty && !wasEmpty:
-		p.reason = ""
-		p.logger.Warn("nothing to restore, so this cluster can be initialized", "reason", err)
-	case p.empty: // already logged
-	case p.found && hadFound: // keep the reason of a later step
-	case p.found && p.founder:
+	case p.empty:
+		if !wasEmpty {
+			p.reason = ""
+			p.logger.Warn("nothing to restore, so this cluster can be initialized", "reason", err)
+		}
+	case err != nil:
+		p.reportLocked(describeFailure(err), err)
+	case hadFound: // keep the reason of a later step
+	case p.founder:
 		p.reason = reasonRestoring
-	case p.found:
+	default:
 		p.reason = reasonNotFounder
 		p.logger.Info("waiting for the restore: " + p.reason)
-	default:
-		p.reportLocked(describeFailure(err), err)
 	}
 
 	if wasEmpty && !p.empty {

@@ -20,7 +20,7 @@ import (
 const (
 	// headLimit bounds the bytes of an archive before its state, and after it.
 	headLimit = 1 << 20
-	// A restore needs room for the archive, the state and its compaction: copies times the state's size, plus
+	// A restore needs room for the archive, the state and its compaction: stateCopies times the state's size, plus
 	// diskReserve for Raft's log.
 	copies      = 3
 	diskReserve = 64 << 20
@@ -70,6 +70,7 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	return a, nil
 }
 
+// checkSnapshot checks that dir has room for the size in the snapshot's header, and then scans the whole snapshot.
 func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) error) (*snapshot.Checked, error) {
 	meta, _, err := snapshot.State(s)
 	if err != nil {
@@ -86,7 +87,8 @@ func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) er
 	}
 
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
-	checked, err := snapshot.Scan(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), visit)
+	alreadyRead := io.NewSectionReader(s.file, 0, s.size)
+	checked, err := snapshot.Scan(io.MultiReader(alreadyRead, s), visit)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
 		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. " +
 			"Import it into a new cluster with \"vault operator import\"")

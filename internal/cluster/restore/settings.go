@@ -44,7 +44,8 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 
 		change := r.config.CheckSettings(ctx)
 		if change.Restart {
-			change.Text += " " + r.restart(ctx)
+			obstacle := r.restart(ctx)
+			change.Text += " " + obstacle
 		}
 
 		previous := r.changeText.Swap(change.Text)

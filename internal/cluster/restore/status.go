@@ -28,13 +28,15 @@ func (r *Restorer) Status() *Status {
 	}
 
 	var next string
-	switch c, _, _ := r.config.Node.Member().Seal(); {
+	c, _, _ := r.config.Node.Member().Seal()
+	switch {
 	case !c.Auto():
 		next = "run \"vault operator unseal\" here with that cluster's unseal keys"
-	case c.SharesUnseal() && r.config.Pending.NeedsKeys():
+	case c.SharesUnseal(): // Shamir beside an auto seal
 		next = "run \"vault operator unseal\" here with that cluster's key shares"
-	case c.SharesUnseal():
-		next = "wait for an auto seal to unseal this server, or run \"vault operator unseal\" here with that cluster's key shares"
+		if !r.config.Pending.NeedsKeys() {
+			next = "wait for an auto seal to unseal this server, or run \"vault operator unseal\" here with that cluster's key shares"
+		}
 	case r.config.Pending.NeedsKeys():
 		next = "run \"vault operator unseal\" here with that cluster's recovery keys. " +
 			"An uploaded snapshot requires those keys in addition to the auto seal"

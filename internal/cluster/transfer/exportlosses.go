@@ -84,7 +84,7 @@ func reportOmitted(ctx context.Context, m *member.Member, omitted []exportfile.S
 		return err
 	}
 
-	if omitted == nil {
+	if omitted == nil { // an earlier release's export has no list
 		reportUnlisted(own, report)
 		return nil
 	}

@@ -24,7 +24,8 @@ func (s *Snapshots) Import(
 	}
 
 	file := bufio.NewReader(r)
-	if head, _ := file.Peek(1); string(head) == "{" {
+	head, _ := file.Peek(1)
+	if isExport := string(head) == "{"; isExport {
 		return s.importExport(ctx, session, file, token, o)
 	}
 

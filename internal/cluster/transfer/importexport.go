@@ -61,7 +61,9 @@ func (s *Snapshots) importExport(
 	if o.DryRun {
 		return report, nil
 	}
-	return report, preventForwarding(s.replaceData(ctx, m, file, callerToken))
+
+	err = s.replaceData(ctx, m, file, callerToken)
+	return report, preventForwarding(err)
 }
 
 // tempFile creates an unlinked temporary file, so that nothing is left on disk when the process exits.
@@ -137,18 +139,21 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err != nil {
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) (keep bool) {
-			if !exportfile.IncludesKey(key) {
-				return true
-			}
-			name, isSchedule := strings.CutPrefix(key, exportfile.SchedulePrefix)
-			return isSchedule && slices.Contains(schedules, name)
-		})
+		return m.Store.Restore(ctx, open, func(key string) bool { return survivesImport(key, schedules) })
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)
 	}
 	return nil
+}
+
+// survivesImport reports whether the cluster keeps its own record at key: one that no export has, or one of its schedules.
+func survivesImport(key string, ownSchedules []string) bool {
+	if !exportfile.IncludesKey(key) {
+		return true
+	}
+	name, isSchedule := strings.CutPrefix(key, exportfile.SchedulePrefix)
+	return isSchedule && slices.Contains(ownSchedules, name)
 }
 
 // encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore
@@ -179,7 +184,8 @@ func (s *Snapshots) encryptExport(
 		if err != nil {
 			return err
 		}
-		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
+		const maxRecordSize = storage.MaxBatch - storage.MaxBatch/8
+		if len(record.Key)+len(value) > maxRecordSize {
 			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit",
 				exportfile.ErrDamaged, record.Key, len(value))
 		}

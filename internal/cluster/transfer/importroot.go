@@ -97,5 +97,6 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return put(key, value)
 	})
-	return errors.Join(err, writeAddedUpTo(""), writer.Close())
+	remainingErr := writeAddedUpTo("")
+	return errors.Join(err, remainingErr, writer.Close())
 }

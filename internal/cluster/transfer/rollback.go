@@ -94,7 +94,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	}
 
 	reencrypt, err := barrier.Reencrypter(m.Barrier, snap.keyring, snap.rootKey)
-	foreign := errors.Is(err, barrier.ErrCorrupt)
+	foreign := errors.Is(err, barrier.ErrCorrupt) // this cluster cannot decrypt the snapshot
 	if err != nil && !foreign {
 		return "", err
 	}
@@ -122,6 +122,11 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		open = func() (io.Reader, error) { return fromStart(converted), nil }
 	}
 
+	keepsOwnRecord := func(key string) bool {
+		isKeptKey := !foreign && isKeyMaterial(key)
+		return IsMembership(key) || isKeptKey || key == schedule.RevisionKey
+	}
+
 	// From here on the restore finishes, even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit)
 	defer cancel()
@@ -130,10 +135,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta, snap.installation); err != nil {
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool {
-			isKeptKey := !foreign && isKeyMaterial(key)
-			return IsMembership(key) || isKeptKey || key == schedule.RevisionKey
-		})
+		return m.Store.Restore(ctx, open, keepsOwnRecord)
 	})
 	if err != nil {
 		return "", fmt.Errorf("node: restore: %w", err)
@@ -222,7 +224,7 @@ func (s scannedSnapshot) describeKeys() string {
 	c := s.seal
 	keys := fmt.Sprintf("%d of the %d key shares", c.Threshold, c.Shares)
 	switch {
-	case c.Type == seal.Shamir:
+	case c.Type == seal.Shamir: // only the shares
 	case c.SharesUnseal():
 		keys += ", or one of the seals " + c.Describe() + ","
 	case c.Type == seal.Multi:

@@ -80,7 +80,8 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	m := in.member
 	c := in.stored
 	sealings := u.sealings.Load()
-	if !in.sealed || c.Type == "" {
+	knowsCluster := c.Type != ""
+	if !in.sealed || !knowsCluster {
 		return nil
 	}
 	if m != nil && u.byHand.Load() { // sealed on purpose

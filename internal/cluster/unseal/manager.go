@@ -87,7 +87,7 @@ func (s *sealManager) Reconfigure(o Options) {
 	default:
 	}
 
-	if closed {
+	if closed { // Close has closed the previous seals, and nothing else would close the new ones
 		s.closeSeals(next.Configured, previous.Configured)
 	} else {
 		s.closeSeals(previous.Configured, next.Configured)

@@ -174,7 +174,7 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 
 	all := s.healthOf(in.seals.Configured, in.stored)
 	i := slices.IndexFunc(all, func(h SealHealth) bool { return h.Configured && h.Name == n.Name && h.Disabled == n.Disabled })
-	if i < 0 {
+	if i < 0 { // a disabled seal without a copy
 		return true
 	}
 	s.logProblem(n, all[i].Err)
@@ -199,11 +199,7 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 	if named {
 		copies = copies[:1]
 	} else {
-		copies = slices.DeleteFunc(copies, func(c seal.Copy) bool {
-			return slices.ContainsFunc(in.seals.Configured, func(other seal.Named) bool {
-				return other.Name == c.Name && other.Type == c.Type
-			})
-		})
+		copies = slices.DeleteFunc(copies, in.seals.hasStanzaFor)
 	}
 
 	var repairErr error
@@ -228,8 +224,9 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		r.copyErr = explainUnreachable(ctx, n, err)
 	}
 
+	skipsTestKey := named || r.opened != nil || n.Disabled
 	switch {
-	case named || r.opened != nil || n.Disabled: // needs no test key
+	case skipsTestKey:
 	case errors.Is(r.copyErr, seal.ErrNoKey): // the test key would make a transit engine create a new key under the deleted one's name
 		r.probeErr = r.copyErr
 	default:

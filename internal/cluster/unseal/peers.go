@@ -148,8 +148,10 @@ func statefulSet(podName string) (set string, ok bool) {
 		return "", false
 	}
 
-	ordinal, err := strconv.ParseUint(podName[i+1:], 10, 31)
-	return podName[:i], err == nil && strconv.FormatUint(ordinal, 10) == podName[i+1:]
+	suffix := podName[i+1:]
+	ordinal, err := strconv.ParseUint(suffix, 10, 31)
+	isOrdinal := err == nil && strconv.FormatUint(ordinal, 10) == suffix // without leading zeros
+	return podName[:i], isOrdinal
 }
 
 // checkPod returns an error unless who is member's pod.

@@ -25,6 +25,7 @@ func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
 	}
 }
 
+// passedBefore reports whether the last check of n succeeded, but is older than t.
 func (s *sealManager) passedBefore(n seal.Named, t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -77,7 +77,8 @@ func rewrapTarget(ctx context.Context, in *checkInput, c *seal.Config, n seal.Na
 		return nil, err
 	}
 
-	if c.Type == n.Type && bytes.Equal(c.Sealed, opened) {
+	isSingleSealCopy := c.Type == n.Type && bytes.Equal(c.Sealed, opened)
+	if isSingleSealCopy {
 		// The single-seal format names no key, and a key service may decrypt with any key of its account. So a second
 		// stanza of the same type, which awaits consent, can open this copy too.
 		ambiguous := in.seals.Multi && slices.ContainsFunc(in.seals.Configured, func(o seal.Named) bool {

@@ -36,7 +36,7 @@ func newSeals(o Options) *Seals {
 		return s
 	}
 
-	s.Configured = seal.Enabled(nil)
+	s.Configured = seal.Enabled(nil) // the default seal, Shamir
 	if o.Seal != nil {
 		s.Configured = []seal.Named{{Name: o.Seal.Type(), Type: o.Seal.Type(), Auto: o.Seal}}
 	}
@@ -73,9 +73,9 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 	hasClusterType := func(a seal.Auto) bool { return a != nil && a.Type() == c.Type }
 	current, old := s.Current, s.Old
 	switch {
-	case !c.Auto():
+	case !c.Auto(): // a configured auto seal means a migration away from Shamir
 		return nil, current != nil, nil
-	case hasClusterType(current) && hasClusterType(old):
+	case hasClusterType(current) && hasClusterType(old): // only an attempt to unwrap shows which one the cluster uses
 		if s.isForeign(c.Sealed) {
 			return old, true, nil
 		}
@@ -115,6 +115,11 @@ func (s *Seals) Migrating(c seal.Config) bool {
 // HasAuto reports whether an auto seal is configured.
 func (s *Seals) HasAuto() bool {
 	return slices.ContainsFunc(s.Configured, func(n seal.Named) bool { return n.Auto != nil })
+}
+
+// hasStanzaFor reports whether a configured seal has the name and type of c.
+func (s *Seals) hasStanzaFor(c seal.Copy) bool {
+	return slices.ContainsFunc(s.Configured, func(n seal.Named) bool { return n.Name == c.Name && n.Type == c.Type })
 }
 
 // byConsent reports whether c changes by "vault operator seals apply" instead of by a migration.

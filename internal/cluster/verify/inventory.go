@@ -121,7 +121,7 @@ func (v *inventory) add(key string, value []byte) error {
 	}
 
 	if key == namespace.Key {
-		tree := struct{ Namespaces *[]namespace.Namespace }{&v.tree}
+		tree := struct{ Namespaces *[]namespace.Namespace }{&v.tree} // decodes into v.tree
 		return json.Unmarshal(value, &tree)
 	}
 

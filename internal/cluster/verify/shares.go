@@ -101,7 +101,12 @@ func combineShares(keys []string, threshold int, valid func(seal.Key) bool) (key
 	rejected = problems.Malformed
 	for _, other := range shares {
 		used := slices.ContainsFunc(found, func(s share) bool { return s.position == other.position })
-		if !used && !matches(append([]share{other}, found[1:]...)) {
+		if used {
+			continue
+		}
+
+		substituted := append([]share{other}, found[1:]...) // a valid share can replace any of the matching set
+		if !matches(substituted) {
 			rejected = append(rejected, other.position)
 		}
 	}
@@ -144,8 +149,8 @@ func keyOf(shares []share) seal.Key {
 
 // decodeShares returns the distinct, well-formed shares, and what is wrong with the rest.
 func decodeShares(keys []string, threshold int) ([]share, *TooFewKeysError) {
-	size := secret.KeySize + 1
-	if threshold == 1 {
+	size := secret.KeySize + 1 // with the x coordinate
+	if threshold == 1 {        // the share is the key itself
 		size = secret.KeySize
 	}
 

@@ -80,7 +80,11 @@ func checkLogs(_ context.Context, c *server.Config) (out []result) {
 		if err := audit.CheckOptions(d); err != nil {
 			out = append(out, failure("Audit device "+d.Path, "%v", err).
 				advise("Correct the audit block: the server cannot start until you do."))
-		} else if d.Type == "file" && !slices.Contains([]string{"", "stdout", "/dev/stdout", "/dev/stderr", "discard"}, path) {
+			continue
+		}
+
+		isOnDisk := !slices.Contains([]string{"", "stdout", "/dev/stdout", "/dev/stderr", "discard"}, path)
+		if d.Type == "file" && isOnDisk {
 			out = append(out, checkWritable("Audit device "+d.Path, path))
 		}
 	}

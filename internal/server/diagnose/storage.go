@@ -90,7 +90,7 @@ func checkOwners(dir string) (out []result) {
 		case errors.Is(err, fs.ErrPermission):
 			out = append(out, failure("Owner", "the current user lacks read or write access to %s", path).
 				advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
-		case os.Geteuid() == 0 && owner != 0 && uid != owner:
+		case os.Geteuid() == 0 && owner != 0 && uid != owner: // root passes the access check, so compare the owners instead
 			out = append(out, warning("Owner", "%s has a different owner than its directory", path).
 				advise("Run: chown -R %d %s", owner, dir))
 		default:

@@ -43,7 +43,9 @@ func checkOpenFiles(limit uint64) result {
 func checkSwap(table string) result {
 	var devices []string
 	for line := range strings.Lines(table) {
-		if device, _, _ := strings.Cut(line, " "); strings.HasPrefix(device, "/") && !strings.HasPrefix(device, "/dev/zram") {
+		device, _, _ := strings.Cut(line, " ")
+		isOnDisk := strings.HasPrefix(device, "/") && !strings.HasPrefix(device, "/dev/zram") // not the heading, or compressed memory
+		if isOnDisk {
 			devices = append(devices, device)
 		}
 	}

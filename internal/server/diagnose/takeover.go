@@ -32,10 +32,10 @@ func DryRunTakeover(ctx context.Context, configPaths []string, snapshot io.Reade
 		return nil, err
 	}
 
-	machine := section("This machine",
-		section("Storage", append(checkStorage(ctx, config), checkVaultDirectory(config.Storage.Path)...)...),
-		section("Logs", checkLogs(ctx, config)...),
-		section("Listeners", warnOfCertificateDates(warnings, checkListeners(ctx, config))...))
+	storage := append(checkStorage(ctx, config), checkVaultDirectory(config.Storage.Path)...)
+	logs := checkLogs(ctx, config)
+	listeners := warnOfCertificateDates(warnings, checkListeners(ctx, config))
+	machine := section("This machine", section("Storage", storage...), section("Logs", logs...), section("Listeners", listeners...))
 	if machine.Status == statusFail {
 		var text strings.Builder
 		machine.onlyFailures().printTree(&text, "")

@@ -16,8 +16,8 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	host, port, _ := net.SplitHostPort(l.Address)
 	mayServeAPIHost := !isLoopback(host) || isLoopback(api.Hostname())
 	advertised := api.Port() == port && mayServeAPIHost
-	advertisesHTTP := api.Scheme == "http"
-	if advertised && advertisesHTTP != l.TLS.Disable {
+	schemeMatches := (api.Scheme == "http") == l.TLS.Disable
+	if advertised && !schemeMatches {
 		out = append(out, warning("api_addr",
 			"%s points to this listener's port, but its scheme does not match the listener's TLS setting", api).
 			advise("In api_addr, use http if tls_disable is true, and https otherwise. "+

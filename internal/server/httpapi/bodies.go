@@ -108,8 +108,8 @@ func (b *Bodies) read(
 	}
 
 	// Read up to smallBody without a reservation. The body may end there.
-	expected := max(0, min(r.ContentLength, limit, smallBody))
-	buf := bytes.NewBuffer(make([]byte, 0, expected+bytes.MinRead))
+	headSize := max(0, min(r.ContentLength, limit, smallBody)) // 0 if the length is unknown
+	buf := bytes.NewBuffer(make([]byte, 0, headSize+bytes.MinRead))
 	if _, err := io.CopyN(buf, http.MaxBytesReader(w, r.Body, limit), smallBody); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = nil
@@ -143,13 +143,14 @@ func (b *Bodies) read(
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(timeout)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
-		buf.Grow(int(min(size, b.known.size)) - buf.Len() + bytes.MinRead)
+		expected := int(min(size, b.known.size))
+		buf.Grow(expected - buf.Len() + bytes.MinRead) // ReadFrom reallocates unless MinRead bytes are free
 	}
 	_, err = buf.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(buf.Len())))
 	return buf.Bytes(), release, bodyReadError(err, over)
 }
 
-// bodyReadError converts a read error for the client. over is the error for an oversized body.
+// bodyReadError converts a read error for the client.
 func bodyReadError(err, over error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return over

@@ -59,6 +59,7 @@ func (h *Handler) importSnapshot(x *exchange, session node.Session) error {
 	x.body, _ = json.Marshal(form.fields) // marshaling strings and booleans cannot fail
 	defer clear(x.body)
 
+	// Authorization comes before formErr, so that policies and the audit log cover a malformed request too.
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
@@ -130,17 +131,21 @@ func (f *importForm) readField(part *multipart.Part) error {
 		f.options.Namespace = string(value)
 		f.fields["namespace"] = f.options.Namespace
 	case "dry_run":
-		f.options.DryRun, err = strconv.ParseBool(string(value))
-		f.fields["dry_run"] = f.options.DryRun
+		return f.setFlag("dry_run", value, &f.options.DryRun)
 	case "fail_on_loss":
-		f.options.FailOnLoss, err = strconv.ParseBool(string(value))
-		f.fields["fail_on_loss"] = f.options.FailOnLoss
+		return f.setFlag("fail_on_loss", value, &f.options.FailOnLoss)
 	default:
 		return engine.Invalidf("the form has an unsupported field %q: "+
 			"use key, unwrapped_key, namespace, dry_run, fail_on_loss or snapshot", part.FormName())
 	}
+	return nil
+}
+
+func (f *importForm) setFlag(name string, value []byte, flag *bool) (err error) {
+	*flag, err = strconv.ParseBool(string(value))
+	f.fields[name] = *flag
 	if err != nil {
-		return engine.Invalidf("%s must be true or false", part.FormName())
+		return engine.Invalidf("%s must be true or false", name)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func plainJSON(body []byte) []byte {
 }
 
 func unescapeUnicode(body []byte) []byte {
-	out := body[:0]
+	out := body[:0] // safe in place, because UTF-8 is shorter than its escape
 	for {
 		i := bytes.IndexByte(body, '\\')
 		if i < 0 {

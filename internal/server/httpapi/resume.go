@@ -18,8 +18,8 @@ const (
 	lostRevocationText = "the active node did not respond, so some leases may already be revoked or removed"
 )
 
-// handOver reports whether this node should forward x, because a step-down interrupted the revocation. If x
-// came from a standby, that node retries instead.
+// handOver records a step-down that interrupted the revocation x, and reports whether this node should forward x.
+// If x came from a standby, it tells that node to retry instead.
 func (h *Handler) handOver(x *exchange, err error) bool {
 	partial, ok := errors.AsType[*gateway.PartialError](err)
 	switch {
@@ -69,6 +69,7 @@ func (h *Handler) repeatableRevocation(x *exchange) *gateway.Failover {
 		return nil
 	}
 
+	// The lost attempt may have consumed a use of the token.
 	if s := cmp.Or(h.node.Session(), h.node.Reader()); s == nil || s.Spends(x.ctx, clientToken(x.r)) {
 		return nil
 	}

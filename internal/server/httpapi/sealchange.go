@@ -34,7 +34,8 @@ func (c ceremonies) sealsApply(x *exchange) error {
 		if err != nil {
 			return err
 		}
-		return done(x, c.Seals.Cancel(req.Nonce))
+		err = c.Seals.Cancel(req.Nonce)
+		return done(x, err)
 	case isWrite(x.r.Method):
 		st, err := c.Seals.Init(x.ctx)
 		return answer(x, st, err)

@@ -14,7 +14,7 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 	c := catalog.Catalog{Directory: p.Directory, TempDir: p.tempDir, File: p.file}
 	for i := range p.blocks {
 		b := &p.blocks[i]
-		if catalog.CheckType(b.kind) != nil {
+		if catalog.CheckType(b.kind) != nil { // a kms block, or an unknown type, which WarnOfUnused reports
 			continue
 		}
 		b.used = true
@@ -42,7 +42,7 @@ func (p *Settings) declared(
 	d *settings.Decoder, id catalog.ID, body *settings.Block, isBuiltin func(catalog.ID) bool,
 ) (plugin catalog.Plugin, err error) {
 	c, err := p.Command(d, body)
-	if p.noRegister {
+	if p.noRegister { // takes precedence over a mistake in the block
 		return plugin, errors.New("plugin_auto_register is false")
 	}
 	if err != nil {

@@ -38,11 +38,13 @@ func (seals Stanzas) Check() error {
 func (s Stanza) uniqueKey() (slot, problem string) {
 	switch {
 	case s.Type == Peer:
-		return "peer:", "keep one"
+		return "peer:", "keep one" // no seal's name has a colon
 	case s.Multi:
 		name := strings.ToLower(strings.ReplaceAll(s.Name, "-", "_"))
 		return name, fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
 	}
+
+	// Without enable_multiseal, there is one slot for an enabled seal, and one for a disabled seal.
 	return fmt.Sprint(s.Disabled),
 		"a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
 }

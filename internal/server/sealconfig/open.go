@@ -22,8 +22,9 @@ func Open(o *unseal.Options, seals Stanzas) error {
 		}
 	}
 
-	if !slices.ContainsFunc(o.Configured, func(n seal.Named) bool { return !n.Disabled }) {
-		o.Configured = append(o.Configured, seal.Enabled(nil)...)
+	hasEnabledSeal := slices.ContainsFunc(o.Configured, func(n seal.Named) bool { return !n.Disabled })
+	if !hasEnabledSeal {
+		o.Configured = append(o.Configured, seal.Enabled(nil)...) // the default seal, Shamir
 	}
 	slices.SortStableFunc(o.Configured, func(a, b seal.Named) int { return cmp.Compare(a.Priority, b.Priority) })
 	return nil

@@ -70,20 +70,23 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 			return err
 		}
 
-		_, known := sealKinds[s.Type]
-		builtIn := !needsPlugin(s.Type)
-		switch {
-		case builtIn && body == nil:
+		if isBuiltIn := !needsPlugin(s.Type); isBuiltIn {
+			if body != nil {
+				return fmt.Errorf("%s: seal %q is built in, so a plugin cannot provide it: "+
+					"remove this block, or give the plugin and its seal another name", body.At, s.Type)
+			}
 			continue
-		case builtIn:
-			return fmt.Errorf("%s: seal %q is built in, so a plugin cannot provide it: "+
-				"remove this block, or give the plugin and its seal another name", body.At, s.Type)
-		case body == nil && !known:
+		}
+
+		_, hasDefaultBinary := sealKinds[s.Type] // only pkcs11
+		switch {
+		case body == nil && !hasDefaultBinary:
 			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer seals. "+
 				"Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
 		case s.Type == seal.Multi || !sealName.MatchString(s.Type):
 			return fmt.Errorf("%s: %s: give the plugin and its seal a name that contains only letters, digits, - and _", s.at, *s)
-		case body == nil:
+		}
+		if body == nil {
 			body = new(settings.Block)
 		}
 
@@ -91,7 +94,7 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		if err != nil {
 			return err
 		}
-		if command.Path == "" && !known {
+		if command.Path == "" && !hasDefaultBinary {
 			return fmt.Errorf("%s: command is missing: set it to the name of the plugin's binary in plugin_directory", body.At)
 		}
 
@@ -129,6 +132,7 @@ func openPlugin(s Stanza) (seal.Auto, error) {
 		configurePKCS11(&c, s)
 	}
 
+	// Resolve both once, so that a mistake is reported now and not at the seal's first use.
 	if _, err := c.Params(); err != nil {
 		return nil, err
 	}
