@@ -272,7 +272,7 @@ func orDefault[T comparable](value, fallback T) T {
 func (l *Listener) check() error {
 	l.MaxRequestDuration = orDefault(l.MaxRequestDuration, defaultRequestTime)
 	if l.Socket != nil {
-		return l.checkUnix()
+		return l.finishUnix()
 	}
 	l.Address = orDefault(l.Address, defaultAddress)
 	if l.ClusterAddress == "" {

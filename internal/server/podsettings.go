@@ -50,7 +50,7 @@ type podSettings struct {
 
 	mu           sync.Mutex
 	apiResponded bool
-	logged       string
+	lastLogged   string
 }
 
 // settingsCheck returns nil unless the chart has started this server with server.restore.
@@ -126,14 +126,14 @@ func (p *podSettings) check(ctx context.Context) restore.Change {
 // desiredRevision asks the StatefulSet, because a volume lags by a minute or more.
 // A server that has never been able to read it relies on the volume: it may lack the right, or the network access.
 func (p *podSettings) desiredRevision(ctx context.Context, mounted revision) (revision, error) {
-	ordinal := strings.LastIndex(p.name, "-")
-	if p.client == nil || ordinal < 0 {
+	lastDash := strings.LastIndex(p.name, "-")
+	if p.client == nil || lastDash < 0 {
 		return mounted, nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, revisionTimeout)
 	defer cancel()
-	set, err := p.client.Inspect(ctx, kube.KindStatefulSet, p.namespace, p.name[:ordinal])
+	set, err := p.client.Inspect(ctx, kube.KindStatefulSet, p.namespace, p.name[:lastDash])
 	if err != nil && p.apiResponded {
 		return mounted, err
 	}
@@ -151,7 +151,7 @@ func (p *podSettings) desiredRevision(ctx context.Context, mounted revision) (re
 func (p *podSettings) changedVariables() map[string]string {
 	variables := checkup.ChangedVariables(p.sources)
 	for name, atStart := range p.overridden {
-		if now, differs := variables[name]; differs && now == atStart {
+		if now, ok := variables[name]; ok && now == atStart {
 			delete(variables, name)
 		}
 	}
@@ -178,8 +178,8 @@ func (p *podSettings) loadConfig() error {
 }
 
 func (p *podSettings) logOnce(err error) {
-	if err.Error() != p.logged {
-		p.logged = err.Error()
+	if err.Error() != p.lastLogged {
+		p.lastLogged = err.Error()
 		p.logger.Error("cannot apply the current Helm values and Secrets", "error", err)
 	}
 }

@@ -89,12 +89,12 @@ func (d *decoder) warnOfRestore(c *Config) {
 	}
 
 	joins := c.Storage.RetryJoin
-	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
+	usesAutoJoin := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
 	switch {
-	case discovers && c.Restore.Nodes == 0:
+	case usesAutoJoin && c.Restore.Nodes == 0:
 		d.Warnf("the restore block cannot restore a snapshot: with auto_join, the number of nodes in the cluster is unknown. " +
 			"Set \"nodes\" in the restore block to that number")
-	case !discovers && c.Restore.Nodes > max(len(joins), 1):
+	case !usesAutoJoin && c.Restore.Nodes > max(len(joins), 1):
 		d.Warnf("the restore block cannot restore a snapshot: %d nodes must first confirm that they are empty, "+
 			"but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}

@@ -17,7 +17,7 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	l.Socket = &access
 
 	for name := range known {
-		// The two exceptions are still decoded: checkUnix overrides the first, and rejects the second.
+		// The two exceptions are still decoded: finishUnix overrides the first, and rejects the second.
 		if strings.HasPrefix(name, tlsPrefix) && name != "tls_disable" && name != "tls_require_and_verify_client_cert" {
 			known[name] = d.Ignored("a Unix socket serves plain HTTP")
 		}
@@ -28,8 +28,8 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	maps.Copy(known, access.Settings(&d.Decoder))
 }
 
-// checkUnix rejects access restrictions that a Unix listener cannot enforce.
-func (l *Listener) checkUnix() error {
+// finishUnix disables TLS, and rejects access restrictions that a Unix listener cannot enforce.
+func (l *Listener) finishUnix() error {
 	l.TLS.Disable = true
 	if err := socket.CheckPath(l.Address); err != nil {
 		return fmt.Errorf("%s: listener: %w", l.at, err)

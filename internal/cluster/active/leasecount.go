@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// countPause is the interval between counts, as a multiple of a count's duration. It limits counting to 1% of a core.
-const countPause = 100
+// countPauseFactor is the interval between counts, as a multiple of a count's duration. It limits counting to 1% of a core.
+const countPauseFactor = 100
 
 // leaseCounter counts leases for the metrics history. Unlike usage, it runs even if nobody reads the result. So it
 // skips the scan while no lease has changed, and scans a large index less often.
@@ -73,7 +73,7 @@ func (c *leaseCounter) count(version uint64) {
 	defer c.mu.Unlock()
 
 	c.version = version
-	c.notBefore = start.Add(countPause * time.Since(start))
+	c.notBefore = start.Add(countPauseFactor * time.Since(start))
 	c.last = nil
 	if err == nil {
 		c.last = &history.Leases{Total: total, Tokens: tokens}

@@ -29,8 +29,8 @@ func LacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 
 // requireHolders refuses to start a ceremony that nobody could approve.
 func requireHolders(ctx context.Context, m *member.Member) error {
-	none, err := LacksHolders(ctx, m)
-	if none {
+	lacksHolders, err := LacksHolders(ctx, m)
+	if lacksHolders {
 		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this operation: " +
 			"create recovery keys first, with \"vault operator rekey -init -first -target=recovery\"")
 	}
@@ -53,7 +53,7 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 		return nil, err
 	}
 
-	r.proven, err = m.Store.Version(ctx, member.SealPath)
+	r.sealVersion, err = m.Store.Version(ctx, member.SealPath)
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +74,8 @@ func (k *Rekey) CreateFirstKeys(ctx context.Context, req RekeyRequest) (*sys.Rek
 		return res, err
 	}
 
-	k.now = r
+	k.pending = r
 	k.logger.Info("created the first recovery keys; they take effect only after their holders verify them",
-		"nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+		"nonce", r.nonce, "shares", r.newConfig.Shares, "threshold", r.newConfig.Threshold)
 	return res, nil
 }

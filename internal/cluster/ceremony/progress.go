@@ -35,32 +35,32 @@ func (c *Ceremonies) readProgress(ctx context.Context) (doctor.Ceremonies, error
 	}
 	defer release()
 
-	found := doctor.Ceremonies{AnonymousRoots: len(c.Root.anonymous.attempts)}
+	ceremonies := doctor.Ceremonies{AnonymousRoots: len(c.Root.anonymous.attempts)}
 	if attempt := c.Root.shared; attempt != nil {
-		found.Root = countShares(&attempt.given, config.Threshold)
+		ceremonies.Root = countShares(&attempt.given, config.Threshold)
 	}
 
-	if r := c.Rekey.now; r != nil {
-		found.RecoveryRekey = r.recovery
-		if r.key == nil {
-			found.Rekey = countShares(&r.given, config.Threshold)
+	if r := c.Rekey.pending; r != nil {
+		ceremonies.RecoveryRekey = r.recovery
+		if r.newKey == nil {
+			ceremonies.Rekey = countShares(&r.currentShares, config.Threshold)
 		} else {
-			found.Verification = countShares(&r.verified, r.to.Threshold)
+			ceremonies.Verification = countShares(&r.newShares, r.newConfig.Threshold)
 		}
 	}
 
-	if change := c.Seals.now; change != nil {
+	if change := c.Seals.pending; change != nil {
 		version, err := m.Store.Version(ctx, member.SealPath)
 		if err != nil {
 			return doctor.Ceremonies{}, err
 		}
 
 		// An outdated plan blocks nothing, because the next request discards it.
-		if version == change.version && slices.Equal(describeSeals(c.Seals.node.ConfiguredSeals()), change.seals) {
-			found.SealChange = countShares(&change.given, config.Threshold)
+		if version == change.sealVersion && slices.Equal(describeSeals(c.Seals.node.ConfiguredSeals()), change.seals) {
+			ceremonies.SealChange = countShares(&change.given, config.Threshold)
 		}
 	}
-	return found, nil
+	return ceremonies, nil
 }
 
 func countShares(given *seal.Ceremony, required int) *doctor.Progress {

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-const rekeyAgain = "\"vault operator rekey -init\""
+const rekeyInitCommand = "\"vault operator rekey -init\""
 
 // RekeyRequest holds the parameters of a new rekey.
 type RekeyRequest struct {
@@ -31,24 +31,24 @@ type RekeyRequest struct {
 type rekey struct {
 	nonce          string
 	recovery       bool        // the target is the recovery key
-	to             seal.Config // Shares and Threshold of the new key
+	newConfig      seal.Config // Shares and Threshold of the new key
 	pgp            []seal.PGPKey
 	fingerprints   []string
 	backup, verify bool
-	given          seal.Ceremony // the current shares entered so far
+	currentShares  seal.Ceremony // the current shares entered so far
 
 	// Set once the current shares are accepted, until verification completes.
-	key         seal.Key // the new key, not yet in effect
-	proven      uint64   // version of core/seal that the current shares were checked against
-	saved       *sys.RekeyBackup
+	newKey      seal.Key // the new key, not yet in effect
+	sealVersion uint64   // version of core/seal that the current shares were checked against
+	shareBackup *sys.RekeyBackup
 	verifyNonce string
-	verified    seal.Ceremony // the new shares entered so far
+	newShares   seal.Ceremony // the new shares entered so far
 }
 
 func (r *rekey) zero() {
-	r.given.Reset()
-	r.verified.Reset()
-	secret.Bytes(r.key).Zero()
+	r.currentShares.Reset()
+	r.newShares.Reset()
+	secret.Bytes(r.newKey).Zero()
 }
 
 func (r *rekey) status(required int) sys.RekeyStatus {
@@ -56,12 +56,12 @@ func (r *rekey) status(required int) sys.RekeyStatus {
 		return sys.RekeyStatus{Required: required}
 	}
 
-	progress, _ := r.given.Progress()
+	progress, _ := r.currentShares.Progress()
 	return sys.RekeyStatus{
 		Nonce:                r.nonce,
 		Started:              true,
-		T:                    r.to.Threshold,
-		N:                    r.to.Shares,
+		T:                    r.newConfig.Threshold,
+		N:                    r.newConfig.Shares,
 		Progress:             progress,
 		Required:             required,
 		PGPFingerprints:      r.fingerprints,
@@ -78,13 +78,13 @@ type Rekey struct {
 	ctx        context.Context // done when the node stops
 	logger     hclog.Logger
 
-	now *rekey // nil: none; guarded by leadership
+	pending *rekey // nil: none; guarded by leadership
 }
 
 func (k *Rekey) clearCeremony() {
-	if k.now != nil {
-		k.now.zero()
-		k.now = nil
+	if k.pending != nil {
+		k.pending.zero()
+		k.pending = nil
 	}
 }
 
@@ -116,7 +116,7 @@ func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
 		return sys.RekeyStatus{}, err
 	}
 	defer release()
-	return k.now.status(c.Threshold), nil
+	return k.pending.status(c.Threshold), nil
 }
 
 func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
@@ -134,30 +134,30 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 		return sys.RekeyStatus{}, err
 	}
 
-	k.now = r
-	k.logger.Info("rekey started", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	k.pending = r
+	k.logger.Info("rekey started", "nonce", r.nonce, "shares", r.newConfig.Shares, "threshold", r.newConfig.Threshold)
 	return r.status(c.Threshold), nil
 }
 
 // prepareRekey validates req and returns its rekey. The caller holds the lock.
 func (k *Rekey) prepareRekey(recovery bool, req RekeyRequest) (r *rekey, err error) {
-	if k.now != nil {
+	if k.pending != nil {
 		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), " +
 			"or cancel it first (\"operator rekey -cancel\")")
 	}
 
 	r = &rekey{
-		nonce:    newNonce(k.leadership.term),
-		recovery: recovery,
-		to:       seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold},
-		backup:   req.Backup,
-		verify:   req.RequireVerification,
+		nonce:     newNonce(k.leadership.term),
+		recovery:  recovery,
+		newConfig: seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold},
+		backup:    req.Backup,
+		verify:    req.RequireVerification,
 	}
-	if err := r.to.Validate(); err != nil {
+	if err := r.newConfig.Validate(); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
 
-	r.pgp, err = seal.ParsePGPKeys(req.PGPKeys, r.to.Shares)
+	r.pgp, err = seal.ParsePGPKeys(req.PGPKeys, r.newConfig.Shares)
 	if err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
@@ -181,16 +181,16 @@ func (k *Rekey) Cancel(nonce string) error {
 	}
 	defer release()
 
-	r := k.now
+	r := k.pending
 	if r == nil {
 		return nil
 	}
 	if nonce != "" && nonce != r.nonce {
-		return k.leadership.checkNonce("rekey", nonce, r.nonce, rekeyAgain)
+		return k.leadership.checkNonce("rekey", nonce, r.nonce, rekeyInitCommand)
 	}
 
 	r.zero()
-	k.now = nil
+	k.pending = nil
 	k.logger.Info("rekey cancelled", "nonce", r.nonce)
 	return nil
 }
@@ -204,26 +204,26 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 	}
 	defer release()
 
-	r := k.now
+	r := k.pending
 	wantNonce := r.status(0).Nonce // "" if r is nil, which checkNonce refuses
-	if err := k.leadership.checkNonce("rekey", nonce, wantNonce, rekeyAgain); err != nil {
+	if err := k.leadership.checkNonce("rekey", nonce, wantNonce, rekeyInitCommand); err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
-	if r.key != nil {
+	if r.newKey != nil {
 		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: "+
 			"now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
 	}
 
-	held, err := collectShare(&r.given, share, c.Threshold)
+	currentKey, err := collectShare(&r.currentShares, share, c.Threshold)
 	if err != nil {
 		return r.status(c.Threshold), nil, err
 	}
-	if held == nil { // more shares are needed
+	if currentKey == nil { // more shares are needed
 		return r.status(c.Threshold), nil, nil
 	}
-	defer secret.Bytes(held).Zero()
+	defer secret.Bytes(currentKey).Zero()
 
-	_, r.proven, err = verifyClusterKey(ctx, m, held)
+	_, r.sealVersion, err = verifyClusterKey(ctx, m, currentKey)
 	if err != nil {
 		return sys.RekeyStatus{}, nil, err
 	}
@@ -234,7 +234,7 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 
 // generateShares generates the new key and its shares, and commits the key unless it needs verification.
 func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) (*sys.RekeyResult, error) {
-	key, shares, err := seal.Deal(r.to)
+	key, shares, err := seal.Deal(r.newConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -259,14 +259,14 @@ func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) 
 	}
 
 	if r.backup {
-		r.saved = &sys.RekeyBackup{Nonce: r.nonce, Keys: map[string][]string{}, KeysB64: map[string][]string{}}
+		r.shareBackup = &sys.RekeyBackup{Nonce: r.nonce, Keys: map[string][]string{}, KeysB64: map[string][]string{}}
 		for i, f := range r.fingerprints {
-			r.saved.Keys[f] = append(r.saved.Keys[f], res.Keys[i])
-			r.saved.KeysB64[f] = append(r.saved.KeysB64[f], res.KeysB64[i])
+			r.shareBackup.Keys[f] = append(r.shareBackup.Keys[f], res.Keys[i])
+			r.shareBackup.KeysB64[f] = append(r.shareBackup.KeysB64[f], res.KeysB64[i])
 		}
 	}
 
-	r.key = key
+	r.newKey = key
 	if r.verify {
 		r.verifyNonce = newNonce(k.leadership.term)
 		res.VerificationNonce = r.verifyNonce
@@ -282,19 +282,19 @@ func (k *Rekey) generateShares(ctx context.Context, m *member.Member, r *rekey) 
 // commitKey commits the new key, and drops the ceremony even if that fails. Without verification, the new shares are
 // returned only after it succeeds.
 func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error {
-	wrote, err := rewriteKeys(ctx, m, r, k.node.ConfiguredSeals())
+	marker, err := rewriteKeys(ctx, m, r, k.node.ConfiguredSeals())
 	if errors.Is(err, storage.ErrUnknownOutcome) {
-		err = resolveUnknownCommit(k.ctx, m, wrote, err)
+		err = resolveUnknownCommit(k.ctx, m, marker, err)
 	}
 
 	r.zero()
-	k.now = nil
+	k.pending = nil
 
 	switch {
 	case errors.Is(err, storage.ErrConflict):
 		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, "+
 			"because the active node, the seal or the keyring changed before the new keys could be stored. "+
-			"The current key shares are still valid. Start again with %s", rekeyAgain)
+			"The current key shares are still valid. Start again with %s", rekeyInitCommand)
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the new keys, " +
 			"so the rekey may or may not have taken effect. " +
@@ -309,6 +309,7 @@ func (k *Rekey) commitKey(ctx context.Context, m *member.Member, r *rekey) error
 	if err := m.Barrier.Refresh(ctx); err != nil {
 		k.logger.Error("cannot load the new keyring", "error", err)
 	}
-	k.logger.Info("rekey complete; the new key shares are now valid", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	k.logger.Info("rekey complete; the new key shares are now valid",
+		"nonce", r.nonce, "shares", r.newConfig.Shares, "threshold", r.newConfig.Threshold)
 	return nil
 }

@@ -24,7 +24,7 @@ func TestNonces(t *testing.T) {
 		{newNonce(7), mine, "incorrect nonce"}, {newNonce(7), "", "no rekey in progress"}, {"", mine, "nonce is missing"},
 		{"", "", "no rekey in progress"}, {"x", mine, "incorrect nonce"}, {"f81d4fae-7dec-41d0-a765-00a0c91e6bf6", mine, "incorrect nonce"},
 	} {
-		err := c.checkNonce("rekey", tc.given, tc.nonce, rekeyAgain)
+		err := c.checkNonce("rekey", tc.given, tc.nonce, rekeyInitCommand)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("given %q of %q: %v, want %q", tc.given, tc.nonce, err, tc.want)
 		}
@@ -47,7 +47,7 @@ func TestRewriteKeys(t *testing.T) {
 				t.Fatal(err)
 			}
 			next := seal.Key(secret.NewKey())
-			r := &rekey{to: seal.Config{Shares: 1, Threshold: 1}, key: next, proven: version}
+			r := &rekey{newConfig: seal.Config{Shares: 1, Threshold: 1}, newKey: next, sealVersion: version}
 			wrote, err := rewriteKeys(ctx, m, r, nil)
 			if err != nil {
 				t.Fatal(err)

@@ -27,15 +27,15 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 	if err != nil {
 		return marker, err
 	}
-	if stored.version != r.proven {
+	if stored.version != r.sealVersion {
 		return marker, storage.ErrConflict
 	}
 
 	c := stored.config
-	c.Shares, c.Threshold = r.to.Shares, r.to.Threshold
+	c.Shares, c.Threshold = r.newConfig.Shares, r.newConfig.Threshold
 	isRecoveryKeyOnly := c.Auto() && !stored.sharesEnrolled()
 	if isRecoveryKeyOnly {
-		marker, err = putMarker(tx, m, member.RecoveryKeyPath, r.key.Verifier())
+		marker, err = putMarker(tx, m, member.RecoveryKeyPath, r.newKey.Verifier())
 		err = errors.Join(err, storage.PutJSON(tx, member.SealPath, c))
 	} else {
 		marker, err = putNewKeys(ctx, tx, m, stored, r, configured)
@@ -64,9 +64,9 @@ func putNewKeys(
 	defer root.Zero()
 	sealing, err := seal.Enroll(ctx, seal.EnrollRequest{
 		Seals:     seals,
-		Shares:    r.to.Shares,
-		Threshold: r.to.Threshold,
-		Held:      r.key,
+		Shares:    r.newConfig.Shares,
+		Threshold: r.newConfig.Threshold,
+		Held:      r.newKey,
 		RootKey:   root,
 		Previous:  stored.enrollment,
 	})
@@ -78,7 +78,7 @@ func putNewKeys(
 	if err := m.Barrier.Rekey(ctx, tx, root); err != nil {
 		return storage.Write{}, err
 	}
-	return putSealing(tx, m, sealing, r.key)
+	return putSealing(tx, m, sealing, r.newKey)
 }
 
 // rekeySeals returns the enrolled seals as this node has them configured. Each has just unwrapped its copy,
@@ -135,19 +135,20 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 func refuseRekey(err error) error {
 	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. "+
 		"A rekey needs every enrolled seal, but one of them cannot be used: %v. "+
-		"Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
+		"Repair that seal, or use %s to change or remove it. Then start the rekey again", err, sealsApplyCommand)
 }
 
-// settleLimit is how long a ceremony waits for a leader after losing leadership during its commit. Only a leader knows the outcome.
-const settleLimit = 20 * time.Second
+// resolveCommitTimeout is how long a ceremony waits for a leader after losing leadership during its commit.
+// Only a leader knows the outcome.
+const resolveCommitTimeout = 20 * time.Second
 
 // resolveUnknownCommit resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch
 // is in its state or never will be. On timeout, it returns commitErr. ctx is the node's, because the client may have disconnected.
-func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
-	ctx, cancel := context.WithTimeout(ctx, settleLimit)
+func resolveUnknownCommit(ctx context.Context, m *member.Member, marker storage.Write, commitErr error) error {
+	ctx, cancel := context.WithTimeout(ctx, resolveCommitTimeout)
 	defer cancel()
 
-	err := wait.Until(ctx, settleLimit, func() (bool, error) {
+	err := wait.Until(ctx, resolveCommitTimeout, func() (bool, error) {
 		if err := m.Store.Barrier(ctx); err == nil { // this node leads again
 			return true, nil
 		}
@@ -155,14 +156,14 @@ func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.W
 		return err == nil, nil
 	})
 	if err != nil {
-		return unknown
+		return commitErr
 	}
 
-	e, err := m.Store.Get(ctx, wrote.Key)
+	e, err := m.Store.Get(ctx, marker.Key)
 	switch {
 	case err != nil:
-		return errors.Join(unknown, err)
-	case !bytes.Equal(e.Value, wrote.Value):
+		return errors.Join(commitErr, err)
+	case !bytes.Equal(e.Value, marker.Value):
 		return storage.ErrConflict // it was not stored, and never will be
 	}
 	return nil
@@ -173,11 +174,11 @@ func resolveUnknownCommit(ctx context.Context, m *member.Member, wrote storage.W
 func putBackup(tx *storage.Tx, m *member.Member, r *rekey) error {
 	tx.Delete(sys.BarrierBackupPath)
 	tx.Delete(sys.RecoveryBackupPath)
-	if r.saved == nil {
+	if r.shareBackup == nil {
 		return nil
 	}
 
-	text, err := json.Marshal(r.saved)
+	text, err := json.Marshal(r.shareBackup)
 	if err != nil {
 		return err
 	}

@@ -13,13 +13,13 @@ import (
 
 // rootAttempt is a generate-root ceremony in progress.
 type rootAttempt struct {
-	nonce       string       // only its starter learns it, and callers with a token if the starter had one
-	source      string       // of its starter
-	otp         secret.Bytes // XORed with the token; nil with pgpKey
-	pgpKey      string       // unparsed, so that its size is known
-	fingerprint string
-	given       seal.Ceremony
-	trusted     [][]byte // copies of the given shares that came with nonce, and not with publicNonce
+	nonce         string       // only its starter learns it, and callers with a token if the starter had one
+	source        string       // of its starter
+	otp           secret.Bytes // XORed with the token; nil with pgpKey
+	pgpKey        string       // unparsed, so that its size is known
+	fingerprint   string
+	given         seal.Ceremony
+	trustedShares [][]byte // copies of the given shares that came with nonce, and not with publicNonce
 }
 
 // newRootAttempt validates otp and pgpKey. With neither, it generates an OTP.
@@ -50,10 +50,10 @@ func (a *rootAttempt) zero() {
 }
 
 func (a *rootAttempt) dropTrusted() {
-	for _, share := range a.trusted {
+	for _, share := range a.trustedShares {
 		clear(share)
 	}
-	a.trusted = nil
+	a.trustedShares = nil
 }
 
 // publicNonce is the nonce with its last group zeroed. Clients that take the nonce from the status can add shares
@@ -69,19 +69,19 @@ var errPublicShares = engine.Invalidf("the key shares do not open this cluster's
 
 // add adds a share, and reports whether verify has accepted the resulting key.
 func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func(seal.Key) error) (complete bool, err error) {
-	before, _ := a.given.Progress()
+	sharesBefore, _ := a.given.Progress()
 	key, err := collectShare(&a.given, bytes.Clone(share), threshold)
 	defer secret.Bytes(key).Zero()
 	defer clear(share)
 
-	after, _ := a.given.Progress()
-	if err != nil && after == before { // malformed or repeated
+	sharesAfter, _ := a.given.Progress()
+	if err != nil && sharesAfter == sharesBefore { // malformed or repeated
 		return false, err
 	}
 	if trusted {
-		a.trusted = append(a.trusted, bytes.Clone(share))
+		a.trustedShares = append(a.trustedShares, bytes.Clone(share))
 	}
-	if after > before { // more shares are needed
+	if sharesAfter > sharesBefore { // more shares are needed
 		return false, nil
 	}
 
@@ -94,15 +94,15 @@ func (a *rootAttempt) add(share []byte, trusted bool, threshold int, verify func
 		return true, nil
 	}
 
-	mayBeUntrustedShare := engine.KindOf(err) == engine.Invalid && len(a.trusted) < threshold
+	mayBeUntrustedShare := engine.KindOf(err) == engine.Invalid && len(a.trustedShares) < threshold
 	if !mayBeUntrustedShare {
 		a.dropTrusted()
 		return false, err
 	}
 
 	// Start again from the trusted shares, so that a stranger's wrong share does not discard them.
-	for _, kept := range a.trusted {
-		if _, err := collectShare(&a.given, bytes.Clone(kept), threshold); err != nil {
+	for _, trustedShare := range a.trustedShares {
+		if _, err := collectShare(&a.given, bytes.Clone(trustedShare), threshold); err != nil {
 			return false, err
 		}
 	}

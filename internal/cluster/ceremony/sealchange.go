@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	changeName = "seal change"
-	applyAgain = "\"vault operator seals apply\""
+	changeName        = "seal change"
+	sealsApplyCommand = "\"vault operator seals apply\""
 
 	// copiesTimeout is how long the last response waits for the members' per-node copies.
 	copiesTimeout = 10 * time.Second
@@ -34,13 +34,13 @@ const (
 
 // pendingChange is a seal change in progress, exactly as key holders approve it.
 type pendingChange struct {
-	nonce    string
-	seals    []seal.Named // to enroll, without their Auto, which a reload replaces
-	plan     sealPlan
-	warnings []string
-	version  uint64    // of core/seal
-	pinned   sealProbe // opens only with the seal keys that the plan was created with
-	given    seal.Ceremony
+	nonce       string
+	seals       []seal.Named // to enroll, without their Auto, which a reload replaces
+	plan        sealPlan
+	warnings    []string
+	sealVersion uint64    // of core/seal
+	planProbe   sealProbe // opens only with the seal keys that the plan was created with
+	given       seal.Ceremony
 }
 
 func (c *pendingChange) status(required int) sys.SealChange {
@@ -69,21 +69,21 @@ type SealChange struct {
 	logger     hclog.Logger
 
 	// Guarded by leadership.
-	now       *pendingChange // nil: none
+	pending   *pendingChange // nil: none
 	discarded struct{ nonce, reason string }
 }
 
 func (s *SealChange) clearCeremony() {
-	if s.now != nil {
-		s.now.given.Reset()
-		s.now = nil
+	if s.pending != nil {
+		s.pending.given.Reset()
+		s.pending = nil
 	}
 	s.discarded.nonce, s.discarded.reason = "", ""
 }
 
 // cancelWithReason drops the change in progress, and remembers the reason for holders who come later.
 func (s *SealChange) cancelWithReason(reason string) error {
-	nonce := s.now.nonce
+	nonce := s.pending.nonce
 	s.clearCeremony()
 	s.discarded.nonce, s.discarded.reason = nonce, reason
 	s.logger.Warn("seal change discarded", "nonce", nonce, "reason", reason)
@@ -92,7 +92,7 @@ func (s *SealChange) cancelWithReason(reason string) error {
 
 func (s *SealChange) discardedError() error {
 	return engine.Invalidf("the seal change was discarded: %s. "+
-		"The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, applyAgain)
+		"The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, sealsApplyCommand)
 }
 
 // lockCeremonies locks the ceremonies. It discards a change whose plan no longer describes what would happen.
@@ -101,7 +101,7 @@ func (s *SealChange) lockCeremonies(ctx context.Context) (*member.Member, seal.C
 	if err != nil {
 		return m, c, release, err
 	}
-	if s.now == nil {
+	if s.pending == nil {
 		return m, c, release, nil
 	}
 
@@ -112,9 +112,9 @@ func (s *SealChange) lockCeremonies(ctx context.Context) (*member.Member, seal.C
 	}
 
 	switch {
-	case version != s.now.version:
+	case version != s.pending.sealVersion:
 		_ = s.cancelWithReason(reasonRewrite) // the caller reports it
-	case !slices.Equal(describeSeals(s.node.ConfiguredSeals()), s.now.seals):
+	case !slices.Equal(describeSeals(s.node.ConfiguredSeals()), s.pending.seals):
 		_ = s.cancelWithReason(reasonReloaded)
 	}
 	return m, c, release, nil
@@ -128,7 +128,7 @@ func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 	}
 	defer release()
 
-	st := s.now.status(c.Threshold)
+	st := s.pending.status(c.Threshold)
 	if s.discarded.reason != "" {
 		st.Warnings = []string{"The previous plan and the key shares entered for it were discarded: " + s.discarded.reason + "."}
 	}
@@ -143,9 +143,9 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	}
 	defer release()
 
-	if s.now != nil {
+	if s.pending != nil {
 		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: "+
-			"approve it with %s, or cancel it with -cancel", applyAgain)
+			"approve it with %s, or cancel it with -cancel", sealsApplyCommand)
 	}
 	s.clearCeremony()
 
@@ -156,7 +156,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	}
 
 	configured := s.node.ConfiguredSeals()
-	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), version: stored.version}
+	c := &pendingChange{nonce: newNonce(s.leadership.term), seals: describeSeals(configured), sealVersion: stored.version}
 	c.plan, err = stored.plan(ctx, configured)
 	if err != nil {
 		return sys.SealChange{Required: stored.config.Threshold, Plan: c.plan}, err
@@ -169,12 +169,12 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 		return sys.SealChange{}, err
 	}
 
-	c.pinned, err = testEnrollment(ctx, configured)
+	c.planProbe, err = testEnrollment(ctx, configured)
 	if err != nil {
 		return sys.SealChange{}, unusableSeal(err)
 	}
 
-	warnings, err := checkPeers(ctx, m, c.pinned, c.plan)
+	warnings, err := checkPeers(ctx, m, c.planProbe, c.plan)
 	if err != nil {
 		return sys.SealChange{}, err
 	}
@@ -186,7 +186,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 			"If the old seal still works, put its seal stanza back in the configuration, with disabled = \"true\".")
 	}
 
-	s.now = c
+	s.pending = c
 	s.logger.Info("seal change started", "nonce", c.nonce, "plan", c.plan.String())
 	return c.status(stored.config.Threshold), nil
 }
@@ -208,9 +208,9 @@ func (s *SealChange) Cancel(nonce string) error {
 	}
 	defer release()
 
-	if c := s.now; c != nil {
+	if c := s.pending; c != nil {
 		if nonce != "" && nonce != c.nonce {
-			return s.leadership.checkNonce(changeName, nonce, c.nonce, applyAgain)
+			return s.leadership.checkNonce(changeName, nonce, c.nonce, sealsApplyCommand)
 		}
 		s.logger.Info("seal change cancelled", "nonce", c.nonce)
 	}
@@ -238,19 +238,19 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 		return sys.SealChange{}, s.discardedError()
 	}
 
-	c := s.now
+	c := s.pending
 	before := c.status(config.Threshold)
-	if err := s.leadership.checkNonce(changeName, nonce, before.Nonce, applyAgain); err != nil {
+	if err := s.leadership.checkNonce(changeName, nonce, before.Nonce, sealsApplyCommand); err != nil {
 		return sys.SealChange{}, err
 	}
 
 	// If a seal or a member fails at the last share, the earlier holders need not come back.
 	isLastShare := false
-	commit := func(held seal.Key) error {
+	commit := func(holdersKey seal.Key) error {
 		isLastShare = true
-		return s.commitChange(ctx, m, c, held)
+		return s.commitChange(ctx, m, c, holdersKey)
 	}
-	discardsShares := func(err error) bool { return s.now == nil || errors.Is(err, errWrongShares) }
+	discardsShares := func(err error) bool { return s.pending == nil || errors.Is(err, errWrongShares) }
 	err = c.given.Try(share, config.Threshold, commit, discardsShares)
 	st := c.status(config.Threshold)
 
@@ -278,8 +278,8 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 }
 
 // commitChange commits c. It drops the ceremony unless the same shares may try again.
-func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pendingChange, held seal.Key) error {
-	if _, _, err := verifyClusterKey(ctx, m, held); err != nil {
+func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pendingChange, holdersKey seal.Key) error {
+	if _, _, err := verifyClusterKey(ctx, m, holdersKey); err != nil {
 		return err
 	}
 
@@ -288,7 +288,7 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 		return s.cancelWithReason(reasonReloaded)
 	}
 
-	err := c.pinned.firstFailure(ctx, configured)
+	err := c.planProbe.firstFailure(ctx, configured)
 	if errors.Is(err, secret.ErrOpen) { // another key under the same name and ID
 		return s.cancelWithReason(reasonReloaded)
 	}
@@ -296,7 +296,7 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 		return unusableSeal(err)
 	}
 
-	marker, err := c.commit(ctx, m, configured, held)
+	marker, err := c.commit(ctx, m, configured, holdersKey)
 	if errors.Is(err, storage.ErrUnknownOutcome) {
 		err = resolveUnknownCommit(s.ctx, m, marker, err)
 	}
@@ -324,7 +324,7 @@ func (s *SealChange) commitChange(ctx context.Context, m *member.Member, c *pend
 
 // commit stores the new seals in one batch, after every member has tried them. marker is one of its writes.
 func (c *pendingChange) commit(
-	ctx context.Context, m *member.Member, configured []seal.Named, held seal.Key,
+	ctx context.Context, m *member.Member, configured []seal.Named, holdersKey seal.Key,
 ) (marker storage.Write, err error) {
 	tx := storage.Begin(m.Store)
 	stored, err := readSeals(ctx, m, tx)
@@ -332,52 +332,52 @@ func (c *pendingChange) commit(
 	if err != nil {
 		return marker, err
 	}
-	if stored.version != c.version {
+	if stored.version != c.sealVersion {
 		return marker, storage.ErrConflict
 	}
 
-	r := seal.EnrollRequest{
+	request := seal.EnrollRequest{
 		Seals:     configured,
 		Shares:    stored.config.Shares,
 		Threshold: stored.config.Threshold,
-		Held:      held,
+		Held:      holdersKey,
 		RootKey:   stored.root,
 	}
 	for _, e := range stored.enrollment.Seals {
 		if c.plan.keepsSeal(e.Name) { // otherwise a file that a TPM wrapped under the old PCRs would still open the cluster
-			r.Previous.Seals = append(r.Previous.Seals, e)
+			request.Previous.Seals = append(request.Previous.Seals, e)
 		}
 	}
 
-	rotate := c.plan.hasAction(sys.SealRemove, sys.SealRekey)
-	if rotate {
-		r.RootKey = secret.NewKey()
-		defer r.RootKey.Zero()
+	rotatesRootKey := c.plan.hasAction(sys.SealRemove, sys.SealRekey)
+	if rotatesRootKey {
+		request.RootKey = secret.NewKey()
+		defer request.RootKey.Zero()
 	}
 
-	sealing, err := seal.Enroll(ctx, r)
+	sealing, err := seal.Enroll(ctx, request)
 	if err != nil {
 		return marker, unusableSeal(err)
 	}
 	defer sealing.Zero()
 
-	p, err := newSealProbe(ctx, sealing, seal.Enabled(configured))
+	probe, err := newSealProbe(ctx, sealing, seal.Enabled(configured))
 	if err != nil {
 		return marker, err
 	}
-	warnings, err := checkPeers(ctx, m, p, c.plan)
+	warnings, err := checkPeers(ctx, m, probe, c.plan)
 	if err != nil {
 		return marker, err
 	}
 	c.warnings = warnings
 
-	if rotate {
-		if err := m.Barrier.Rekey(ctx, tx, r.RootKey); err != nil {
+	if rotatesRootKey {
+		if err := m.Barrier.Rekey(ctx, tx, request.RootKey); err != nil {
 			return marker, err
 		}
 	}
 
-	marker, err = putSealing(tx, m, sealing, held)
+	marker, err = putSealing(tx, m, sealing, holdersKey)
 	if err != nil {
 		return marker, err
 	}

@@ -180,16 +180,16 @@ func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPla
 	peers := m.OtherMembers()
 	var refusals []string
 	for _, r := range askPeers(ctx, m, peers, p, probeTimeout) {
-		warning, refusal := r.checkCanUnseal(p, plan)
-		warnings = append(warnings, warning...)
+		peerWarnings, refusal := r.checkCanUnseal(p, plan)
+		warnings = append(warnings, peerWarnings...)
 		if refusal != "" {
 			refusals = append(refusals, refusal)
 		}
 	}
 
-	for _, now := range m.OtherMembers() {
-		if !slices.ContainsFunc(peers, func(asked raftstore.Server) bool { return asked.ID == now.ID }) {
-			refusals = append(refusals, fmt.Sprintf("Node %q has just joined and was not checked: try again.", now.ID))
+	for _, current := range m.OtherMembers() {
+		if !slices.ContainsFunc(peers, func(asked raftstore.Server) bool { return asked.ID == current.ID }) {
+			refusals = append(refusals, fmt.Sprintf("Node %q has just joined and was not checked: try again.", current.ID))
 		}
 	}
 
@@ -212,7 +212,7 @@ func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []str
 			"The node only has to be running: it can stay sealed.", r.NodeID, r.err)
 	}
 
-	opens := false
+	canUnseal := false
 	var failures []string
 	for i, c := range p.Copies {
 		if r.Failures[i] != "" {
@@ -224,11 +224,11 @@ func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []str
 		// A new per-node seal does not count: the member writes its copy only after the commit.
 		keepsOwnCopy := plan.keepsSeal(c.Name) && hasCopy(r.NodeSeals, c.Name)
 		if !c.PerNode || keepsOwnCopy {
-			opens = true
+			canUnseal = true
 		}
 	}
 
-	if !opens {
+	if !canUnseal {
 		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): "+
 			"give that node the same seal stanzas and keys as the active node. "+
 			"Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))

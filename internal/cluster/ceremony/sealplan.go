@@ -72,26 +72,26 @@ func (s storedSeals) checkUnsealKey(ctx context.Context, key seal.Key) error {
 // checkCopy returns nil if n unwraps its stored copy, and secret.ErrOpen if the copy is missing or wrapped with another key. A name and
 // a key ID do not prove that a seal is the enrolled one: whoever edits the configuration chooses both.
 func (s storedSeals) checkCopy(ctx context.Context, n seal.Named) (err error) {
-	p := seal.Copy{Type: s.config.Type, Sealed: s.config.Sealed}
+	stored := seal.Copy{Type: s.config.Type, Sealed: s.config.Sealed}
 	if s.config.Type == seal.Multi {
-		i := slices.IndexFunc(s.config.Copies, func(p seal.Copy) bool { return p.Name == n.Name })
+		i := slices.IndexFunc(s.config.Copies, func(stored seal.Copy) bool { return stored.Name == n.Name })
 		if i < 0 {
 			return secret.ErrOpen
 		}
-		p = s.config.Copies[i]
+		stored = s.config.Copies[i]
 	}
 
 	var key seal.Key
 	switch {
-	case p.Type != n.Type:
+	case stored.Type != n.Type:
 		return secret.ErrOpen
 	case n.Auto == nil: // the ceremony checks the shares
 		return nil
 	case n.PerNode:
 		e, _ := s.enrollment.Find(n)
-		key, err = seal.Key(e.NodeKey).OpenCopy(p)
+		key, err = seal.Key(e.NodeKey).OpenCopy(stored)
 	default:
-		key, err = n.Auto.Unwrap(ctx, p.Sealed)
+		key, err = n.Auto.Unwrap(ctx, stored.Sealed)
 	}
 	defer clear(key)
 	if err != nil {
@@ -142,18 +142,18 @@ func (p sealPlan) keepsSeal(name string) bool {
 
 // plan compares the configured seals with the enrolled ones.
 func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPlan, error) {
-	enrolled := slices.Clone(s.enrollment.Seals)
+	unmatched := slices.Clone(s.enrollment.Seals)
 	if s.config.Type != seal.Multi {
-		enrolled = []seal.Enrolled{s.identifySingleSeal(ctx, configured)}
+		unmatched = []seal.Enrolled{s.identifySingleSeal(ctx, configured)}
 	}
 
 	var plan sealPlan
 	for _, n := range seal.Enabled(configured) {
 		step := sys.SealStep{Action: sys.SealAdd, Name: n.Name, Type: n.Type, Key: n.Key, PerNode: n.PerNode}
-		if i := slices.IndexFunc(enrolled, func(e seal.Enrolled) bool { return e.Name == n.Name && e.Type == n.Type }); i >= 0 {
+		if i := slices.IndexFunc(unmatched, func(e seal.Enrolled) bool { return e.Name == n.Name && e.Type == n.Type }); i >= 0 {
 			step.Action = sys.SealRekey
-			step.PreviousKey = enrolled[i].Key
-			enrolled = slices.Delete(enrolled, i, i+1)
+			step.PreviousKey = unmatched[i].Key
+			unmatched = slices.Delete(unmatched, i, i+1)
 		}
 
 		// An unchanged key ID proves nothing: the seal is kept only if it also opens its copy.
@@ -171,7 +171,7 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 		plan = append(plan, step)
 	}
 
-	for _, e := range enrolled {
+	for _, e := range unmatched {
 		plan = append(plan, sys.SealStep{Action: sys.SealRemove, Name: e.Name, Type: e.Type, Key: e.Key})
 	}
 	return plan, nil
@@ -223,12 +223,12 @@ func (p sealPlan) hostWarnings(configured []seal.Named) (out []string) {
 
 // warnings says what key holders must know before they approve.
 func (p sealPlan) warnings(before seal.Config) (out []string) {
-	shares := slices.ContainsFunc(p, func(s sys.SealStep) bool { return s.Type == seal.Shamir && s.Action != sys.SealRemove })
+	sharesWillUnseal := slices.ContainsFunc(p, func(s sys.SealStep) bool { return s.Type == seal.Shamir && s.Action != sys.SealRemove })
 	switch {
-	case shares && !before.SharesUnseal():
+	case sharesWillUnseal && !before.SharesUnseal():
 		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. "+
 			"Any %d of them are then enough to decrypt a stolen disk and every new snapshot.", before.Threshold))
-	case !shares && before.SharesUnseal():
+	case !sharesWillUnseal && before.SharesUnseal():
 		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. "+
 			"If you lose all the remaining seals, nothing can decrypt the data or any new snapshot.")
 	}

@@ -12,12 +12,12 @@ import (
 
 // putSealing adds all records of a new set of seals to tx, a transaction below the barrier. It returns one of the
 // writes, which no other batch can contain.
-func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, held seal.Key) (marker storage.Write, err error) {
+func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, holdersKey seal.Key) (marker storage.Write, err error) {
 	tx.Delete(member.RecoveryKeyPath)
 	tx.Delete(member.EnrollmentPath)
 
 	if s.Config.Auto() {
-		if err := member.PutEncrypted(tx, m.Barrier, member.RecoveryKeyPath, held.Verifier()); err != nil {
+		if err := member.PutEncrypted(tx, m.Barrier, member.RecoveryKeyPath, holdersKey.Verifier()); err != nil {
 			return marker, err
 		}
 	}

@@ -10,51 +10,51 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// holdVerification locks the ceremonies, and returns the rekey that awaits verification, or nil.
-func (k *Rekey) holdVerification(recovery bool) (m *member.Member, r *rekey, release func(), err error) {
+// lockVerification locks the ceremonies, and returns the rekey that awaits verification, or nil.
+func (k *Rekey) lockVerification(recovery bool) (m *member.Member, r *rekey, release func(), err error) {
 	m, _, release, err = k.lockCeremonies(recovery)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 
-	if k.now == nil || k.now.key == nil {
+	if k.pending == nil || k.pending.newKey == nil {
 		return m, nil, release, nil
 	}
-	return m, k.now, release, nil
+	return m, k.pending, release, nil
 }
 
 func (r *rekey) verifyStatus() sys.VerifyStatus {
 	if r == nil {
 		return sys.VerifyStatus{}
 	}
-	progress, _ := r.verified.Progress()
-	return sys.VerifyStatus{Nonce: r.verifyNonce, Started: true, T: r.to.Threshold, N: r.to.Shares, Progress: progress}
+	progress, _ := r.newShares.Progress()
+	return sys.VerifyStatus{Nonce: r.verifyNonce, Started: true, T: r.newConfig.Threshold, N: r.newConfig.Shares, Progress: progress}
 }
 
 // VerifyStatus returns the progress of verifying the new shares.
 func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
-	_, r, release, err := k.holdVerification(recovery)
+	_, r, release, err := k.lockVerification(recovery)
 	if err != nil {
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
 
-	if k.now == nil { // checkNonce has the error for a ceremony that is not in progress
-		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyAgain)
+	if k.pending == nil { // checkNonce has the error for a ceremony that is not in progress
+		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyInitCommand)
 	}
 	return r.verifyStatus(), nil
 }
 
 // VerifyCancel restarts the verification with a new nonce. The rekey continues.
 func (k *Rekey) VerifyCancel(recovery bool) (sys.VerifyStatus, error) {
-	_, r, release, err := k.holdVerification(recovery)
+	_, r, release, err := k.lockVerification(recovery)
 	if err != nil {
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
 
 	if r != nil {
-		r.verified.Reset()
+		r.newShares.Reset()
 		r.verifyNonce = newNonce(k.leadership.term)
 	}
 	return r.verifyStatus(), nil
@@ -62,34 +62,34 @@ func (k *Rekey) VerifyCancel(recovery bool) (sys.VerifyStatus, error) {
 
 // Verify takes ownership of one new share. With the last share, the new key takes effect and the status is complete.
 func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share []byte) (sys.VerifyStatus, error) {
-	m, r, release, err := k.holdVerification(recovery)
+	m, r, release, err := k.lockVerification(recovery)
 	if err != nil {
 		return sys.VerifyStatus{}, err
 	}
 	defer release()
 
-	if err := k.leadership.checkNonce("rekey verification", nonce, r.verifyStatus().Nonce, rekeyAgain); err != nil {
+	if err := k.leadership.checkNonce("rekey verification", nonce, r.verifyStatus().Nonce, rekeyInitCommand); err != nil {
 		return sys.VerifyStatus{}, err
 	}
 
-	held, err := collectShare(&r.verified, share, r.to.Threshold)
+	enteredKey, err := collectShare(&r.newShares, share, r.newConfig.Threshold)
 	if err != nil {
 		return r.verifyStatus(), err
 	}
-	if held == nil { // more shares are needed
+	if enteredKey == nil { // more shares are needed
 		return r.verifyStatus(), nil
 	}
-	defer secret.Bytes(held).Zero()
+	defer secret.Bytes(enteredKey).Zero()
 
-	if subtle.ConstantTimeCompare(held, r.key) != 1 {
+	if subtle.ConstantTimeCompare(enteredKey, r.newKey) != 1 {
 		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: "+
 			"at least one share is wrong, but the server cannot tell which. "+
-			"All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
+			"All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.newConfig.Threshold)
 	}
 
-	done := r.verifyStatus()
-	done.Complete = true
-	done.Progress = r.to.Threshold
+	status := r.verifyStatus()
+	status.Complete = true
+	status.Progress = r.newConfig.Threshold
 	err = k.commitKey(ctx, m, r)
-	return done, err
+	return status, err
 }

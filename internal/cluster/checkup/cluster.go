@@ -82,35 +82,35 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 	all := make([]doctor.Member, len(servers))
 	verdict := m.Store.Verdict()
 
-	var asked sync.WaitGroup
+	var requests sync.WaitGroup
 	for i, s := range servers {
-		d := &all[i]
-		*d = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
-		d.Data.Differs = slices.Contains(verdict.Differs, s.ID)
-		d.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
+		facts := &all[i]
+		*facts = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
+		facts.Data.Differs = slices.Contains(verdict.Differs, s.ID)
+		facts.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
 		if m.Port != nil {
-			d.Address = s.Address
+			facts.Address = s.Address
 		}
 
 		if s.ID == c.Files.NodeID {
-			d.Active = true
-			d.Responds = true
-			d.Autopilot = doctor.OK
-			d.APIAddr = c.APIAddr
-			d.Version = c.Version
-			d.Data.Unreadable = isUnreadable(m.DataState())
-			asked.Go(func() { d.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
+			facts.Active = true
+			facts.Responds = true
+			facts.Autopilot = doctor.OK
+			facts.APIAddr = c.APIAddr
+			facts.Version = c.Version
+			facts.Data.Unreadable = isUnreadable(m.DataState())
+			requests.Go(func() { facts.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
 			continue
 		}
 
 		if health, known := pilot.Servers[s.ID]; health.Healthy {
-			d.Autopilot = doctor.OK
+			facts.Autopilot = doctor.OK
 		} else if known {
-			d.Autopilot = doctor.Warning
+			facts.Autopilot = doctor.Warning
 		}
-		asked.Go(func() { askMember(ctx, m, d, maxAge) })
+		requests.Go(func() { askMember(ctx, m, facts, maxAge) })
 	}
-	asked.Wait()
+	requests.Wait()
 
 	slices.SortFunc(all, func(a, b doctor.Member) int { return cmp.Compare(a.ID, b.ID) })
 	return all

@@ -240,7 +240,7 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 		l.DataMissing = isAbsent && c.findForbiddenFile(checkAccess) == "" // without permission, the data only seems absent
 	}
 
-	readingOf := map[volume]int{}
+	diskIndex := map[volume]int{}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		usage, err := disk.UsageWithContext(ctx, dir)
 		if err != nil {
@@ -252,11 +252,11 @@ func (c *Collector) checkDisks(ctx context.Context, dirs []string, l *doctor.Loc
 		}
 
 		id := identifyVolume(usage)
-		if i, seen := readingOf[id]; seen {
+		if i, seen := diskIndex[id]; seen {
 			l.Disks[i].Text += ". It also contains " + dir
 			continue
 		}
-		readingOf[id] = len(l.Disks)
+		diskIndex[id] = len(l.Disks)
 		l.Disks = append(l.Disks, doctor.CheckDiskInUse(usage))
 	}
 }

@@ -54,19 +54,19 @@ type Comparer struct {
 	requested atomic.Bool // a member has asked for a comparison
 
 	// Only Run uses the rest.
-	leading   leading
-	following following
-	polling   polling
-	judge     judge
-	unsaved   bool // the store has the verdict only in memory
+	leading        leading
+	following      following
+	polling        polling
+	judge          judge
+	verdictUnsaved bool // the store has the verdict only in memory
 }
 
 // leading is what decides when this node writes a marker.
 type leading struct {
-	term      uint64
-	hasReason bool
-	markedAt  time.Time
-	marked    uint64 // index of the last marker
+	term        uint64
+	hasReason   bool
+	markedAt    time.Time
+	markerIndex uint64 // index of the last marker
 }
 
 // following is what decides when this node asks for a marker.
@@ -138,7 +138,7 @@ func (c *Comparer) markIfDue(ctx context.Context, m *member.Member, term uint64)
 		c.logger.Debug("cannot start a comparison of the nodes' data; trying again", "error", err)
 		return
 	}
-	c.leading = leading{term: term, markedAt: time.Now(), marked: index}
+	c.leading = leading{term: term, markedAt: time.Now(), markerIndex: index}
 }
 
 // advance runs at each tick, and reports whether a marker is due. That is one tick after a reason has appeared. The
@@ -152,8 +152,8 @@ func (l *leading) advance(term, applied uint64, requested bool) (due bool) {
 		return true
 	}
 
-	changed := applied > l.marked && time.Since(l.markedAt) >= interval
-	l.hasReason = changed || requested
+	intervalIsDue := applied > l.markerIndex && time.Since(l.markedAt) >= interval
+	l.hasReason = intervalIsDue || requested
 	return false
 }
 
@@ -190,18 +190,18 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 
 	if !after.Equal(before) {
 		c.logVerdict(before, after)
-		c.unsaved = true
+		c.verdictUnsaved = true
 	}
 
 	lacksCopy := after.SuspectSince != 0 && !m.Store.IsSaved() // after a crash, for example
-	if !c.unsaved && !lacksCopy {
+	if !c.verdictUnsaved && !lacksCopy {
 		return
 	}
 	if err := m.Store.SetVerdict(after); err != nil {
 		c.logger.Error("cannot record the result of comparing the nodes' data; trying again", "error", err)
 		return
 	}
-	c.unsaved = false
+	c.verdictUnsaved = false
 }
 
 func (c *Comparer) logVerdict(before, v raftstore.Verdict) {

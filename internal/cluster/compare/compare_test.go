@@ -20,7 +20,7 @@ func TestWhenMarkersAreDue(t *testing.T) {
 		"elected":             {term: 2, applied: 10, want: true},
 		"a member rejoined":   {term: 1, applied: 10, requested: true, want: true},
 	} {
-		l := leading{term: 1, marked: 10, markedAt: time.Now().Add(-c.age)}
+		l := leading{term: 1, markerIndex: 10, markedAt: time.Now().Add(-c.age)}
 		if due := l.advance(c.term, c.applied, c.requested); due {
 			t.Errorf("%s: a marker is due without a delay", name)
 		}

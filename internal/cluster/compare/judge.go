@@ -10,8 +10,8 @@ import (
 
 // judge derives a node's verdict from digests. Missing digests never change a verdict.
 type judge struct {
-	self    string
-	decided uint64 // index of the last marker at which a majority agreed; earlier markers no longer matter
+	self         string
+	decidedIndex uint64 // index of the last marker at which a majority agreed; earlier markers no longer matter
 }
 
 // dropRemovedMembers drops what v says about nodes that were removed. Suspect data stays suspect, because such a node may have been right.
@@ -38,16 +38,16 @@ func (j *judge) update(
 ) raftstore.Verdict {
 	v.Differs = differingMembers(v.Differs, servers, own, reports)
 
-	if own[0].Index < j.decided { // this node has taken a shorter history
-		j.decided = 0
+	if own[0].Index < j.decidedIndex { // this node has taken a shorter history
+		j.decidedIndex = 0
 	}
 
 	for _, d := range own {
-		if d.Hash == "" || d.Index <= j.decided {
+		if d.Hash == "" || d.Index <= j.decidedIndex {
 			continue
 		}
 		if hash, ok := j.majorityHash(d, voterIDs(servers), reports); ok {
-			j.decided = d.Index
+			j.decidedIndex = d.Index
 			diverged := hash != d.Hash
 			if diverged && !v.Diverged { // save the data again: it may have acknowledged writes while there was no majority
 				v.SuspectSince = applied
@@ -61,7 +61,7 @@ func (j *judge) update(
 	}
 
 	// Without a majority, any node's data may be the wrong one. A member that is hashing may still decide.
-	undecided := j.decided < own[0].Index && !anyHashing(reports)
+	undecided := j.decidedIndex < own[0].Index && !anyHashing(reports)
 	if undecided && anyDiffers(own[0], reports) {
 		v.SuspectSince = cmp.Or(v.SuspectSince, applied)
 	}

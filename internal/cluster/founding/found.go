@@ -99,7 +99,7 @@ func (f *Founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 	if err := f.Restorer.AllowInit(ctx); err != nil {
 		return nil, err
 	}
-	if !r.alone && f.SelfInitializes() { // otherwise anyone faster than the founder would own the cluster
+	if !r.selfInit && f.SelfInitializes() { // otherwise anyone faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: " +
 			"wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
@@ -227,12 +227,12 @@ func (f *Founder) rollBackInit(pending *pendingCluster) {
 func (f *Founder) writeInitialData(
 	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, to recipients,
 ) (*InitResult, error) {
-	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
+	holdersKey, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
 		return nil, err
 	}
-	defer secret.Bytes(dealt).Zero()
-	keys.Held = dealt
+	defer secret.Bytes(holdersKey).Zero()
+	keys.Held = holdersKey
 
 	res := &InitResult{Shares: shares, Recovery: to.recovery}
 	for _, n := range seal.Enabled(keys.Seals) {
@@ -243,13 +243,13 @@ func (f *Founder) writeInitialData(
 		}
 	}
 
-	err = f.writeCluster(ctx, pending, keys, f.name(), func(inside *storage.Tx) (err error) {
-		if to.none {
-			inside.Put(member.NoRecoveryKeyPath, dealt.Verifier())
+	err = f.writeCluster(ctx, pending, keys, f.newClusterName(), func(barrierTx *storage.Tx) (err error) {
+		if to.nobody {
+			barrierTx.Put(member.NoRecoveryKeyPath, holdersKey.Verifier())
 		} else {
 			res.RootToken, err = active.IssueFirstRoot(ctx, pending.Barrier, f.RootToken)
 		}
-		return errors.Join(err, declare.Await(inside))
+		return errors.Join(err, declare.Await(barrierTx))
 	})
 	pending.Barrier.Seal()
 	if err != nil {
@@ -270,7 +270,8 @@ func (f *Founder) writeInitialData(
 // writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
 // unsealed. writeContents writes the rest, through the barrier or with barrierTx. The seal is written last.
 func (f *Founder) writeCluster(
-	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error,
+	ctx context.Context, pending *pendingCluster, keys seal.EnrollRequest, name member.Name,
+	writeContents func(barrierTx *storage.Tx) error,
 ) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
@@ -291,8 +292,8 @@ func (f *Founder) writeCluster(
 		return err
 	}
 
-	inside := storage.Begin(pending.Barrier)
-	if err := contents(inside); err != nil {
+	barrierTx := storage.Begin(pending.Barrier)
+	if err := writeContents(barrierTx); err != nil {
 		return err
 	}
 
@@ -304,32 +305,32 @@ func (f *Founder) writeCluster(
 	joinKey := sealing.UnsealKey.JoinKey()
 	defer joinKey.Zero()
 
-	inside.Put(member.CAPath, caKey)
-	inside.Put(barrier.RootKeyPath, rootKey)
-	inside.Put(member.JoinKeyPath, joinKey)
+	barrierTx.Put(member.CAPath, caKey)
+	barrierTx.Put(barrier.RootKeyPath, rootKey)
+	barrierTx.Put(member.JoinKeyPath, joinKey)
 	if c.Auto() {
-		inside.Put(member.RecoveryKeyPath, keys.Held.Verifier())
+		barrierTx.Put(member.RecoveryKeyPath, keys.Held.Verifier())
 	}
 	if c.Type == seal.Multi {
-		if err := storage.PutJSON(inside, member.EnrollmentPath, sealing.Enrollment); err != nil {
+		if err := storage.PutJSON(barrierTx, member.EnrollmentPath, sealing.Enrollment); err != nil {
 			return err
 		}
 	}
-	if err := inside.Commit(ctx); err != nil {
+	if err := barrierTx.Commit(ctx); err != nil {
 		return err
 	}
 
-	outside := storage.Begin(pending.Store)
-	outside.Put(barrier.KeyringPath, keyring)
+	rawTx := storage.Begin(pending.Store)
+	rawTx.Put(barrier.KeyringPath, keyring)
 	err = errors.Join(
-		storage.PutJSON(outside, member.SealPath, c),
-		storage.PutJSON(outside, member.NamePath, name),
-		member.RecordFounder(outside, pending.ca, pending.identity),
+		storage.PutJSON(rawTx, member.SealPath, c),
+		storage.PutJSON(rawTx, member.NamePath, name),
+		member.RecordFounder(rawTx, pending.ca, pending.identity),
 	)
 	if err != nil {
 		return err
 	}
-	return outside.Commit(ctx)
+	return rawTx.Commit(ctx)
 }
 
 // enrollSeals protects the root key with every enabled seal, and stores this node's keys for the per-node ones.
@@ -366,8 +367,8 @@ func enrollmentError(ctx context.Context, err error) error {
 	}
 }
 
-// name returns the new cluster's name and a new ID.
-func (f *Founder) name() member.Name {
+// newClusterName returns the new cluster's name and a new ID.
+func (f *Founder) newClusterName() member.Name {
 	name := member.Name{Name: f.ClusterName, ID: uuid.NewString()}
 	if name.Name == "" {
 		var b [4]byte

@@ -19,7 +19,7 @@ type InitRequest struct {
 	RootTokenPGPKey                   string   // "" for none
 	Force                             bool     // create a cluster even beside a peer that has data
 
-	alone bool // self-initialization: no root token is created, and the recovery key is discarded
+	selfInit bool // self-initialization: no root token is created, and the recovery key is discarded
 }
 
 // InitResult is returned once and never stored.
@@ -36,7 +36,7 @@ type InitResult struct {
 type recipients struct {
 	shares []seal.PGPKey // one per share, or none
 	root   *seal.PGPKey  // nil: unencrypted
-	none   bool          // create no root token
+	nobody bool          // create no root token
 
 	recovery bool // the client asked for recovery keys
 }
@@ -52,7 +52,7 @@ func (r InitRequest) parse(seals *unseal.Seals) (c seal.Config, to recipients, e
 		}
 	}
 
-	c, err = r.seal(seals.Type())
+	c, err = r.sealConfig(seals.Type())
 	if err != nil {
 		return c, to, err
 	}
@@ -112,7 +112,7 @@ func (r InitRequest) recipients(c seal.Config) (to recipients, err error) {
 		return to, engine.Invalidf("parameters %s not applicable to seal type %s", name, c.Type)
 	}
 
-	to.none = r.alone
+	to.nobody = r.selfInit
 	to.shares, err = seal.ParsePGPKeys(keys, c.Shares)
 	if err != nil {
 		return to, engine.Invalidf("%v", err)
@@ -145,8 +145,8 @@ func (to recipients) encrypt(res *InitResult) (err error) {
 	return err
 }
 
-// seal returns the seal configuration of type kind, without its keys.
-func (r InitRequest) seal(kind string) (seal.Config, error) {
+// sealConfig returns the seal configuration of type kind, without its keys.
+func (r InitRequest) sealConfig(kind string) (seal.Config, error) {
 	c := seal.Config{Type: kind, Shares: r.Shares, Threshold: r.Threshold}
 	inapplicable, names := r.RecoveryShares+r.RecoveryThreshold, "recovery_shares,recovery_threshold"
 	if c.Auto() {

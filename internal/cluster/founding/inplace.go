@@ -117,7 +117,7 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 // Import creates the cluster from the newest copy of Vault's data, and unseals this node. An error or a crash leaves the node
 // unchanged.
 func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
-	source, report, err := p.importLocked(ctx, r)
+	source, report, err := p.lockAndImport(ctx, r)
 	switch {
 	case errors.Is(err, vaultstorage.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
@@ -166,8 +166,8 @@ func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
 	return enabled[0] // Authorize will reject this seal
 }
 
-// importLocked acquires the lock and runs the import. The source that it returns is already closed.
-func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
+// lockAndImport acquires the lock and runs the import. The source that it returns is already closed.
+func (p *InPlace) lockAndImport(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
 	vaultSeal, _ := p.volume.Seal()
 	f := p.founder
 	initial := p.initialSeal(vaultSeal)
@@ -211,7 +211,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	}
 
 	p.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
-	report, err := p.foundCluster(ctx, source, initial, r)
+	report, err := p.createCluster(ctx, source, initial, r)
 	return source, report, err
 }
 
@@ -222,7 +222,7 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 		return nil, err
 	}
 
-	report, err := p.foundCluster(ctx, source, initial, InPlaceRequest{DryRun: true})
+	report, err := p.createCluster(ctx, source, initial, InPlaceRequest{DryRun: true})
 	if err != nil {
 		return nil, err
 	}
@@ -230,9 +230,9 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 	return report, nil
 }
 
-// foundCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
+// createCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
 // then, the node is not a member.
-func (p *InPlace) foundCluster(
+func (p *InPlace) createCluster(
 	ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest,
 ) (report *takeover.Report, err error) {
 	f := p.founder
@@ -247,7 +247,7 @@ func (p *InPlace) foundCluster(
 
 	name := source.Name
 	if name.ID == "" || name.Name == "" {
-		name = f.name()
+		name = f.newClusterName()
 	}
 
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}

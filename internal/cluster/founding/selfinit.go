@@ -27,7 +27,7 @@ func (f *Founder) SelfInitialize(ctx context.Context) {
 	}
 	defer f.warnOfUnlistedMembers(ctx)
 
-	var logged string
+	var lastLogged string
 	start := time.Now()
 	for {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
@@ -35,13 +35,13 @@ func (f *Founder) SelfInitialize(ctx context.Context) {
 		}
 
 		if f.isReadyToInitialize(ctx, start) {
-			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
+			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, selfInit: true})
 			if err == nil {
 				secret.Bytes(res.Shares[0]).Zero()
 				return
 			}
-			if ctx.Err() == nil && f.node.Member() == nil && err.Error() != logged {
-				logged = err.Error()
+			if ctx.Err() == nil && f.node.Member() == nil && err.Error() != lastLogged {
+				lastLogged = err.Error()
 				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
 			}
 		}
@@ -79,9 +79,9 @@ func (f *Founder) warnOfUnlistedMembers(ctx context.Context) {
 
 // allPeersEmpty is false with auto_join, which may not find every node yet.
 func (f *Founder) allPeersEmpty(ctx context.Context) bool {
-	_, known := f.joiner.AddressCount()
+	_, hasFixedList := f.joiner.AddressCount()
 	s := f.joiner.Survey(ctx)
-	return known && !s.DataSeen && s.Empty >= f.countNodes(s)
+	return hasFixedList && !s.DataSeen && s.Empty >= f.countNodes(s)
 }
 
 // countNodes returns the size of the cluster that retry_join describes, if no node has data.
@@ -117,13 +117,13 @@ func (f *Founder) checkPeers(ctx context.Context, r InitRequest) error {
 	nodes := f.countNodes(s)
 	majorityIsEmpty := s.Empty > nodes/2
 	switch {
-	case s.DataSeen && r.alone:
+	case s.DataSeen && r.selfInit:
 		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. "+
 			"If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)
 	case s.DataSeen && !r.Force:
 		return engine.Invalidf("Vault is already initialized: %s. Start and unseal that cluster's nodes, "+
 			"then unseal this node to join them. To create a separate cluster instead, add -force", evidence)
-	case r.alone && !majorityIsEmpty:
+	case r.selfInit && !majorityIsEmpty:
 		// A person may initialize the first node before the others exist, as with Vault.
 		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. "+
 			"Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))

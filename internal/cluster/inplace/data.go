@@ -93,11 +93,11 @@ func readVaultData(root string) (*vaultData, error) {
 		return nil, err
 	}
 
-	shared, err := dir.EncryptedRootKey()
+	encryptedRootKey, err := dir.EncryptedRootKey()
 	if err != nil {
 		return nil, err
 	}
-	seed, err := hkdf.Key(sha256.New, shared, nil, "strongroom/in-place/v1", ed25519.SeedSize)
+	seed, err := hkdf.Key(sha256.New, encryptedRootKey, nil, "strongroom/in-place/v1", ed25519.SeedSize)
 	if err != nil {
 		return nil, err
 	}
@@ -118,14 +118,14 @@ func sealConfig(barrier, recovery vaultstorage.Seal) seal.Config {
 }
 
 func readCheckpoint(dir *vaultstorage.Dir) (checkpoint, error) {
-	m := checkpoint{Source: dir.Fingerprint, logPosition: logPosition{dir.Applied.Term, dir.Applied.Index}}
+	c := checkpoint{Source: dir.Fingerprint, logPosition: logPosition{dir.Applied.Term, dir.Applied.Index}}
 	if dir.Kind == vaultstorage.Raft {
-		return m, nil
+		return c, nil
 	}
 
 	sum, err := dir.Digest()
-	m.Digest = hex.EncodeToString(sum)
-	return m, err
+	c.Digest = hex.EncodeToString(sum)
+	return c, err
 }
 
 // keyType returns Vault's name for this cluster's key shares: "unseal" or "recovery".

@@ -41,7 +41,7 @@ func (v *Volume) Resume() error {
 		return nil
 	}
 
-	if v.readErr == nil && !exists(v.path(positionFile)) {
+	if v.readErr == nil && !exists(v.path(checkpointFile)) {
 		if err := v.writeCheckpoint(); err != nil {
 			return err
 		}
@@ -112,22 +112,22 @@ func (v *Volume) AbortImport() error {
 		return fmt.Errorf("inplace: %w", err)
 	}
 
-	err := errors.Join(v.FinishImport(), os.Remove(v.path(positionFile)), os.Remove(v.path(nodeIDFile)))
+	err := errors.Join(v.FinishImport(), os.Remove(v.path(checkpointFile)), os.Remove(v.path(nodeIDFile)))
 	os.Remove(v.Dir()) // removes the directory only if it is empty
 	return err
 }
 
 func (v *Volume) writeCheckpoint() error {
-	var m checkpoint // stays zero if Vault has no data, so any data that Vault writes later counts as a change
+	var current checkpoint // stays zero if Vault has no data, so any data that Vault writes later counts as a change
 	if v.data != nil {
-		m = v.data.checkpoint
+		current = v.data.checkpoint
 	}
 
-	content, err := json.Marshal(m)
+	content, err := json.Marshal(current)
 	if err != nil {
 		return err
 	}
-	return v.writeFile(positionFile, append(content, '\n'))
+	return v.writeFile(checkpointFile, append(content, '\n'))
 }
 
 func (v *Volume) writeFile(name string, content []byte) error {

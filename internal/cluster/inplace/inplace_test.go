@@ -24,7 +24,7 @@ func TestStoredFormsMatchTheDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mark, err1 := os.ReadFile(v.path(positionFile))
+	mark, err1 := os.ReadFile(v.path(checkpointFile))
 	origin, err2 := json.Marshal(member.Origin{Source: v.data.checkpoint.Source, Index: v.data.raft.Last.Index})
 	docs, err3 := os.ReadFile("../../../docs/format/in-place.md")
 	if err := errors.Join(err1, err2, err3); err != nil {

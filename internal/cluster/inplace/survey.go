@@ -134,8 +134,8 @@ func (p peer) blockingReason() string {
 // assessDataLoss describes which writes would be lost if the import proceeded without the nodes that did not respond. Raft
 // acknowledges a write once a majority of the voters have logged it, so any majority includes a node that has the write.
 func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
-	var voters, present int
-	unreadable := false
+	var voters, responded int
+	hasUnreadableLog := false
 	for _, m := range s.newest.status.Members {
 		if m.NonVoter {
 			continue
@@ -143,22 +143,22 @@ func (s *peerSurvey) assessDataLoss() (text string, mayLoseWrites bool) {
 
 		voters++
 		if p := s.responses[m.ID]; p.err == nil {
-			present++
-			unreadable = unreadable || p.status.NoLog
+			responded++
+			hasUnreadableLog = hasUnreadableLog || p.status.NoLog
 		}
 	}
 
 	last := s.newest.status.Last.Index
 	switch {
-	case present <= voters/2:
+	case responded <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded. "+
 			"Everything that Vault wrote after Raft index %d is lost, including revocations.",
-			present, voters, last), true
-	case unreadable && present < voters: // a missing voter may be the leader, whose vault.db has every acknowledged write
+			responded, voters, last), true
+	case hasUnreadableLog && responded < voters: // a missing voter may be the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.",
-		present, voters), false
+		responded, voters), false
 }
 
 func (s *peerSurvey) sortedPeers() []peer {

@@ -24,9 +24,9 @@ const (
 	subdirectory = "strongroom" // holds this server's data, because Vault already uses raft/ in the storage directory
 
 	// Files in the subdirectory.
-	nodeIDFile    = "node-id"         // holds the node ID; its presence shows that this server uses the subdirectory
-	positionFile  = "vault-data.json" // records the version of Vault's data at the time this node created or joined the new cluster
-	importingFile = "importing"       // marks the data in raft/ as part of an unfinished import
+	nodeIDFile     = "node-id"         // holds the node ID; its presence shows that this server uses the subdirectory
+	checkpointFile = "vault-data.json" // records the version of Vault's data at the time this node created or joined the new cluster
+	importingFile  = "importing"       // marks the data in raft/ as part of an unfinished import
 )
 
 // Volume is a storage directory that may contain Vault's data. The Volume is nil if there is no storage directory, or if a
@@ -73,7 +73,7 @@ func Open(root string) (*Volume, error) {
 		return v, nil
 	}
 
-	content, err := os.ReadFile(v.path(positionFile))
+	content, err := os.ReadFile(v.path(checkpointFile))
 	if errors.Is(err, fs.ErrNotExist) { // the operator deleted the file to keep this server's data instead of Vault's
 		return v, nil
 	}
@@ -184,7 +184,7 @@ func (v *Volume) Notice() *Notice {
 			"Stop those nodes now, because they can serve outdated data. "+
 			"To keep Vault's data, move %s elsewhere on every node, restart the nodes, and run \"vault operator import -in-place\" again. "+
 			"To keep Strongroom's data and lose what Vault has written since the import, "+
-			"delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(positionFile))}
+			"delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(checkpointFile))}
 	case v.data == nil:
 		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. "+
 			"See the server log for the reason. Nothing was changed. "+

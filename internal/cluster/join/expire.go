@@ -21,7 +21,7 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 		if slept := timing.Sleep(ctx, renewalPoll); !slept {
 			return
 		}
-		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
+		if j.pendingInvitation.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}
 
@@ -43,7 +43,7 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 
 		if misses == renewalMisses {
 			misses = 0
-			j.pending.Store(nil)
+			j.pendingInvitation.Store(nil)
 			j.config.Logger.Warn("the cluster to join no longer responds; searching for it again")
 			j.node.Go(j.AwaitInvitation)
 		}

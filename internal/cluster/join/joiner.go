@@ -73,16 +73,16 @@ type Joiner struct {
 	lock   member.Lock
 	config Config
 
-	emptyID   string // see EmptyHeader
-	surveying sync.Mutex
-	surveyed  atomic.Pointer[Survey]
+	emptyID    string // see EmptyHeader
+	surveying  sync.Mutex
+	lastSurvey atomic.Pointer[Survey]
 
-	pending atomic.Pointer[invitation]
-	order   atomic.Pointer[Order]  // set by sys/storage/raft/join
-	looked  atomic.Int64           // time of the last failed PollTargets, in Unix nanoseconds
-	failed  atomic.Pointer[string] // the last logged failure to resolve a target
-	refused atomic.Pointer[string] // the last logged reason to refuse an invitation
-	waiting atomic.Pointer[string] // a target that had Vault's data at the last PollTargets
+	pendingInvitation atomic.Pointer[invitation]
+	order             atomic.Pointer[Order]  // set by sys/storage/raft/join
+	lastFailedPoll    atomic.Int64           // time of the last failed PollTargets, in Unix nanoseconds
+	lastResolveError  atomic.Pointer[string] // the last logged failure to resolve a target
+	lastRefusal       atomic.Pointer[string] // the last logged reason to refuse an invitation
+	vaultDataAddr     atomic.Pointer[string] // a target that had Vault's data at the last PollTargets
 }
 
 func New(node Node, lock member.Lock, c Config) *Joiner {
@@ -91,7 +91,7 @@ func New(node Node, lock member.Lock, c Config) *Joiner {
 
 // Invitation returns the seal of the cluster that invited this node, or false if none has.
 func (j *Joiner) Invitation() (seal.Config, bool) {
-	if inv := j.pending.Load(); inv != nil {
+	if inv := j.pendingInvitation.Load(); inv != nil {
 		return inv.Seal, true
 	}
 	return seal.Config{}, false
@@ -99,7 +99,7 @@ func (j *Joiner) Invitation() (seal.Config, bool) {
 
 // IsUnsealKey reports whether key is the unseal key of the cluster that invited this node.
 func (j *Joiner) IsUnsealKey(key seal.Key) bool {
-	inv := j.pending.Load()
+	inv := j.pendingInvitation.Load()
 	if inv == nil {
 		return false
 	}
@@ -145,7 +145,7 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 
 	previous := j.order.Swap(&order)
 	if err == nil {
-		j.pending.Store(inv)
+		j.pendingInvitation.Store(inv)
 		return true, nil
 	}
 
@@ -207,7 +207,7 @@ func (j *Joiner) resolveAutoJoin(ctx context.Context, named []Target) []Target {
 			continue
 		}
 
-		if changed := storeErrorText(&j.failed, err); changed {
+		if changed := storeErrorText(&j.lastResolveError, err); changed {
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
 		}
 	}
@@ -246,18 +246,18 @@ func (j *Joiner) AwaitInvitation(ctx context.Context) {
 		}
 	}
 
-	if inv := j.pending.Load(); inv != nil && j.node.Member() == nil {
+	if inv := j.pendingInvitation.Load(); inv != nil && j.node.Member() == nil {
 		j.config.Logger.Info("found the cluster to join: unseal this node so that it can join", "leader_api_addr", inv.target.LeaderAPIAddr)
 	}
 }
 
 // Invited reports whether a cluster has invited this node. If none has, it polls again, no sooner than 250 ms after the last poll.
 func (j *Joiner) Invited(ctx context.Context) bool {
-	if j.pending.Load() != nil {
+	if j.pendingInvitation.Load() != nil {
 		return true
 	}
 
-	nextPoll := time.Unix(0, j.looked.Load()).Add(250 * time.Millisecond)
+	nextPoll := time.Unix(0, j.lastFailedPoll.Load()).Add(250 * time.Millisecond)
 	if slept := timing.Sleep(ctx, time.Until(nextPoll)); !slept {
 		return false
 	}
@@ -270,9 +270,9 @@ func (j *Joiner) PollTargets(ctx context.Context) bool {
 	defer cancel()
 
 	targets := j.resolveAutoJoin(ctx, j.targets())
-	answers := make(chan *invitation, len(targets))
+	invitations := make(chan *invitation, len(targets))
 	asked := 0
-	var waiting atomic.Pointer[string]
+	var vaultDataAddr atomic.Pointer[string]
 	for _, t := range targets {
 		if j.isSelf(t) {
 			continue
@@ -286,21 +286,21 @@ func (j *Joiner) PollTargets(ctx context.Context) bool {
 			}
 			// A node whose Vault data awaits its import responds with 409.
 			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.status == http.StatusConflict {
-				waiting.Store(&t.LeaderAPIAddr)
+				vaultDataAddr.Store(&t.LeaderAPIAddr)
 			}
-			answers <- inv
+			invitations <- inv
 		}()
 	}
 
 	for range asked {
-		if inv := <-answers; inv != nil {
-			j.pending.Store(inv)
+		if inv := <-invitations; inv != nil {
+			j.pendingInvitation.Store(inv)
 			return true
 		}
 	}
 
-	j.waiting.Store(waiting.Load())
-	j.looked.Store(time.Now().UnixNano())
+	j.vaultDataAddr.Store(vaultDataAddr.Load())
+	j.lastFailedPoll.Store(time.Now().UnixNano())
 	return false
 }
 
@@ -321,7 +321,7 @@ func (j *Joiner) requestInvitation(ctx context.Context, t Target) (*invitation, 
 	}
 
 	if err := j.checkInvitation(inv); err != nil {
-		if changed := storeErrorText(&j.refused, err); changed {
+		if changed := storeErrorText(&j.lastRefusal, err); changed {
 			j.config.Logger.Warn(err.Error(), "leader_api_addr", t.LeaderAPIAddr)
 		}
 		return nil, err
@@ -338,7 +338,7 @@ func (j *Joiner) checkInvitation(inv *invitation) error {
 
 // VaultDataAt returns the address of a node that had unimported Vault data at the last PollTargets, or "".
 func (j *Joiner) VaultDataAt() string {
-	if address := j.waiting.Load(); address != nil {
+	if address := j.vaultDataAddr.Load(); address != nil {
 		return *address
 	}
 	return ""
@@ -352,7 +352,7 @@ func (j *Joiner) AcceptInvitation(ctx context.Context, key seal.Key) (*member.Me
 			"The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
 
-	inv := j.pending.Load()
+	inv := j.pendingInvitation.Load()
 	joinKey := key.JoinKey()
 	defer joinKey.Zero()
 	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge,

@@ -38,7 +38,7 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 	var s Survey
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	empty := map[string]bool{j.emptyID: true}
+	emptyIDs := map[string]bool{j.emptyID: true}
 	asked := map[string]bool{}
 	for _, t := range j.resolveAutoJoin(ctx, j.config.Targets) {
 		address := strings.TrimSuffix(t.LeaderAPIAddr, "/")
@@ -58,27 +58,27 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 			case err != nil:
 				s.Unknown = append(s.Unknown, fmt.Sprintf("%s: %v", address, err))
 			default:
-				empty[id] = true
+				emptyIDs[id] = true
 			}
 		})
 	}
 	all.Wait()
 
-	s.Empty = len(empty)
+	s.Empty = len(emptyIDs)
 	slices.Sort(s.WithData)
 	slices.Sort(s.Unknown)
 	dataMayBeUnreachable := len(s.Unknown) > 0 && j.PeerHasData()
 	s.DataSeen = len(s.WithData) > 0 || dataMayBeUnreachable
 
 	if ctx.Err() == nil {
-		j.surveyed.Store(&s)
+		j.lastSurvey.Store(&s)
 	}
 	return s
 }
 
 // PeerHasData reports whether a node of retry_join has data, as far as the last survey knows.
 func (j *Joiner) PeerHasData() bool {
-	s := j.surveyed.Load()
+	s := j.lastSurvey.Load()
 	return s != nil && s.DataSeen
 }
 
@@ -89,7 +89,7 @@ func (j *Joiner) NextStep() string {
 			"Start and unseal that cluster's nodes first"
 	}
 
-	s := j.surveyed.Load()
+	s := j.lastSurvey.Load()
 	hasTargets := len(j.targets()) > 0
 	hasUnknownPeers := s == nil || len(s.Unknown) > 0 || j.order.Load() != nil
 	if hasTargets && hasUnknownPeers {

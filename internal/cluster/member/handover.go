@@ -190,10 +190,10 @@ collect:
 
 // fetchCandidate returns ErrNobodyElse or ErrBehind if s cannot take over.
 func (m *Member) fetchCandidate(ctx context.Context, s raftstore.Server, fit func(PeerState) bool, limit time.Duration) (Candidate, error) {
-	brief, cancel := context.WithTimeout(ctx, limit)
+	stateCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	st, err := m.FetchPeerState(brief, s.Address)
+	st, err := m.FetchPeerState(stateCtx, s.Address)
 	if err != nil {
 		return Candidate{}, ErrNobodyElse
 	}

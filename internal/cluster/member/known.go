@@ -19,9 +19,9 @@ func newRecordCache() *recordCache {
 	return &recordCache{storage.NewCache[Name](2), storage.NewCache[leaderRecord](2), storage.NewCache[seal.Config](2)}
 }
 
-// record returns the current value at path and its version, which is 0 if there is none.
-func record[T any](ctx context.Context, m *Member, known *storage.Cache[T], path string) (T, uint64, error) {
-	return known.Get(ctx, m.Store, path, path, func(b []byte) (out T, err error) {
+// readCached returns the current value at path and its version, which is 0 if there is none.
+func readCached[T any](ctx context.Context, m *Member, cache *storage.Cache[T], path string) (T, uint64, error) {
+	return cache.Get(ctx, m.Store, path, path, func(b []byte) (out T, err error) {
 		err = json.Unmarshal(b, &out)
 		return out, err
 	})

@@ -23,7 +23,7 @@ type Name struct {
 
 // Name returns the cluster's name, or an error if this node has not received it yet.
 func (m *Member) Name(ctx context.Context) (Name, error) {
-	name, version, err := record(ctx, m, m.known.Load().names, NamePath)
+	name, version, err := readCached(ctx, m, m.records.Load().names, NamePath)
 	if err != nil {
 		return Name{}, fmt.Errorf("node: %s: %w", NamePath, err)
 	}
@@ -63,7 +63,7 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 
 // LeaderTrackedReads reports whether the last node that recorded its leadership tracked the reads of KV secrets.
 func LeaderTrackedReads(ctx context.Context, m *Member) (bool, error) {
-	rec, _, err := record(ctx, m, m.known.Load().leaders, LeaderPath)
+	rec, _, err := readCached(ctx, m, m.records.Load().leaders, LeaderPath)
 	return rec.TracksReads, err
 }
 
@@ -78,7 +78,7 @@ func (m *Member) Leader() (Leader, bool) {
 	}
 
 	info := Leader{leaderRecord{NodeID: id, ClusterAddr: addr}, id == m.id}
-	if rec, _, err := record(context.Background(), m, m.known.Load().leaders, LeaderPath); err == nil && rec.NodeID == id {
+	if rec, _, err := readCached(context.Background(), m, m.records.Load().leaders, LeaderPath); err == nil && rec.NodeID == id {
 		info.APIAddr = rec.APIAddr
 		info.Since = rec.Since
 	}
@@ -94,15 +94,15 @@ func (m *Member) TimeWithoutLeader() time.Duration {
 		return 0
 	}
 
-	heard := m.Store.Stats().LastContact // on a former leader, when it stepped down
-	if heard.IsZero() {
-		heard = m.since
+	lastContact := m.Store.Stats().LastContact // on a former leader, when it stepped down
+	if lastContact.IsZero() {
+		lastContact = m.openedAt
 	}
-	return time.Since(heard)
+	return time.Since(lastContact)
 }
 
-// knownID caches the cluster ID, which only a restore can change.
-type knownID struct {
+// cachedClusterID caches the cluster ID, which only a restore can change.
+type cachedClusterID struct {
 	id       string
 	replaced uint64 // raftstore.Store.Replaced when it was read
 }
@@ -114,14 +114,14 @@ func (m *Member) Position() (clusterID string, index uint64) {
 	}
 
 	replaced := m.Store.Replaced()
-	known := m.clusterID.Load()
-	if known == nil || known.replaced != replaced {
+	cached := m.clusterID.Load()
+	if cached == nil || cached.replaced != replaced {
 		name, err := m.Name(context.Background())
 		if err != nil || name.ID == "" {
 			return "", 0
 		}
-		known = &knownID{name.ID, replaced}
-		m.clusterID.Store(known)
+		cached = &cachedClusterID{name.ID, replaced}
+		m.clusterID.Store(cached)
 	}
-	return known.id, m.Store.Applied()
+	return cached.id, m.Store.Applied()
 }

@@ -42,25 +42,25 @@ type Member struct {
 	Barrier *barrier.Barrier  // sealed at first
 	Port    *cluster.Listener // nil without a cluster port
 
-	id      string
-	address string // in the Raft configuration
-	logger  hclog.Logger
-	reads   *reads.Guard
-	drain   func(context.Context) (resume func())
-	opened  atomic.Bool // Store is ready
-	since   time.Time   // when it was opened
+	id       string
+	address  string // in the Raft configuration
+	logger   hclog.Logger
+	reads    *reads.Guard
+	drain    func(context.Context) (resume func())
+	opened   atomic.Bool // Store is ready
+	openedAt time.Time   // when it was opened
 
 	term     atomic.Uint64 // 0 unless this node leads
 	replaced atomic.Uint64 // Store.Replaced at the last call of StateReplaced
 
-	clusterID atomic.Pointer[knownID]
-	known     atomic.Pointer[recordCache]
+	clusterID atomic.Pointer[cachedClusterID]
+	records   atomic.Pointer[recordCache]
 }
 
 // Open starts the cluster port, Raft and a sealed barrier. ctx is done when the node stops.
 func Open(ctx context.Context, c Config) (*Member, error) {
-	m := &Member{id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
-	m.known.Store(newRecordCache())
+	m := &Member{id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, openedAt: time.Now()}
+	m.records.Store(newRecordCache())
 
 	cfg := c.Raft
 	cfg.NodeID = m.id
@@ -138,12 +138,12 @@ func (m *Member) SetTerm(term uint64) (changed bool) { return m.term.Swap(term) 
 // StateReplaced reports whether the state was replaced as a whole since the last call. It then drops what is cached by version,
 // because the new state may be of another history, which uses the same versions.
 func (m *Member) StateReplaced() bool {
-	at := m.Store.Replaced()
-	if before := m.replaced.Swap(at); before == at {
+	generation := m.Store.Replaced()
+	if before := m.replaced.Swap(generation); before == generation {
 		return false
 	}
 
-	m.known.Store(newRecordCache())
+	m.records.Store(newRecordCache())
 	m.Barrier.Invalidate()
 	return true
 }

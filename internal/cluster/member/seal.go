@@ -29,7 +29,7 @@ var ErrNoSeal = engine.Errorf(engine.Unavailable, "Vault is not initialized")
 
 // Seal returns the cluster's seal, or false if this node has not received it yet.
 func (m *Member) Seal() (seal.Config, bool, error) {
-	c, version, err := record(context.Background(), m, m.known.Load().seals, SealPath)
+	c, version, err := readCached(context.Background(), m, m.records.Load().seals, SealPath)
 	return c.Clone(), version != 0, err
 }
 

@@ -137,7 +137,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	a.roster.mu.Lock()
 	defer a.roster.mu.Unlock()
 
-	wasVoter, err := a.takesPlace(m, answer)
+	wasVoter, err := a.checkIDAndAddress(m, answer)
 	if err != nil {
 		return nil, err
 	}
@@ -176,8 +176,8 @@ func (a *Admission) refuseAnswer(err error) error {
 	return engine.Errorf(engine.Denied, "the join challenge was not answered correctly")
 }
 
-// takesPlace refuses a joining node that has another member's ID or address. It reports whether the node is already a voter.
-func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter bool, err error) {
+// checkIDAndAddress refuses a joining node that has another member's ID or address. It reports whether the node is already a voter.
+func (a *Admission) checkIDAndAddress(m *member.Member, answer cluster.Answer) (isVoter bool, err error) {
 	for _, s := range m.Store.Servers() {
 		sameID := s.ID == answer.NodeID
 		sameAddress := s.Address == answer.ClusterAddr
@@ -192,10 +192,10 @@ func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter b
 				"or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
 		}
 		if s.Voter {
-			voter = true
+			isVoter = true
 		}
 	}
-	return voter, nil
+	return isVoter, nil
 }
 
 // recordMember stores the joining node's certificate, and revokes those it had before it lost its disk.
@@ -206,18 +206,18 @@ func (a *Admission) recordMember(ctx context.Context, m *member.Member, answer c
 	}
 
 	tx := storage.Begin(m.Store)
-	before, _, err := member.ReadRecord(ctx, tx, answer.NodeID)
+	oldRecord, _, err := member.ReadRecord(ctx, tx, answer.NodeID)
 	if err != nil {
 		return err
 	}
 
-	now := member.Record{
+	newRecord := member.Record{
 		Certs:    []member.Certificate{{Serial: serial, Issuer: ca.ID()}},
 		NonVoter: answer.NonVoter,
 		Joined:   time.Now().UTC(),
 	}
-	revokeErr := before.Revoke(tx, answer.NodeID)
-	putErr := storage.PutJSON(tx, member.RecordPrefix+answer.NodeID, now)
+	revokeErr := oldRecord.Revoke(tx, answer.NodeID)
+	putErr := storage.PutJSON(tx, member.RecordPrefix+answer.NodeID, newRecord)
 	if err := errors.Join(revokeErr, putErr); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ const announceTimeout = 5 * time.Second
 // Addresses keeps the addresses in the member list equal to the nodes' cluster_addr. It works on sealed nodes too.
 type Addresses struct {
 	roster       *Roster
-	own          string // this node's cluster_addr
+	ownAddr      string // this node's cluster_addr
 	podByAddress bool
 	removed      func() bool
 
@@ -38,7 +38,7 @@ func (a *Addresses) Warning() string {
 
 // Run announces this node's address whenever the other members may not know it, until ctx is done.
 func (a *Addresses) Run(ctx context.Context) {
-	for timing.Sleep(ctx, clocktick.Until(tendEvery)) {
+	for timing.Sleep(ctx, clocktick.Until(maintenanceInterval)) {
 		err := a.reconcile(ctx, a.roster.node.Member())
 		if ctx.Err() != nil {
 			return
@@ -46,10 +46,10 @@ func (a *Addresses) Run(ctx context.Context) {
 
 		text := ""
 		if err != nil {
-			text = fmt.Sprintf("The cluster's member list does not have this node's cluster_addr %s: %v", a.own, err)
+			text = fmt.Sprintf("The cluster's member list does not have this node's cluster_addr %s: %v", a.ownAddr, err)
 		}
 		if text != "" && text != a.Warning() {
-			a.roster.logger.Warn("cannot update this node's address in the member list", "cluster_addr", a.own, "error", err)
+			a.roster.logger.Warn("cannot update this node's address in the member list", "cluster_addr", a.ownAddr, "error", err)
 		}
 		a.warning.Store(&text)
 
@@ -65,11 +65,11 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 		return nil
 	}
 
-	self, ok := m.FindMember(a.roster.id)
+	self, isMember := m.FindMember(a.roster.id)
 	leader, hasLeader := m.Leader()
-	listed := self.Address == a.own
-	upToDate := listed && hasLeader // without a leader, this node's copy of the list may be outdated
-	if !ok || upToDate {
+	addressIsListed := self.Address == a.ownAddr
+	upToDate := addressIsListed && hasLeader // without a leader, this node's copy of the list may be outdated
+	if !isMember || upToDate {
 		return nil
 	}
 
@@ -80,7 +80,7 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 
 	accepted, refusal := a.announce(ctx, m, peers)
 	for _, response := range accepted { // the leader may have moved too
-		if addr := response.LeaderAddr; addr != "" && addr != a.own && !slices.Contains(peers, addr) {
+		if addr := response.LeaderAddr; addr != "" && addr != a.ownAddr && !slices.Contains(peers, addr) {
 			more, err := a.announce(ctx, m, []string{addr})
 			accepted = append(accepted, more...)
 			refusal = errors.Join(refusal, err)
@@ -99,8 +99,8 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 	confirmed := len(accepted) > 0 || alone // only another node can confirm the address
 	switch {
 	case leader.Self && confirmed:
-		return a.update(ctx, m, a.roster.id, a.own)
-	case listed || alone:
+		return a.update(ctx, m, a.roster.id, a.ownAddr)
+	case addressIsListed || alone:
 		return nil
 	case len(accepted) > 0:
 		return fmt.Errorf("it has %s, and no leader has updated it yet. "+
@@ -118,7 +118,7 @@ func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []stri
 	var requests sync.WaitGroup
 	for i, addr := range addrs {
 		requests.Go(func() {
-			responses[i], errs[i] = addressRoute.Call(ctx, m, addr, addressRequest{a.own})
+			responses[i], errs[i] = addressRoute.Call(ctx, m, addr, addressRequest{a.ownAddr})
 		})
 	}
 	requests.Wait()

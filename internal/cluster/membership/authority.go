@@ -39,11 +39,11 @@ var errForeignCA = engine.Errorf(engine.Unavailable, "the cluster CA is being re
 
 // CARotator replaces the CA of the cluster port while this node is active.
 type CARotator struct {
-	node    Node
-	changes *sync.Mutex // Roster.mu
-	echoes  *peerReports
-	poke    func() // wakes RunMaintenance
-	logger  hclog.Logger
+	node            Node
+	rosterMu        *sync.Mutex // Roster.mu
+	reports         *peerReports
+	wakeMaintenance func() // wakes RunMaintenance
+	logger          hclog.Logger
 }
 
 // readCA returns nil if there is no CA at path.
@@ -78,42 +78,42 @@ func loadIssuingCA(ctx context.Context, m *member.Member) (*cluster.CA, cluster.
 // caState is the input of stepRotation: the versions of the stored records, and the issuing CA's creation time.
 type caState struct {
 	issuing, next, trust uint64
-	made                 time.Time
+	created              time.Time
 }
 
 // stepIfChanged calls stepRotation, unless nothing has changed since it was last idle. That avoids reading the CA's key every second.
-func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, idle *caState) error {
-	now := caState{made: idle.made}
+func (a *CARotator) stepIfChanged(ctx context.Context, m *member.Member, lastIdle *caState) error {
+	current := caState{created: lastIdle.created}
 	var errs [3]error
-	now.issuing, errs[0] = m.Barrier.Version(ctx, member.CAPath)
-	now.next, errs[1] = m.Barrier.Version(ctx, nextCAPath)
-	now.trust, errs[2] = m.Store.Version(ctx, member.TrustPath)
+	current.issuing, errs[0] = m.Barrier.Version(ctx, member.CAPath)
+	current.next, errs[1] = m.Barrier.Version(ctx, nextCAPath)
+	current.trust, errs[2] = m.Store.Version(ctx, member.TrustPath)
 	if err := errors.Join(errs[:]...); err != nil {
 		return err
 	}
 
-	isUnchanged := now == *idle
-	if isUnchanged && time.Since(idle.made) < maxCAAge {
+	isUnchanged := current == *lastIdle
+	if isUnchanged && time.Since(lastIdle.created) < maxCAAge {
 		return nil
 	}
 
 	st, err := a.stepRotation(ctx, m)
-	*idle = caState{} // so that the next call steps again, unless this step was idle
+	*lastIdle = caState{} // so that the next call steps again, unless this step was idle
 	if err != nil {
 		return err
 	}
 
 	if st.Phase == "idle" {
-		now.made = st.Made
-		*idle = now
+		current.created = st.Made
+		*lastIdle = current
 	}
 	return nil
 }
 
 // stepRotation starts or advances a CA replacement if one is due, and returns its status.
 func (a *CARotator) stepRotation(ctx context.Context, m *member.Member) (sys.ClusterCA, error) {
-	a.changes.Lock()
-	defer a.changes.Unlock()
+	a.rosterMu.Lock()
+	defer a.rosterMu.Unlock()
 
 	issuing, err := readCA(ctx, m.Barrier, member.CAPath)
 	if err != nil {
@@ -165,7 +165,7 @@ func needsNewCA(issuing, next *cluster.CA, trust cluster.Trust) bool {
 func (a *CARotator) advanceRotation(
 	ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust,
 ) (waiting []string, err error) {
-	states := a.echoes.pollMembers(ctx, m)
+	states := a.reports.pollMembers(ctx, m)
 	pendingMembers := func(done func(member.PeerState) bool) []string {
 		ids := []string{}
 		for _, s := range m.Store.Servers() {
@@ -278,7 +278,7 @@ func (a *CARotator) publishTrust(ctx context.Context, m *member.Member, t cluste
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: publish the trusted CAs: %w", err)
 	}
-	a.poke()
+	a.wakeMaintenance()
 	return nil
 }
 
@@ -310,8 +310,8 @@ func (a *CARotator) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) 
 		return st, err
 	}
 
-	a.changes.Lock()
-	defer a.changes.Unlock()
+	a.rosterMu.Lock()
+	defer a.rosterMu.Unlock()
 
 	trust, err := m.TrustedCAs(ctx)
 	if err != nil {

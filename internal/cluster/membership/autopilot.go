@@ -22,7 +22,7 @@ const AutopilotPath = "core/autopilot"
 type Autopilot struct {
 	node        Node
 	roster      *Roster
-	echoes      *peerReports
+	reports     *peerReports
 	clusterAddr string // of this node
 	logger      hclog.Logger
 
@@ -34,7 +34,7 @@ func (a *Autopilot) start(ctx context.Context, m *member.Member) {
 	if a.pilot.Load() != nil {
 		return
 	}
-	a.echoes.reset()
+	a.reports.reset()
 	a.pilot.Store(autopilot.Start(m.Store.Raft(), &a.roster.mu, autopilotCluster{a, ctx, m}, 0, 0, a.logger))
 }
 
@@ -75,13 +75,13 @@ func (p autopilotCluster) Members() []autopilot.Member {
 	for _, s := range p.m.Store.Servers() {
 		m := autopilot.Member{ID: s.ID, NonVoter: p.m.NonVoter(context.Background(), s.ID)}
 		if s.ID == p.a.roster.id {
-			own := p.a.echoes.own(p.m)
+			own := p.a.reports.ownState(p.m)
 			m.Leader = true
 			m.Version = own.Version
 			m.Stats = own.Stats()
 		} else {
-			report, _ := p.a.echoes.get(s.ID)
-			m.Heard = report.heard
+			report, _ := p.a.reports.get(s.ID)
+			m.Heard = report.receivedAt
 			m.Version = report.Version
 			m.Stats = report.Stats()
 		}
@@ -91,7 +91,7 @@ func (p autopilotCluster) Members() []autopilot.Member {
 }
 
 // PollMembers implements autopilot.Cluster.
-func (p autopilotCluster) PollMembers(ctx context.Context) { p.a.echoes.pollMembers(ctx, p.m) }
+func (p autopilotCluster) PollMembers(ctx context.Context) { p.a.reports.pollMembers(ctx, p.m) }
 
 // Remove implements autopilot.Cluster.
 func (p autopilotCluster) Remove(id string) {
@@ -105,7 +105,7 @@ func (p autopilotCluster) Remove(id string) {
 	}()
 }
 
-var errPilotStarts = engine.Errorf(engine.Unavailable, "autopilot has just started on this active node: try again in a second")
+var errAutopilotStarting = engine.Errorf(engine.Unavailable, "autopilot has just started on this active node: try again in a second")
 
 // AutopilotState implements sys.Members.
 func (a *Autopilot) AutopilotState(context.Context) (autopilot.State, error) {
@@ -122,7 +122,7 @@ func (a *Autopilot) AutopilotState(context.Context) (autopilot.State, error) {
 			return st, nil
 		}
 	}
-	return autopilot.State{}, errPilotStarts
+	return autopilot.State{}, errAutopilotStarting
 }
 
 // AutopilotConfig implements sys.Members.
@@ -152,27 +152,27 @@ func (a *Autopilot) HANodes(ctx context.Context) ([]sys.HANode, error) {
 		return nil, err
 	}
 
-	own := a.echoes.own(m)
+	own := a.reports.ownState(m)
 	out := []sys.HANode{{Hostname: own.Hostname, APIAddress: own.APIAddr,
 		ClusterAddress: peerURL(a.clusterAddr), ActiveNode: true, Version: own.Version}}
 	if m.Port == nil {
 		return out, nil
 	}
 
-	a.echoes.pollMembers(ctx, m)
+	a.reports.pollMembers(ctx, m)
 	for _, s := range m.Store.Servers() {
-		e, ok := a.echoes.get(s.ID)
+		report, ok := a.reports.get(s.ID)
 		if s.ID == a.roster.id || !ok {
 			continue // no response since this node became active
 		}
 		out = append(out, sys.HANode{
-			Hostname:       e.Hostname,
-			APIAddress:     e.APIAddr,
+			Hostname:       report.Hostname,
+			APIAddress:     report.APIAddr,
 			ClusterAddress: peerURL(s.Address),
-			Version:        e.Version,
-			LastEcho:       &e.heard,
-			EchoMillis:     e.took.Milliseconds(),
-			Sealed:         e.Sealed,
+			Version:        report.Version,
+			LastEcho:       &report.receivedAt,
+			EchoMillis:     report.roundTrip.Milliseconds(),
+			Sealed:         report.Sealed,
 		})
 	}
 	return out, nil

@@ -33,8 +33,8 @@ const (
 	leaveLimit = 3 * time.Second        // for one request; the leader polls all other members
 	leavePause = 100 * time.Millisecond // between requests
 
-	leavingFile = "leaving-cluster" // in the data directory; holds an intention
-	asideFolder = "left-cluster"    // in the data directory; holds the data from before the node left
+	leavingFile    = "leaving-cluster" // in the data directory; holds an intention
+	asideDirectory = "left-cluster"    // in the data directory; holds the data from before the node left
 )
 
 var (
@@ -76,8 +76,8 @@ func (d *Departure) Leave(ctx context.Context) error {
 		return errLastVoter
 	}
 
-	in := leaveIntent{NodeID: d.files.NodeID, Serial: m.Port.Identity().Serial(), Time: time.Now().UTC()}
-	if err := d.files.saveIntention(in); err != nil {
+	intent := leaveIntent{NodeID: d.files.NodeID, Serial: m.Port.Identity().Serial(), Time: time.Now().UTC()}
+	if err := d.files.saveIntention(intent); err != nil {
 		return err
 	}
 
@@ -98,9 +98,9 @@ func (d *Departure) Leave(ctx context.Context) error {
 
 	d.removed.Store(true)
 	d.logger.Info("this node has left the cluster", "node_id", d.files.NodeID)
-	in.Serial = m.Port.Identity().Serial()
-	in.Left = true
-	return d.files.saveIntention(in)
+	intent.Serial = m.Port.Identity().Serial()
+	intent.Left = true
+	return d.files.saveIntention(intent)
 }
 
 // askToLeave makes one attempt. It returns nil if the cluster confirms that this node is removed.
@@ -114,7 +114,7 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 
 	l, ok := m.Leader()
 	if !ok {
-		if d.toldRemoved(ctx, m) { // a removed node has no leader
+		if d.peerConfirmsRemoval(ctx, m) { // a removed node has no leader
 			return nil
 		}
 		return errors.New("no leader is known")
@@ -167,13 +167,13 @@ func (d *Departure) detectRemoval(ctx context.Context, m *member.Member) {
 		return
 	}
 
-	if d.toldRemoved(ctx, m) {
+	if d.peerConfirmsRemoval(ctx, m) {
 		d.stopServing(ctx)
 	}
 }
 
-// toldRemoved reports whether any member confirms this node's removal.
-func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
+// peerConfirmsRemoval reports whether any member confirms this node's removal.
+func (d *Departure) peerConfirmsRemoval(ctx context.Context, m *member.Member) bool {
 	for _, s := range m.Store.Servers() {
 		if s.ID == d.files.NodeID {
 			continue
@@ -187,7 +187,7 @@ func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 
 // stopServing permanently stops serving after this node was removed.
 func (d *Departure) stopServing(ctx context.Context) {
-	if exiting := d.endToRejoin(); exiting {
+	if exiting := d.exitToRejoin(); exiting {
 		return
 	}
 
@@ -197,7 +197,7 @@ func (d *Departure) stopServing(ctx context.Context) {
 
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
-		if err := atomicfile.Write(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
+		if err := atomicfile.Write(d.files.removedMarkerPath(), append(text, '\n'), 0o600); err != nil {
 			d.logger.Warn("cannot record that this node was removed; the node will ask the cluster again after a restart", "error", err)
 		}
 	}
@@ -218,17 +218,17 @@ func (d *Departure) Resume() error {
 	}
 
 	err := d.resume()
-	_, statErr := os.Stat(d.files.markerFile())
+	_, statErr := os.Stat(d.files.removedMarkerPath())
 	d.removed.Store(statErr == nil)
 	return err
 }
 
 func (d *Departure) resume() error {
-	in, err := d.files.loadIntention()
+	intent, err := d.files.loadIntention()
 	if err != nil {
 		return err
 	}
-	if in == nil {
+	if intent == nil {
 		return nil
 	}
 
@@ -238,10 +238,10 @@ func (d *Departure) resume() error {
 	}
 
 	switch {
-	case identity != nil && identity.Serial() != in.Serial: // it has since rejoined
+	case identity != nil && identity.Serial() != intent.Serial: // it has since rejoined
 		return d.files.forgetIntention()
-	case !in.Left:
-		d.intent.Store(in)
+	case !intent.Left:
+		d.intent.Store(intent)
 		return nil
 	case !d.mayRejoin():
 		d.logger.Error("this node has left its cluster; to make it rejoin automatically, add retry_join to its configuration",
@@ -253,19 +253,19 @@ func (d *Departure) resume() error {
 		return fmt.Errorf("node: cannot move this node's old cluster data aside: %w", err)
 	}
 	d.logger.Info("this node left its cluster earlier and is joining again; its old data was moved to a separate directory",
-		"folder", d.files.Path(asideFolder))
+		"folder", d.files.Path(asideDirectory))
 	return d.files.forgetIntention()
 }
 
-// endToRejoin exits the process so that it can rejoin, if an earlier process requested this removal.
-func (d *Departure) endToRejoin() bool {
-	in := d.intent.Swap(nil)
-	if in == nil || !d.mayRejoin() {
+// exitToRejoin exits the process so that it can rejoin, if an earlier process requested this removal.
+func (d *Departure) exitToRejoin() bool {
+	intent := d.intent.Swap(nil)
+	if intent == nil || !d.mayRejoin() {
 		return false
 	}
 
-	in.Left = true
-	if err := d.files.saveIntention(*in); err != nil {
+	intent.Left = true
+	if err := d.files.saveIntention(*intent); err != nil {
 		d.logger.Error("cannot record that this node has left its cluster", "error", err)
 		return false
 	}

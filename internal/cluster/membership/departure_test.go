@@ -40,7 +40,7 @@ func departed(t *testing.T, left bool) *Departure {
 		t.Fatal(err)
 	}
 	put(t, filepath.Join(d.files.RaftDir(), "log"), "entries")
-	put(t, d.files.markerFile(), "{}")
+	put(t, d.files.removedMarkerPath(), "{}")
 	if err := d.files.saveIntention(leaveIntent{NodeID: "n0", Serial: id.Serial(), Time: time.Now(), Left: left}); err != nil {
 		t.Fatal(err)
 	}
@@ -65,12 +65,12 @@ func there(d *Departure, names ...string) bool {
 
 // However far setting aside had come when the power went, the next start finishes it, and never begins a membership on an old log.
 func TestSetAsideIsFinished(t *testing.T) {
-	aside := func(d *Departure, name string) string { return filepath.Join(d.files.Dir, asideFolder, name) }
+	aside := func(d *Departure, name string) string { return filepath.Join(d.files.Dir, asideDirectory, name) }
 	identity, raft, marker := "node-identity.pem", "raft", "removed-from-cluster"
 	for done := range 4 { // of the three moves
 		d := departed(t, true)
 		if done > 0 {
-			if err := os.Mkdir(filepath.Join(d.files.Dir, asideFolder), 0o700); err != nil {
+			if err := os.Mkdir(filepath.Join(d.files.Dir, asideDirectory), 0o700); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -108,7 +108,7 @@ func TestSetAsideOfNothing(t *testing.T) {
 // What an earlier departure has set aside makes room.
 func TestSetAsideKeepsTheLast(t *testing.T) {
 	d := departed(t, true)
-	if err := os.MkdirAll(filepath.Join(d.files.Dir, asideFolder, "raft", "older"), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(d.files.Dir, asideDirectory, "raft", "older"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.Resume(); err != nil {
@@ -125,7 +125,7 @@ func TestIntentionsThatCountForNothing(t *testing.T) {
 		t.Errorf("an unanswered question: %v", err)
 	}
 	d.cancelLeaveRequest()
-	if there(d, leavingFile) || d.endToRejoin() {
+	if there(d, leavingFile) || d.exitToRejoin() {
 		t.Error("the question of a member is not forgotten")
 	}
 

@@ -10,23 +10,23 @@ import (
 
 // peerReports holds the latest state that each member reported to this active node.
 type peerReports struct {
-	own func(*member.Member) member.PeerState // this node's state
+	ownState func(*member.Member) member.PeerState // this node's state
 
-	mu    sync.Mutex
-	since time.Time // when this node became active; the last contact of a member that has not responded
-	last  map[string]peerReport
+	mu          sync.Mutex
+	activeSince time.Time // when this node became active; the last contact of a member that has not responded
+	last        map[string]peerReport
 }
 
 type peerReport struct {
 	member.PeerState
-	heard time.Time
-	took  time.Duration
+	receivedAt time.Time
+	roundTrip  time.Duration
 }
 
 func (e *peerReports) reset() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.since = time.Now()
+	e.activeSince = time.Now()
 	e.last = map[string]peerReport{}
 }
 
@@ -44,7 +44,7 @@ func (e *peerReports) get(id string) (peerReport, bool) {
 	defer e.mu.Unlock()
 	got, ok := e.last[id]
 	if !ok {
-		got.heard = e.since
+		got.receivedAt = e.activeSince
 	}
 	return got, ok
 }
@@ -53,7 +53,7 @@ func (e *peerReports) get(id string) (peerReport, bool) {
 func (e *peerReports) pollMembers(ctx context.Context, m *member.Member) map[string]member.PeerState {
 	var mu sync.Mutex
 	var asked sync.WaitGroup
-	own := e.own(m)
+	own := e.ownState(m)
 	out := map[string]member.PeerState{own.NodeID: own}
 
 	for _, s := range m.OtherMembers() {

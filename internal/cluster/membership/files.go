@@ -23,14 +23,14 @@ type leaveIntent struct {
 	Left   bool      `json:"left"` // the cluster has confirmed the removal
 }
 
-// markerFile returns the path of the file that records this node's removal.
-func (f leavingFiles) markerFile() string { return f.Path("removed-from-cluster") }
+// removedMarkerPath returns the path of the file that records this node's removal.
+func (f leavingFiles) removedMarkerPath() string { return f.Path("removed-from-cluster") }
 
-// setAside moves the identity and then the data to asideFolder, replacing its contents. hasIdentity is false if an
+// setAside moves the identity and then the data to asideDirectory, replacing its contents. hasIdentity is false if an
 // interrupted process has already moved the identity.
-func (f leavingFiles) setAside(begin bool) error {
-	aside := f.Path(asideFolder)
-	if begin {
+func (f leavingFiles) setAside(hasIdentity bool) error {
+	aside := f.Path(asideDirectory)
+	if hasIdentity {
 		if err := os.RemoveAll(aside); err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (f leavingFiles) setAside(begin bool) error {
 		return err
 	}
 
-	if begin {
+	if hasIdentity {
 		err := os.Rename(f.IdentityPath(), filepath.Join(aside, filepath.Base(f.IdentityPath())))
 		err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())) // must be durable before the data moves
 		if err != nil {
@@ -47,7 +47,7 @@ func (f leavingFiles) setAside(begin bool) error {
 		}
 	}
 
-	for _, path := range []string{f.RaftDir(), f.markerFile()} {
+	for _, path := range []string{f.RaftDir(), f.removedMarkerPath()} {
 		if err := os.Rename(path, filepath.Join(aside, filepath.Base(path))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	tendEvery = time.Second
-	// followEvery rate-limits SyncTrust, because the state changes constantly under load.
-	followEvery = 100 * time.Millisecond
+	maintenanceInterval = time.Second
+	// trustSyncInterval rate-limits SyncTrust, because the state changes constantly under load.
+	trustSyncInterval = 100 * time.Millisecond
 )
 
 // Node is what membership needs of the node.
@@ -60,20 +60,20 @@ type Membership struct {
 
 	config      Config
 	credentials *credentials
-	poked       chan struct{} // wakes RunMaintenance
+	wake        chan struct{} // wakes RunMaintenance
 
-	logSuspended atomic.Pointer[time.Time] // see SuspendNamespaceLog
+	logSuspendedAt atomic.Pointer[time.Time] // see SuspendNamespaceLog
 }
 
 func New(node Node, c Config) *Membership {
-	m := &Membership{config: c, poked: make(chan struct{}, 1)}
-	heard := &peerReports{own: m.state}
-	m.Roster = &Roster{node: node, id: c.Files.NodeID, echoes: heard, logger: c.Logger}
-	m.CARotator = &CARotator{node: node, changes: &m.Roster.mu, echoes: heard, poke: m.wakeMaintenance, logger: c.Logger}
-	m.Autopilot = &Autopilot{node: node, roster: m.Roster, echoes: heard, clusterAddr: c.ClusterAddr, logger: c.Logger}
+	m := &Membership{config: c, wake: make(chan struct{}, 1)}
+	reports := &peerReports{ownState: m.state}
+	m.Roster = &Roster{node: node, id: c.Files.NodeID, reports: reports, logger: c.Logger}
+	m.CARotator = &CARotator{node: node, rosterMu: &m.Roster.mu, reports: reports, wakeMaintenance: m.wakeMaintenance, logger: c.Logger}
+	m.Autopilot = &Autopilot{node: node, roster: m.Roster, reports: reports, clusterAddr: c.ClusterAddr, logger: c.Logger}
 	m.Admission = &Admission{roster: m.Roster}
 	m.Departure = &Departure{node: node, files: leavingFiles{c.Files}, rejoins: c.Rejoins, seal: c.Seal, logger: c.Logger}
-	m.Addresses = &Addresses{roster: m.Roster, own: c.ClusterAddr, podByAddress: c.PodByAddress, removed: m.Departure.Removed}
+	m.Addresses = &Addresses{roster: m.Roster, ownAddr: c.ClusterAddr, podByAddress: c.PodByAddress, removed: m.Departure.Removed}
 	m.credentials = &credentials{files: c.Files, removed: m.Departure.Removed, certify: m.signCSR, logger: c.Logger}
 	return m
 }
@@ -96,12 +96,12 @@ func (m *Membership) serveState(context.Context, rpc.Request[rpc.None]) (member.
 }
 
 // state returns the status that this node reports to its peers.
-func (m *Membership) state(of *member.Member) member.PeerState {
+func (m *Membership) state(self *member.Member) member.PeerState {
 	host, _ := os.Hostname() // "" will do
 	_, err := m.Roster.node.Active()
 	out := member.PeerState{
 		NodeID:       m.config.Files.NodeID,
-		Sealed:       of.Barrier.Sealed(),
+		Sealed:       self.Barrier.Sealed(),
 		Active:       err == nil,
 		Leaving:      m.Departure.leaving.Load(),
 		Hostname:     host,
@@ -111,13 +111,13 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 		Merges:       true,
 		NamespaceLog: true,
 	}
-	out.Data = of.DataState()
+	out.Data = self.DataState()
 	if out.Data.Diverged {
 		out.Leaving = true // earlier releases understand this too
 	}
 
-	stats := of.Store.Stats()
-	out.LastTerm, out.LastIndex = lastTerm(of), stats.LastIndex
+	stats := self.Store.Stats()
+	out.LastTerm, out.LastIndex = lastTerm(self), stats.LastIndex
 	switch {
 	case stats.State == "Leader": // LastContact stays 0
 	case stats.LastContact.IsZero():
@@ -126,8 +126,8 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 		out.LastContact = time.Since(stats.LastContact)
 	}
 
-	if of.Port != nil {
-		id := of.Port.Identity()
+	if self.Port != nil {
+		id := self.Port.Identity()
 		out.Serial = id.Serial()
 		out.Issuer = id.Issuer()
 		out.Trust = id.Trust().Version
@@ -145,7 +145,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 	for ctx.Err() == nil {
 		self := m.Roster.node.Member()
 		if self == nil || self.Port == nil {
-			timing.Sleep(ctx, clocktick.Until(followEvery))
+			timing.Sleep(ctx, clocktick.Until(trustSyncInterval))
 			continue
 		}
 
@@ -157,8 +157,8 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 
 		select {
 		case <-written:
-			timing.Sleep(ctx, followEvery)
-		case <-clocktick.Next(tendEvery):
+			timing.Sleep(ctx, trustSyncInterval)
+		case <-clocktick.Next(maintenanceInterval):
 		case <-ctx.Done():
 		}
 	}
@@ -169,7 +169,7 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 	defer m.Autopilot.stop()
 
 	var idle caState
-	for timing.SleepOrWake(ctx, clocktick.Until(tendEvery), m.poked) {
+	for timing.SleepOrWake(ctx, clocktick.Until(maintenanceInterval), m.wake) {
 		self := m.Roster.node.Member()
 		if self == nil || self.Port == nil {
 			continue
@@ -186,7 +186,7 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 		}
 
 		m.Autopilot.start(ctx, self)
-		if err := m.dropStrays(ctx, self); err != nil {
+		if err := m.revokeFormerMembers(ctx, self); err != nil {
 			m.config.Logger.Warn("cannot revoke the certificate of a node that was removed", "error", err)
 		}
 		if err := m.CARotator.stepIfChanged(ctx, self, &idle); err != nil {
@@ -198,7 +198,7 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 // wakeMaintenance wakes RunMaintenance.
 func (m *Membership) wakeMaintenance() {
 	select {
-	case m.poked <- struct{}{}:
+	case m.wake <- struct{}{}:
 	default:
 	}
 }

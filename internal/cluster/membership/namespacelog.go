@@ -8,15 +8,15 @@ const maxReportAge = 5 * time.Second
 // AllowsNamespaceLog reports whether this active node may store the namespace tree as a log, which earlier releases cannot read.
 // A member that is stopping or unreachable prevents it too, because it may restart with an earlier release.
 func (m *Membership) AllowsNamespaceLog() bool {
-	suspended := m.logSuspended.Load()
+	suspended := m.logSuspendedAt.Load()
 	for _, s := range m.Roster.node.Member().OtherMembers() {
-		report, _ := m.Roster.echoes.get(s.ID)
+		report, _ := m.Roster.reports.get(s.ID)
 		if !report.NamespaceLog || report.Leaving {
 			return false
 		}
 
-		predatesSuspension := suspended != nil && report.heard.Before(*suspended)
-		if time.Since(report.heard) > maxReportAge || predatesSuspension {
+		predatesSuspension := suspended != nil && report.receivedAt.Before(*suspended)
+		if time.Since(report.receivedAt) > maxReportAge || predatesSuspension {
 			return false
 		}
 	}
@@ -24,4 +24,4 @@ func (m *Membership) AllowsNamespaceLog() bool {
 }
 
 // SuspendNamespaceLog disallows the log until all members have reported again. A stopping member can exit before the next poll.
-func (m *Membership) SuspendNamespaceLog() { m.logSuspended.Store(new(time.Now())) }
+func (m *Membership) SuspendNamespaceLog() { m.logSuspendedAt.Store(new(time.Now())) }

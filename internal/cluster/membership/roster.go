@@ -47,10 +47,10 @@ const maxCSR = 16 << 10
 
 // Roster lists the members, and changes them while this node leads.
 type Roster struct {
-	node   Node
-	id     string // of this node
-	echoes *peerReports
-	logger hclog.Logger
+	node    Node
+	id      string // of this node
+	reports *peerReports
+	logger  hclog.Logger
 
 	mu sync.Mutex // serializes admissions, removals and CA replacement steps
 }
@@ -116,7 +116,7 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 		return err
 	}
 
-	// Revoke the certificates even if the client disconnects. If this node crashes first, the next one does it in dropStrays.
+	// Revoke the certificates even if the client disconnects. If this node crashes first, the next one does it in revokeFormerMembers.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	if err := r.dropRecord(ctx, m, id); err != nil {
@@ -132,7 +132,7 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 		return nil
 	}
 
-	states := r.echoes.pollMembers(ctx, m)
+	states := r.reports.pollMembers(ctx, m)
 	var up, down []string
 	for _, s := range m.Store.Servers() {
 		if !s.Voter || s.ID == id {
@@ -184,8 +184,8 @@ func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) er
 	return nil
 }
 
-// dropStrays revokes the certificates of former members: those that autopilot removed, or whose removal a crash interrupted.
-func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
+// revokeFormerMembers revokes the certificates of former members: those that autopilot removed, or whose removal a crash interrupted.
+func (r *Roster) revokeFormerMembers(ctx context.Context, m *member.Member) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -222,7 +222,7 @@ func (r *Roster) removeOnRequest(ctx context.Context, id string) error {
 		return storage.ErrNotLeader
 	}
 	if _, ok := m.FindMember(id); !ok { // already removed, but its certificate may still be valid
-		return r.dropStrays(ctx, m)
+		return r.revokeFormerMembers(ctx, m)
 	}
 	return r.remove(ctx, m, id)
 }

@@ -75,9 +75,9 @@ type faultMonitor struct {
 	node *Node
 	wake chan struct{}
 
-	auditErr        atomic.Pointer[error]     // confirmed by a test record
-	keptTerm        atomic.Uint64             // the last term in which it found no successor
-	lostCollectorAt atomic.Pointer[time.Time] // see collectorBackoff
+	auditErr             atomic.Pointer[error]     // confirmed by a test record
+	termWithoutSuccessor atomic.Uint64             // the last term in which it found no successor
+	lostCollectorAt      atomic.Pointer[time.Time] // see collectorBackoff
 
 	// Only run uses these.
 	hasAuditFile bool
@@ -97,7 +97,7 @@ func (f *faultMonitor) fault() error { return cmp.Or(f.node.StorageFault(), f.au
 
 // seeksSuccessor reports whether the winner of term should not become active yet.
 func (f *faultMonitor) seeksSuccessor(term uint64) bool {
-	return f.fault() != nil && f.keptTerm.Load() != term
+	return f.fault() != nil && f.termWithoutSuccessor.Load() != term
 }
 
 func (f *faultMonitor) checkSoon() {
@@ -150,7 +150,7 @@ func (f *faultMonitor) check(ctx context.Context, m *member.Member) {
 	}
 
 	if transferred := f.resign(ctx, m, fault); !transferred {
-		f.keptTerm.Store(term)
+		f.termWithoutSuccessor.Store(term)
 		n.Changed()
 	}
 }
@@ -212,7 +212,7 @@ func (f *faultMonitor) resign(ctx context.Context, m *member.Member, fault error
 // pollSuccessors returns the nodes that have been healthy for long enough. A new leader serves nobody yet, so it does not wait.
 func (f *faultMonitor) pollSuccessors(ctx context.Context, m *member.Member, lostCollector bool) (ids []string) {
 	began := time.Now()
-	isNewLeader := f.node.Session() == nil && f.keptTerm.Load() != m.Term()
+	isNewLeader := f.node.Session() == nil && f.termWithoutSuccessor.Load() != m.Term()
 
 	healthySince := map[string]time.Time{}
 	for _, c := range m.HealthyCandidates(ctx) {
@@ -270,7 +270,7 @@ func (f *faultMonitor) testFitness(ctx context.Context) member.Fitness {
 	}
 
 	// Even on a full disk, a few test records fit into a file's last block.
-	if files, only := devices.Files(); only && !slices.ContainsFunc(files, canGrow) {
+	if files, hasOnlyFiles := devices.Files(); hasOnlyFiles && !slices.ContainsFunc(files, canGrow) {
 		return member.Fitness{Fault: "the audit file's disk is full"}
 	}
 	return member.Fitness{Healthy: true}

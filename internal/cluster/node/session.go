@@ -21,7 +21,7 @@ import (
 func (n *Node) run(ctx context.Context) {
 	var applied uint64 // at the previous iteration
 	for {
-		every := 250 * time.Millisecond
+		pollInterval := 250 * time.Millisecond
 		var leadership <-chan uint64
 		var failed, written <-chan struct{}
 		m := n.member.Load()
@@ -29,12 +29,12 @@ func (n *Node) run(ctx context.Context) {
 			leadership, failed = m.Store.Leadership(), m.Store.Failed()
 
 			// An idle node waits for the next write. Under load, polling is cheaper.
-			next := m.Store.NextApplied()
+			nextWrite := m.Store.NextApplied()
 			isIdle := m.Store.Applied() == applied
 			isServing := n.session.Load() != nil || n.reader.Load() != nil
 			if isIdle && isServing {
-				every = time.Second
-				written = next
+				pollInterval = time.Second
+				written = nextWrite
 			}
 			applied = m.Store.Applied()
 		}
@@ -52,7 +52,7 @@ func (n *Node) run(ctx context.Context) {
 			return
 		case <-n.changed:
 		case <-written:
-		case <-clocktick.Next(every):
+		case <-clocktick.Next(pollInterval):
 		}
 
 		if m != nil {
@@ -64,13 +64,13 @@ func (n *Node) run(ctx context.Context) {
 
 // reconcileSessions opens or closes the Sessions to match leadership, the seal and the verdict on this node's data.
 func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
-	state := m.Store.Replaced()
+	generation := m.Store.Replaced()
 	n.followRestore(ctx, m)
 	leads := m.Term() != 0
 	canServe := !m.Barrier.Sealed() && !m.Diverged()
 
 	wantsReader := !leads && canServe
-	n.settleReader(ctx, m, state, wantsReader)
+	n.reconcileReader(ctx, m, generation, wantsReader)
 
 	if isActive := n.session.Load() != nil; isActive {
 		if leads && canServe {
@@ -115,9 +115,9 @@ func (n *Node) retryRecordLeadership(ctx context.Context, m *member.Member) {
 	n.retryAt = time.Now().Add(time.Second)
 }
 
-// settleReader opens or closes the standby's Session. generation is Store.Replaced from before the keyring was loaded.
-func (n *Node) settleReader(ctx context.Context, m *member.Member, state uint64, wanted bool) {
-	if !wanted || n.readerState.Load() != state {
+// reconcileReader opens or closes the standby's Session. generation is Store.Replaced from before the keyring was loaded.
+func (n *Node) reconcileReader(ctx context.Context, m *member.Member, generation uint64, wanted bool) {
+	if !wanted || n.readerState.Load() != generation {
 		n.reader.Store(nil) // no Close: it has no background work, and requests in flight finish by themselves
 	}
 	if !wanted || n.reader.Load() != nil || m.Port == nil {
@@ -130,7 +130,7 @@ func (n *Node) settleReader(ctx context.Context, m *member.Member, state uint64,
 		return
 	}
 
-	n.readerState.Store(state)
+	n.readerState.Store(generation)
 	n.reader.Store(s)
 }
 

@@ -73,9 +73,9 @@ func (n *Node) flattenNamespaces(ctx context.Context, m *member.Member) {
 
 	err := errNoActiveNode
 	if !sealedAndAlone(m) {
-		brief, cancel := context.WithTimeout(ctx, flattenTimeout)
+		flattenCtx, cancel := context.WithTimeout(ctx, flattenTimeout)
 		defer cancel()
-		err = flattenStep(n).run(brief, m)
+		err = flattenStep(n).run(flattenCtx, m)
 	}
 
 	found, readErr := namespace.HasLog(ctx, m.Store)

@@ -57,7 +57,7 @@ func (e EmergencyToken) Run(ctx context.Context) {
 	e.Logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting",
 		"file", e.File)
 
-	var logged string
+	var lastLogged string
 	for timing.Sleep(ctx, time.Second) {
 		m := e.Node.Member()
 		if m == nil || m.Barrier.Sealed() {
@@ -76,8 +76,8 @@ func (e EmergencyToken) Run(ctx context.Context) {
 		case errors.Is(err, errHasKeyHolders):
 			e.Logger.Error("emergency_token_file is refused", "error", err)
 			return
-		case ctx.Err() == nil && err.Error() != logged:
-			logged = err.Error()
+		case ctx.Err() == nil && err.Error() != lastLogged:
+			lastLogged = err.Error()
 			e.Logger.Error("cannot write the emergency token; trying again", "error", err)
 		}
 	}

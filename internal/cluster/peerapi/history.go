@@ -76,7 +76,7 @@ func (h History) gauges(ctx context.Context) history.Gauges {
 // The commit index is read before the standbys are asked, so writes during the round trip do not count as lag.
 func replicationLag(
 	ctx context.Context, committed uint64, peers []raftstore.Server, known *history.Peers,
-	ask func(context.Context, string) (member.PeerState, error),
+	fetchState func(context.Context, string) (member.PeerState, error),
 ) map[string]uint64 {
 	lag := map[string]uint64{}
 	var mu sync.Mutex
@@ -85,7 +85,7 @@ func replicationLag(
 	for _, peer := range peers {
 		done.Go(func() {
 			index := known.Series(peer.ID).LastIndex
-			if st, err := ask(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
+			if st, err := fetchState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
 				index = st.LastIndex
 				known.SetLastIndex(peer.ID, index)
 			} else if index == 0 { // it has never reported an index

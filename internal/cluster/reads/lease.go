@@ -21,8 +21,8 @@ type lease struct {
 	confirmed  atomic.Pointer[confirmation] // the last one
 
 	// A leadership transfer skips the election timeout. Even after it failed, its target may get the message and start an election.
-	transfers atomic.Int64  // in progress
-	doubted   atomic.Uint64 // the term when the last one returned; every read in that term is confirmed
+	transfers       atomic.Int64  // in progress
+	invalidatedTerm atomic.Uint64 // the term when the last one returned; every read in that term is confirmed
 }
 
 type confirmation struct {
@@ -37,7 +37,7 @@ func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
 	if c == nil || c.term != term {
 		return false
 	}
-	if l.transfers.Load() > 0 || l.doubted.Load() >= term {
+	if l.transfers.Load() > 0 || l.invalidatedTerm.Load() >= term {
 		return false
 	}
 
@@ -45,10 +45,10 @@ func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
 	return now.Sub(c.begun) < length && wall >= 0 && wall < length
 }
 
-// doubt ends the leases of all terms up to term.
-func (l *lease) doubt(term uint64) {
-	for old := l.doubted.Load(); old < term; old = l.doubted.Load() {
-		l.doubted.CompareAndSwap(old, term)
+// invalidateThrough ends the leases of all terms up to term.
+func (l *lease) invalidateThrough(term uint64) {
+	for old := l.invalidatedTerm.Load(); old < term; old = l.invalidatedTerm.Load() {
+		l.invalidatedTerm.CompareAndSwap(old, term)
 	}
 }
 
@@ -59,7 +59,7 @@ func (g *Guard) TransferLeadership(ctx context.Context, id string) error {
 
 	// Even a transfer that succeeded may have sent a message that is still in flight, while this node's term is unchanged.
 	err := g.Store.Transfer(ctx, id)
-	g.lease.doubt(g.Term())
+	g.lease.invalidateThrough(g.Term())
 	return err
 }
 

@@ -33,7 +33,7 @@ func (r *Restorer) Run(ctx context.Context) {
 	defer expiry.Wait()
 	expiry.Go(func() { r.config.Joiner.ExpireInvitations(ctx) })
 
-	retry := firstRetry
+	backoff := firstRetry
 	for r.config.Node.Member() == nil {
 		pause := peerPoll
 		if !r.hasCluster() {
@@ -42,16 +42,16 @@ func (r *Restorer) Run(ctx context.Context) {
 			case errors.Is(err, offsite.ErrEmpty):
 				pause = idlePoll
 			case err != nil:
-				pause = min(retry, maxListRetry)
-				retry = timing.NextBackoff(retry, firstRetry, maxListRetry)
+				pause = min(backoff, maxListRetry)
+				backoff = timing.NextBackoff(backoff, firstRetry, maxListRetry)
 			case !r.config.Founder:
 				pause = idlePoll
 			default:
 				if err := r.restoreFromBucket(ctx); err == nil {
 					continue
 				}
-				pause = retry
-				retry = timing.NextBackoff(retry, firstRetry, maxDownloadRetry)
+				pause = backoff
+				backoff = timing.NextBackoff(backoff, firstRetry, maxDownloadRetry)
 			}
 		}
 

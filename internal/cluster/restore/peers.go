@@ -26,8 +26,8 @@ var errPeers = errors.New("a peer may have data")
 // checkPeers allows a restore from the bucket only if every node has confirmed that it is empty, and reports why not.
 // A majority is not enough: the one node that is down may have the only copy of the newest writes.
 func (r *Restorer) checkPeers(ctx context.Context) error {
-	addresses, known := r.config.Joiner.AddressCount()
-	want := cmp.Or(r.config.Source.Nodes, addresses)
+	addresses, hasFixedList := r.config.Joiner.AddressCount()
+	wantEmpty := cmp.Or(r.config.Source.Nodes, addresses)
 
 	s := r.config.Joiner.Survey(ctx)
 	if err := ctx.Err(); err != nil {
@@ -42,11 +42,11 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, "+
 			"either recover the quorum, or delete the data of every node and restart the nodes",
 			errPeers, strings.Join(s.WithData, " and "))
-	case want == 0 && !known:
+	case wantEmpty == 0 && !hasFixedList:
 		reason = "with auto_join, the restore block must set the nodes parameter"
 		details = errPeers
-	case s.Empty < want:
-		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.Empty, want)
+	case s.Empty < wantEmpty:
+		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.Empty, wantEmpty)
 		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. "+
 			"If the cluster has fewer nodes now, lower the nodes parameter in the restore block (with Helm, server.ha.replicas). "+
 			"Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))

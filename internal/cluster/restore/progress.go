@@ -127,7 +127,7 @@ func describeFailure(err error) string {
 		return "the bucket is unreachable"
 	}
 
-	if _, ours := errors.AsType[*engine.Error](err); ours {
+	if _, isEngineError := errors.AsType[*engine.Error](err); isEngineError {
 		return "this server cannot use the snapshot"
 	}
 	return "the bucket cannot be read"

@@ -22,7 +22,7 @@ const (
 	headLimit = 1 << 20
 	// A restore needs room for the archive, the state and its compaction: stateCopies times the state's size, plus
 	// diskReserve for Raft's log.
-	copies      = 3
+	stateCopies = 3
 	diskReserve = 64 << 20
 )
 
@@ -78,12 +78,12 @@ func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) er
 	}
 
 	usage, err := vfs.Default.GetDiskUsage(dir)
-	lacksSpace := err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies
+	lacksSpace := err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/stateCopies
 	if lacksSpace {
 		return nil, engine.Invalidf("the snapshot has %d MiB of data. "+
 			"The free space in the server's data directory must be at least %d times that size plus %d MiB; "+
 			"nothing was changed. Use a larger volume",
-			meta.Size>>20, copies, diskReserve>>20)
+			meta.Size>>20, stateCopies, diskReserve>>20)
 	}
 
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress

@@ -251,8 +251,8 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	}
 
 	enabled := seal.Enabled(r.config.Seals.Configured())
-	several := r.config.Seals.MultiSeal() || c.Type == seal.Multi
-	if !several && c.Type != enabled[0].Type {
+	isMultiSeal := r.config.Seals.MultiSeal() || c.Type == seal.Multi
+	if !isMultiSeal && c.Type != enabled[0].Type {
 		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. "+
 			"Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
 			sanitizeText(c.Type), enabled[0].Type)
@@ -273,7 +273,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 		switch {
 		case sharesSuffice:
 			return nil
-		case !several:
+		case !isMultiSeal:
 			return engine.Invalidf("this server's %s seal cannot decrypt the snapshot; nothing was changed. "+
 				"Check that the seal is reachable and has the key that was in use when the snapshot was taken", enabled[0].Type)
 		case c.SharesUnseal():

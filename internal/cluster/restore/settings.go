@@ -37,7 +37,7 @@ func (r *Restorer) FollowSettings(ctx context.Context) {
 	for r.isRecovering() {
 		if !r.hasCluster() {
 			r.setJoinDelay(time.Since(started))
-		} else if r.mayFound() && !r.config.Joiner.PeerHasData() {
+		} else if r.mayCreateCluster() && !r.config.Joiner.PeerHasData() {
 			r.config.Joiner.Survey(ctx) // restart must know of that cluster even after its invitation has expired
 		}
 		r.sawData = r.sawData || r.config.Joiner.PeerHasData()
@@ -63,7 +63,7 @@ func (r *Restorer) isRecovering() bool {
 	return r.config.Node.Member() == nil || r.config.Pending.record.Load() != nil
 }
 
-func (r *Restorer) mayFound() bool { return r.config.Founder && r.config.Node.Member() == nil }
+func (r *Restorer) mayCreateCluster() bool { return r.config.Founder && r.config.Node.Member() == nil }
 
 // setJoinDelay gives a corrected Secret time to reach this pod too. A member never restarts itself, so it would keep the wrong credentials.
 // The delay is no longer than the wait so far, so that a replacement node joins at once while the bucket is down.
@@ -103,7 +103,7 @@ func (r *Restorer) restart(ctx context.Context) (obstacle string) {
 	}
 
 	// With fewer replicas, the next process would not ask the peer that has the newest data.
-	if r.mayFound() {
+	if r.mayCreateCluster() {
 		peers := c.Joiner.Survey(ctx)
 		peerIsGone := r.sawData && c.Source != nil && peers.Empty < c.Source.Nodes // auto_join does not list a deleted pod
 		if peers.DataSeen || peerIsGone || r.hasCluster() {

@@ -97,11 +97,11 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 // keeps its members, seal, keys and snapshot schedules.
 // If callerToken is a permanent root token, that token remains valid after the import.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
-	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
+	isPermanentRoot, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
 		return err
 	}
-	if root {
+	if isPermanentRoot {
 		withToken, err := s.tempFile()
 		if err != nil {
 			return err
@@ -273,17 +273,17 @@ func checkEmpty(ctx context.Context, store storage.Store) error {
 
 // recordCounter counts the records of an export for the import report.
 type recordCounter struct {
-	report  *takeover.Report
-	mounts  map[string]*takeover.Mount
-	paths   []string
-	missing map[string]bool
+	report          *takeover.Report
+	mounts          map[string]*takeover.Mount
+	paths           []string
+	missingRequired map[string]bool
 }
 
 func newRecordCounter(r *takeover.Report) *recordCounter {
 	return &recordCounter{
-		report:  r,
-		mounts:  map[string]*takeover.Mount{},
-		missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true},
+		report:          r,
+		mounts:          map[string]*takeover.Mount{},
+		missingRequired: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true},
 	}
 }
 
@@ -298,7 +298,7 @@ var countedPrefixes = []struct{ prefix, label string }{
 }
 
 func (t *recordCounter) add(r *exportfile.Record) {
-	delete(t.missing, r.Key)
+	delete(t.missingRequired, r.Key)
 
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
@@ -324,7 +324,7 @@ func (t *recordCounter) add(r *exportfile.Record) {
 
 // finish adds the mounts to the report. It returns an error if the export lacks a record that every server needs.
 func (t *recordCounter) finish() error {
-	for key := range t.missing {
+	for key := range t.missingRequired {
 		return fmt.Errorf("%w: the required record %q is missing", exportfile.ErrDamaged, key)
 	}
 	for _, path := range t.paths {

@@ -14,16 +14,16 @@ import (
 
 // askPeers asks peers to unseal this node whenever it is sealed, unless it was sealed on purpose. It runs until ctx is done.
 func (u *Unsealer) askPeers(ctx context.Context) {
-	var logged string
+	var lastLogged string
 	warnOnce := func(text string, args ...any) {
-		if all := fmt.Sprint(text, args); all != logged {
-			logged = all
+		if all := fmt.Sprint(text, args); all != lastLogged {
+			lastLogged = all
 			u.logger.Warn(text, args...)
 		}
 	}
 
-	wait := firstAsk
-	var next time.Time
+	backoff := firstPeerBackoff
+	var nextAttempt time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -36,26 +36,26 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		case m == nil || m.Port == nil:
 			continue
 		case !m.Barrier.Sealed():
-			logged = ""
-			wait = firstAsk
-			next = time.Time{}
+			lastLogged = ""
+			backoff = firstPeerBackoff
+			nextAttempt = time.Time{}
 			continue
 		case u.byHand.Load():
 			warnOnce("this node was sealed on purpose, so its peers will not unseal it; restart it, or unseal it with key shares")
 			continue
-		case time.Now().Before(next):
+		case time.Now().Before(nextAttempt):
 			continue
 		}
 
-		limit := longestAsk
+		maxBackoff := maxPeerBackoff
 		peer, err := u.unsealByPeers(ctx, m)
 		if err != nil && ctx.Err() == nil {
-			limit = longestDenied
+			maxBackoff = maxRefusedBackoff
 			warnOnce("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
 		}
 
-		next = time.Now().Add(wait)
-		wait = timing.NextBackoff(wait, firstAsk, limit)
+		nextAttempt = time.Now().Add(backoff)
+		backoff = timing.NextBackoff(backoff, firstPeerBackoff, maxBackoff)
 	}
 }
 
@@ -88,7 +88,7 @@ func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer st
 
 // unsealByPeer asks peer for the root key, and unseals this node with it.
 func (u *Unsealer) unsealByPeer(ctx context.Context, m *member.Member, peer raftstore.Server) error {
-	root, err := u.askUnseal(ctx, m, peer.Address)
+	root, err := u.requestRootKey(ctx, m, peer.Address)
 	if err != nil {
 		return err
 	}
@@ -97,8 +97,8 @@ func (u *Unsealer) unsealByPeer(ctx context.Context, m *member.Member, peer raft
 	return u.openWithRoot(ctx, m, root, peer.ID)
 }
 
-// askUnseal asks the node at addr for the root key.
-func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string) (secret.Bytes, error) {
+// requestRootKey asks the node at addr for the root key.
+func (u *Unsealer) requestRootKey(ctx context.Context, m *member.Member, addr string) (secret.Bytes, error) {
 	token, err := u.peers.Token()
 	if err != nil {
 		return nil, err

@@ -13,24 +13,24 @@ import (
 
 // How often a sealed node checks whether it can unseal itself, and its longest pause after a failed attempt.
 const (
-	lookAlone    = 250 * time.Millisecond
-	longestAlone = 30 * time.Second
+	sealedPollInterval   = 250 * time.Millisecond
+	maxAutoUnsealBackoff = 30 * time.Second
 )
 
 func pollInterval(m *member.Member) time.Duration {
 	if m != nil && !m.Barrier.Sealed() {
 		return time.Second
 	}
-	return lookAlone
+	return sealedPollInterval
 }
 
 // keepUnsealed uses the auto seals whenever this node is sealed, unless it was sealed on purpose. It runs until
 // ctx is done. A change to the configured or stored seals resets the backoff.
 func (u *Unsealer) keepUnsealed(ctx context.Context) {
-	var logged string
-	var failed *checkInput
-	var next time.Time
-	var pause time.Duration
+	var lastLogged string
+	var failedInput *checkInput
+	var nextAttempt time.Time
+	var backoff time.Duration
 	for {
 		select {
 		case <-ctx.Done():
@@ -39,32 +39,32 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		}
 
 		in := u.currentInput()
-		if !in.equal(failed) {
-			pause = 0
-		} else if time.Now().Before(next) {
+		if !in.equal(failedInput) {
+			backoff = 0
+		} else if time.Now().Before(nextAttempt) {
 			continue
 		}
 
-		err := u.unsealAlone(ctx, in)
+		err := u.tryAutoUnseal(ctx, in)
 		if err == nil || ctx.Err() != nil {
-			logged = ""
-			failed = nil
+			lastLogged = ""
+			failedInput = nil
 			continue
 		}
 
 		if in.member == nil && u.node.Member() == nil {
 			u.joiner.PollTargets(ctx) // the cluster may have changed its seals since it invited this node
 		}
-		pause = timing.NextBackoff(pause, lookAlone, longestAlone)
-		failed = in
-		next = time.Now().Add(pause)
+		backoff = timing.NextBackoff(backoff, sealedPollInterval, maxAutoUnsealBackoff)
+		failedInput = in
+		nextAttempt = time.Now().Add(backoff)
 
-		if err.Error() == logged {
+		if err.Error() == lastLogged {
 			continue
 		}
-		logged = err.Error()
+		lastLogged = err.Error()
 		if errors.Is(err, errNeedsShares) {
-			u.logger.Warn(logged)
+			u.logger.Warn(lastLogged)
 		} else {
 			u.logger.Error("this node cannot unseal itself; trying again", "error", err, "key_shares_unseal", in.stored.SharesUnseal())
 		}
@@ -74,12 +74,12 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 var errNeedsShares = errors.New("none of this node's auto seals has a usable copy of the unseal key: run \"vault operator unseal\". " +
 	"Then run \"vault operator seals\" to see whether a seal is waiting for approval")
 
-// unsealAlone unseals this node with an auto seal, if that is allowed. It takes the lock only once it has the
+// tryAutoUnseal unseals this node with an auto seal, if that is allowed. It takes the lock only once it has the
 // unseal key, so that a slow seal does not delay people with key shares.
-func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
+func (u *Unsealer) tryAutoUnseal(ctx context.Context, in *checkInput) error {
 	m := in.member
 	c := in.stored
-	sealings := u.sealings.Load()
+	sealingsAtStart := u.sealings.Load()
 	knowsCluster := c.Type != ""
 	if !in.sealed || !knowsCluster {
 		return nil
@@ -110,11 +110,11 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 		return errNeedsShares
 	}
 
-	got, err := u.clusterKey(ctx, m, seals, c)
+	unwrapped, err := u.clusterKey(ctx, m, seals, c)
 	if err != nil {
 		return err
 	}
-	defer clear(got.key)
+	defer clear(unwrapped.key)
 
 	release, err := u.lock.Acquire(ctx)
 	if err != nil {
@@ -131,21 +131,21 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 			return nil
 		}
 	}
-	if u.sealings.Load() != sealings || u.restore.NeedsKeys() {
+	if u.sealings.Load() != sealingsAtStart || u.restore.NeedsKeys() {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if _, err := u.openWith(ctx, m, got.key, nil); err != nil {
+	if _, err := u.openWith(ctx, m, unwrapped.key, nil); err != nil {
 		return err
 	}
-	if u.sealings.Load() != sealings { // sealed on purpose while it was unsealing
+	if u.sealings.Load() != sealingsAtStart { // sealed on purpose while it was unsealing
 		return u.Seal(ctx)
 	}
 
 	u.DiscardShares()
-	u.logger.Info("unsealed by an auto seal", "seal", got.seal.Name, "type", got.seal.Type)
+	u.logger.Info("unsealed by an auto seal", "seal", unwrapped.seal.Name, "type", unwrapped.seal.Type)
 	return nil
 }
 

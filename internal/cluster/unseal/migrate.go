@@ -20,7 +20,7 @@ var errNoMigration = engine.Invalidf("-migrate cannot be used if enable_multisea
 // done so, or if this one is sealed. It takes ownership of held, the unseal or recovery key, which carries over to the new seal.
 func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, held seal.Key) {
 	defer secret.Bytes(held).Zero()
-	tick := time.NewTicker(lookAlone)
+	tick := time.NewTicker(sealedPollInterval)
 	defer tick.Stop()
 	for failed := false; ; {
 		c, ok, err := m.Seal()

@@ -100,8 +100,8 @@ func (s *sealManager) monitor(ctx context.Context) {
 
 	var seals *Seals
 	var schedules []checkSchedule
-	var pruned *checkInput
-	var since time.Time // see Recheck
+	var prunedInput *checkInput
+	var recheckBefore time.Time // see Recheck
 	for {
 		in := s.currentInput()
 		if in.seals != seals {
@@ -111,43 +111,43 @@ func (s *sealManager) monitor(ctx context.Context) {
 
 		awaitsStoredSeal := in.member != nil && in.stored.Type == ""
 		for i, n := range seals.Configured {
-			due := &schedules[i]
-			if n.Auto == nil || due.running.Load() || awaitsStoredSeal {
+			schedule := &schedules[i]
+			if n.Auto == nil || schedule.running.Load() || awaitsStoredSeal {
 				continue
 			}
 
-			outdated := in.requiresRecheck(due.input, n)
-			due.input = in
+			outdated := in.requiresRecheck(schedule.input, n)
+			schedule.input = in
 			if outdated {
-				due.pause = 0
-			} else if time.Now().Before(due.next) && !s.passedBefore(n, since) {
+				schedule.pause = 0
+			} else if time.Now().Before(schedule.next) && !s.needsFreshCheck(n, recheckBefore) {
 				continue
 			}
 
-			due.running.Store(true)
+			schedule.running.Store(true)
 			checks.Go(func() {
-				defer due.running.Store(false)
-				due.pause = timing.NextBackoff(due.pause, firstRecheck, longestRecheck)
-				due.next = time.Now().Add(due.pause)
+				defer schedule.running.Store(false)
+				schedule.pause = timing.NextBackoff(schedule.pause, firstRecheck, longestRecheck)
+				schedule.next = time.Now().Add(schedule.pause)
 				if healthy := s.repairAndCheck(ctx, n, in); healthy {
-					due.next = time.Now().Add(healthyPause)
-					due.pause = 0
+					schedule.next = time.Now().Add(healthyPause)
+					schedule.pause = 0
 				}
 			})
 		}
 
 		removed := s.removed()
-		changedSincePrune := !in.sealed && !in.equal(pruned)
+		changedSincePrune := !in.sealed && !in.equal(prunedInput)
 		if removed || changedSincePrune {
 			if done := s.nodeKeys.prune(ctx, in.member, removed); done {
-				pruned = in
+				prunedInput = in
 			}
 		}
 
 		select {
 		case <-ctx.Done():
 			return
-		case since = <-s.recheck:
+		case recheckBefore = <-s.recheck:
 		case <-clocktick.Next(pollInterval(in.member)):
 		}
 	}
@@ -195,8 +195,8 @@ func (s *sealManager) repairAndCheck(ctx context.Context, n seal.Named, in *chec
 // checkSeal opens the seal's copy. If no copy has its name, it tries the unclaimed copies of its type, and then a test key.
 func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInput) (r checkResult) {
 	copies := copiesFor(n, in.stored.AllCopies())
-	named := len(copies) > 0 && copies[0].Name == n.Name
-	if named {
+	hasNamedCopy := len(copies) > 0 && copies[0].Name == n.Name
+	if hasNamedCopy {
 		copies = copies[:1]
 	} else {
 		copies = slices.DeleteFunc(copies, in.seals.hasStanzaFor)
@@ -224,7 +224,7 @@ func (s *sealManager) checkSeal(ctx context.Context, n seal.Named, in *checkInpu
 		r.copyErr = explainUnreachable(ctx, n, err)
 	}
 
-	skipsTestKey := named || r.opened != nil || n.Disabled
+	skipsTestKey := hasNamedCopy || r.opened != nil || n.Disabled
 	switch {
 	case skipsTestKey:
 	case errors.Is(r.copyErr, seal.ErrNoKey): // the test key would make a transit engine create a new key under the deleted one's name

@@ -23,12 +23,12 @@ import (
 // API, and returns the root key only if the token is bound to that node's pod. Nothing is stored.
 
 const (
-	maxToken      = 32 << 10         // in bytes
-	unsealLimit   = 20 * time.Second // for one request to a peer, which calls Kubernetes twice
-	unsealGap     = time.Second      // minimum interval between one node's requests to a peer
-	firstAsk      = time.Second      // initial backoff between rounds; it doubles
-	longestAsk    = 5 * time.Second  // maximum backoff while no peer is unsealed
-	longestDenied = 30 * time.Second // maximum backoff while peers refuse
+	maxToken           = 32 << 10         // in bytes
+	unsealLimit        = 20 * time.Second // for one request to a peer, which calls Kubernetes twice
+	minRequestInterval = time.Second      // minimum interval between one node's requests to a peer
+	firstPeerBackoff   = time.Second      // initial backoff between rounds; it doubles
+	maxPeerBackoff     = 5 * time.Second  // maximum backoff while no peer is unsealed
+	maxRefusedBackoff  = 30 * time.Second // maximum backoff while peers refuse
 )
 
 var unsealRoute = rpc.Route[unsealRequest, rpc.Key]{

@@ -56,7 +56,7 @@ func TestUnsealerAllows(t *testing.T) {
 		id    string
 		after time.Duration
 		want  bool
-	}{{"a", 0, true}, {"a", unsealGap - 1, false}, {"b", unsealGap - 1, true}, {"a", unsealGap, true}} {
+	}{{"a", 0, true}, {"a", minRequestInterval - 1, false}, {"b", minRequestInterval - 1, true}, {"a", minRequestInterval, true}} {
 		if got := u.allow(test.id, start.Add(test.after)); got != test.want {
 			t.Errorf("%s after %v: %t", test.id, test.after, got)
 		}

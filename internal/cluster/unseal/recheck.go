@@ -12,7 +12,7 @@ import (
 // Recheck has the monitor check the healthy seals that it last checked before since, and waits for that until ctx is done.
 // A failing seal keeps its own backoff, because too many attempts can lock a device.
 func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
-	isDue := func(n seal.Named) bool { return s.passedBefore(n, since) }
+	isDue := func(n seal.Named) bool { return s.needsFreshCheck(n, since) }
 	for slices.ContainsFunc(s.Seals().Configured, isDue) {
 		select {
 		case s.recheck <- since:
@@ -25,8 +25,8 @@ func (s *sealManager) Recheck(ctx context.Context, since time.Time) {
 	}
 }
 
-// passedBefore reports whether the last check of n succeeded, but is older than t.
-func (s *sealManager) passedBefore(n seal.Named, t time.Time) bool {
+// needsFreshCheck reports whether the last check of n succeeded, but is older than t.
+func (s *sealManager) needsFreshCheck(n seal.Named, t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r, checked := s.results[idOf(n)]

@@ -42,7 +42,7 @@ func (u *Unsealer) Report() Report {
 	hasCluster := c.Type != ""
 	noSealOpens := !slices.ContainsFunc(all, func(h SealHealth) bool { return h.Enrolled && h.Healthy })
 
-	r := Report{Multi: seals.byConsent(c), Healthy: true, SharesUnseal: c.SharesUnseal()}
+	r := Report{Multi: seals.changesByConsent(c), Healthy: true, SharesUnseal: c.SharesUnseal()}
 	for _, h := range all {
 		enabled := h.Configured && !h.Disabled
 		isLastResort := h.Enrolled && noSealOpens

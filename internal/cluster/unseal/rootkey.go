@@ -122,7 +122,7 @@ func (s *rootKeyServer) allow(id string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if last, ok := s.last[id]; ok && now.Sub(last) < unsealGap {
+	if last, ok := s.last[id]; ok && now.Sub(last) < minRequestInterval {
 		return false
 	}
 

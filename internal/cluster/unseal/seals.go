@@ -102,7 +102,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 func (s *Seals) Migrating(c seal.Config) bool {
 	current, old := s.Current, s.Old
 	switch {
-	case s.byConsent(c):
+	case s.changesByConsent(c):
 		return false
 	case !c.Auto():
 		return current != nil
@@ -122,8 +122,8 @@ func (s *Seals) hasStanzaFor(c seal.Copy) bool {
 	return slices.ContainsFunc(s.Configured, func(n seal.Named) bool { return n.Name == c.Name && n.Type == c.Type })
 }
 
-// byConsent reports whether c changes by "vault operator seals apply" instead of by a migration.
-func (s *Seals) byConsent(c seal.Config) bool { return s.Multi || c.Type == seal.Multi }
+// changesByConsent reports whether c changes by "vault operator seals apply" instead of by a migration.
+func (s *Seals) changesByConsent(c seal.Config) bool { return s.Multi || c.Type == seal.Multi }
 
 // withCopy returns the configured auto seals that may open a copy in c, in order of priority.
 func (s *Seals) withCopy(c seal.Config) []seal.Named {
@@ -136,7 +136,7 @@ func (s *Seals) withCopy(c seal.Config) []seal.Named {
 // The list is empty only if shares unseal.
 func (s *Seals) openers(ctx context.Context, c seal.Config) (seals []seal.Named, migrate bool, err error) {
 	seals = s.withCopy(c)
-	if s.byConsent(c) {
+	if s.changesByConsent(c) {
 		if len(seals) == 0 && !c.SharesUnseal() {
 			return seals, false, errNoSeal(c)
 		}

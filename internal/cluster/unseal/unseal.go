@@ -167,7 +167,7 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 	configured := u.Seals()
 	seals, migrating, err := configured.openers(ctx, c)
 	switch {
-	case migrate && configured.byConsent(c):
+	case migrate && configured.changesByConsent(c):
 		return nil, errNoMigration
 	case err != nil:
 		return nil, err

@@ -125,30 +125,30 @@ func (s *sealManager) firstKey(
 	kind := engine.Invalid // until a failure may be temporary
 	asked := 0
 	for len(problems) < len(seals) {
-		var slow <-chan time.Time
+		var headStartOver <-chan time.Time
 		if asked < len(seals) {
 			go ask(seals[asked])
 			asked++
 			if asked < len(seals) {
-				slow = time.After(headStart)
+				headStartOver = time.After(headStart)
 			}
 		}
 
 		select {
 		case <-ctx.Done():
 			return unwrapResult{}, ctx.Err()
-		case <-slow:
+		case <-headStartOver:
 			s.logger.Warn("a seal is slow to respond; also trying the next seal", "seal", seals[asked-1].Name, "next", seals[asked].Name)
-		case a := <-results:
-			if a.err == nil || ctx.Err() != nil {
-				return a, a.err
+		case result := <-results:
+			if result.err == nil || ctx.Err() != nil {
+				return result, result.err
 			}
 
-			report(a.seal, a.err)
-			if !errors.Is(a.err, secret.ErrOpen) {
+			report(result.seal, result.err)
+			if !errors.Is(result.err, secret.ErrOpen) {
 				kind = engine.Unavailable
 			}
-			problems = append(problems, a.seal.Name+": "+problemOf(a.err))
+			problems = append(problems, result.seal.Name+": "+problemOf(result.err))
 		}
 	}
 

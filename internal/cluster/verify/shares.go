@@ -33,8 +33,8 @@ func (e *TooFewKeysError) Error() string { return fmt.Sprintf("too few keys: %d"
 // UnsealWithShares opens the keyring with unseal keys in base64 or hex.
 // If enough of them match, it succeeds and returns the positions, from 1, of the others.
 func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejected []int, err error) {
-	held, rejected, err := combineShares(keys, s.Seal.Threshold, func(held seal.Key) bool {
-		key, err := s.Seal.UnsealKeyOf(held)
+	combined, rejected, err := combineShares(keys, s.Seal.Threshold, func(combined seal.Key) bool {
+		key, err := s.Seal.UnsealKeyOf(combined)
 		if err != nil {
 			return false
 		}
@@ -47,9 +47,9 @@ func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejecte
 	if err != nil {
 		return nil, err
 	}
-	defer clear(held)
+	defer clear(combined)
 
-	key, err := s.Seal.UnsealKeyOf(held)
+	key, err := s.Seal.UnsealKeyOf(combined)
 	if err != nil {
 		return nil, err
 	}

@@ -28,14 +28,14 @@ const (
 // Bodies bounds the total memory of request bodies: a large body must reserve its size before it is read. Requests
 // without a valid token have a separate budget, so they cannot block the others. It is safe for concurrent use.
 type Bodies struct {
-	known, anonymous budget
-	tenants          sync.Map // top-level namespace to budget: its share of known
+	authenticated, anonymous budget
+	tenants                  sync.Map // top-level namespace to budget: its share of known
 }
 
 // sender is who sent a large body.
 type sender struct {
-	known  bool   // has a valid token
-	tenant string // the token's top-level namespace; "" is the root
+	authenticated bool   // has a valid token
+	tenant        string // the token's top-level namespace; "" is the root
 }
 
 type budget struct {
@@ -60,27 +60,28 @@ func NewBodies(memory int64) *Bodies {
 		memory = DefaultMemory
 	}
 	room := max(memory/bodyCost, 4*maxAnonymous)
-	return &Bodies{known: newBudget(room * 3 / 4), anonymous: newBudget(room / 8)}
+	return &Bodies{authenticated: newBudget(room * 3 / 4), anonymous: newBudget(room / 8)}
 }
 
 // reserve waits for memory for a body. A tenant gets half of the budget, or one larger body, because it can keep its
 // requests waiting for its own server.
 func (b *Bodies) reserve(ctx context.Context, from sender, size int64) (release func(), err error) {
-	if !from.known {
+	if !from.authenticated {
 		return b.anonymous.reserve(ctx, size)
 	}
 	if from.tenant == "" {
-		return b.known.reserve(ctx, size)
+		return b.authenticated.reserve(ctx, size)
 	}
 
-	share, _ := b.tenants.LoadOrStore(from.tenant, newBudget(b.known.size/2))
-	own := share.(budget)
-	releaseShare, err := own.reserve(ctx, min(size, own.size*3/4)) // a body of unknown length must leave room for small ones
+	share, _ := b.tenants.LoadOrStore(from.tenant, newBudget(b.authenticated.size/2))
+	tenantBudget := share.(budget)
+	// A body of unknown length must leave room for small ones.
+	releaseShare, err := tenantBudget.reserve(ctx, min(size, tenantBudget.size*3/4))
 	if err != nil {
 		return nil, err
 	}
 
-	releaseMemory, err := b.known.reserve(ctx, size)
+	releaseMemory, err := b.authenticated.reserve(ctx, size)
 	if err != nil {
 		releaseShare()
 		return nil, err
@@ -118,14 +119,14 @@ func (b *Bodies) read(
 	}
 
 	from := identify()
-	over := tooLarge(limit)
-	if !from.known && limit > maxAnonymous {
+	tooLargeErr := tooLarge(limit)
+	if !from.authenticated && limit > maxAnonymous {
 		limit = maxAnonymous
-		over = engine.Errorf(engine.TooLarge,
+		tooLargeErr = engine.Errorf(engine.TooLarge,
 			"the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
 	}
 	if r.ContentLength > limit {
-		return nil, release, over
+		return nil, release, tooLargeErr
 	}
 
 	size := r.ContentLength
@@ -143,17 +144,17 @@ func (b *Bodies) read(
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(timeout)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
-		expected := int(min(size, b.known.size))
+		expected := int(min(size, b.authenticated.size))
 		buf.Grow(expected - buf.Len() + bytes.MinRead) // ReadFrom reallocates unless MinRead bytes are free
 	}
 	_, err = buf.ReadFrom(http.MaxBytesReader(w, r.Body, limit-int64(buf.Len())))
-	return buf.Bytes(), release, bodyReadError(err, over)
+	return buf.Bytes(), release, bodyReadError(err, tooLargeErr)
 }
 
 // bodyReadError converts a read error for the client.
-func bodyReadError(err, over error) error {
+func bodyReadError(err, tooLargeErr error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return over
+		return tooLargeErr
 	}
 	if err != nil {
 		return engine.Invalidf("the request body could not be read")

@@ -20,7 +20,7 @@ func TestAnonymousBodiesShareALimit(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			req := httptest.NewRequest("POST", "/", bytes.NewReader(body[:size]))
-			_, release, err = bodies.read(ctx, httptest.NewRecorder(), req, 32<<20, 0, func() sender { return sender{known: hasToken} })
+			_, release, err = bodies.read(ctx, httptest.NewRecorder(), req, 32<<20, 0, func() sender { return sender{authenticated: hasToken} })
 			return release, err
 		}
 		var releaseLast func()

@@ -13,27 +13,27 @@ type deadline struct {
 	parent context.Context
 	at     time.Time
 
-	mu     sync.Mutex  // guards start and release
-	ended  atomic.Bool // release was called
-	timed  atomic.Bool // inner and cancel are set
-	inner  context.Context
-	cancel context.CancelFunc
+	mu       sync.Mutex  // guards start and release
+	released atomic.Bool // release was called
+	started  atomic.Bool // inner and cancel are set
+	inner    context.Context
+	cancel   context.CancelFunc
 }
 
 // start returns the real context, and creates it on the first call.
 func (d *deadline) start() context.Context {
-	if d.timed.Load() {
+	if d.started.Load() {
 		return d.inner
 	}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.timed.Load() {
+	if !d.started.Load() {
 		d.inner, d.cancel = context.WithDeadline(d.parent, d.at)
-		if d.ended.Load() {
+		if d.released.Load() {
 			d.cancel()
 		}
-		d.timed.Store(true)
+		d.started.Store(true)
 	}
 	return d.inner
 }
@@ -42,8 +42,8 @@ func (d *deadline) start() context.Context {
 func (d *deadline) release() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.ended.Store(true)
-	if d.timed.Load() {
+	d.released.Store(true)
+	if d.started.Load() {
 		d.cancel()
 	}
 }
@@ -61,7 +61,7 @@ func (d *deadline) Done() <-chan struct{} { return d.start().Done() }
 
 // Err implements context.Context.
 func (d *deadline) Err() error {
-	isLazy := !d.timed.Load() && !d.ended.Load()
+	isLazy := !d.started.Load() && !d.released.Load()
 	if isLazy && d.parent.Err() == nil && time.Until(d.at) > 0 {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (d *deadline) Err() error {
 
 // Value implements context.Context. Derived contexts find the real context through it, so they need no goroutine.
 func (d *deadline) Value(key any) any {
-	if d.timed.Load() {
+	if d.started.Load() {
 		return d.inner.Value(key)
 	}
 	return d.parent.Value(key)

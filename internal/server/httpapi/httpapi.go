@@ -270,10 +270,10 @@ func (h *Handler) senderOf(x *exchange) sender {
 
 	s := cmp.Or(h.node.Session(), h.node.Reader())
 	if s == nil { // the leader is changing
-		return sender{known: true}
+		return sender{authenticated: true}
 	}
 	tenant, err := s.TenantOf(x.ctx, clientToken(x.r))
-	return sender{known: err == nil, tenant: tenant}
+	return sender{authenticated: err == nil, tenant: tenant}
 }
 
 // hasValidToken reports whether x has a valid token, as far as this node can tell. Local paths take no token.
@@ -335,7 +335,7 @@ func (h *Handler) dispatch(x *exchange) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
-		if !h.handOver(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
+		if !h.prepareFailoverRetry(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
@@ -402,7 +402,7 @@ func (h *Handler) serveWithSession(x *exchange, s node.Session) error {
 		return err
 	}
 	resp, err := s.Serve(x.ctx, req)
-	setRate(x.w, req)
+	setRateLimitHeaders(x.w, req)
 	if err != nil {
 		return x.wrapServeError(err)
 	}

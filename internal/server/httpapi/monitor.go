@@ -71,12 +71,12 @@ func (h *Handler) monitor(x *exchange) {
 
 // watchReader calls end when the caller loses access or this node is sealed. It returns when ctx is done.
 func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
-	again := time.NewTicker(monitorRecheck)
-	defer again.Stop()
+	ticker := time.NewTicker(monitorRecheck)
+	defer ticker.Stop()
 
 	for {
 		select {
-		case <-again.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
@@ -85,16 +85,16 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 		if s == nil && !h.node.State().Sealed && !h.node.Member().Diverged() {
 			continue // the leader is changing
 		}
-		if s == nil || h.refusesNow(x, s) {
+		if s == nil || h.isNowDenied(x, s) {
 			end()
 			return
 		}
 	}
 }
 
-// refusesNow reports whether the caller is now denied. Other errors do not count.
+// isNowDenied reports whether the caller is now denied. Other errors do not count.
 // A standby does not catch up first, or the stream would outlive its token while the node lags.
-func (h *Handler) refusesNow(x *exchange, s node.Session) bool {
+func (h *Handler) isNowDenied(x *exchange, s node.Session) bool {
 	req, err := x.request()
 	if err != nil {
 		return engine.KindOf(err) == engine.Denied
@@ -111,13 +111,13 @@ func authorizeMonitor(n *node.Node, x *exchange, s node.Session) error {
 
 	// CatchUp gives up quickly, so that a read can go to the leader. This node's log cannot, so wait longer.
 	err := n.Member().CatchUp(x.ctx)
-	current := err == nil
+	caughtUp := err == nil
 	if errors.Is(err, context.DeadlineExceeded) {
-		current = n.Member().CaughtUp()
+		caughtUp = n.Member().CaughtUp()
 	}
 
 	// Catching up may have applied a restore, which replaces the session.
-	if !current || n.Reader() != s {
+	if !caughtUp || n.Reader() != s {
 		return engine.Errorf(engine.Unavailable, "this node cannot validate tokens until it catches up with the leader: try again")
 	}
 	return authorize(x, s)

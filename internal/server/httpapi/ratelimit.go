@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// setRate sets the rate limit headers (https://developer.hashicorp.com/vault/api-docs/system/quotas-config).
-func setRate(w http.ResponseWriter, req *gateway.Request) {
+// setRateLimitHeaders sets the rate limit headers (https://developer.hashicorp.com/vault/api-docs/system/quotas-config).
+func setRateLimitHeaders(w http.ResponseWriter, req *gateway.Request) {
 	v := req.Rate
 	if v == nil {
 		return

@@ -18,9 +18,9 @@ const (
 	lostRevocationText = "the active node did not respond, so some leases may already be revoked or removed"
 )
 
-// handOver records a step-down that interrupted the revocation x, and reports whether this node should forward x.
+// prepareFailoverRetry records a step-down that interrupted the revocation x, and reports whether this node should forward x.
 // If x came from a standby, it tells that node to retry instead.
-func (h *Handler) handOver(x *exchange, err error) bool {
+func (h *Handler) prepareFailoverRetry(x *exchange, err error) bool {
 	partial, ok := errors.AsType[*gateway.PartialError](err)
 	switch {
 	case !ok || partial.Failover == nil:

@@ -47,50 +47,50 @@ func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
 
 // snapshotRef returns the loaded snapshot that r names. Any ambiguity is an error, so that r cannot fall through to the live data.
 func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
-	recovers := r.Header["X-Vault-Recover-Snapshot-Id"]
-	sources := r.Header["X-Vault-Recover-Source-Path"]
-	var reads []string
+	recoverIDs := r.Header["X-Vault-Recover-Snapshot-Id"]
+	sourcePaths := r.Header["X-Vault-Recover-Source-Path"]
+	var readIDs []string
 	if r.URL.RawQuery != "" {
 		query, err := url.ParseQuery(r.URL.RawQuery)
 		if err != nil && strings.Contains(r.URL.RawQuery, "snapshot") {
 			return ref, engine.Invalidf(
 				"the query string is malformed and might name a snapshot, so the live data was not touched: %v", err)
 		}
-		reads = query["read_snapshot_id"]
-		recovers = slices.Concat(recovers, query["recover_snapshot_id"])
+		readIDs = query["read_snapshot_id"]
+		recoverIDs = slices.Concat(recoverIDs, query["recover_snapshot_id"])
 	}
-	if len(reads)+len(recovers)+len(sources) == 0 {
+	if len(readIDs)+len(recoverIDs)+len(sourcePaths) == 0 {
 		return ref, nil
 	}
 
 	// Generated clients send an empty recover_snapshot_id with every write. Only a write with no body is a recover that lacks its ID.
-	isBareRecover := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
+	isBareRecover := len(recoverIDs) > 0 && isWrite(r.Method) && r.ContentLength == 0
 
-	reads = distinct(reads)
-	recovers = distinct(recovers)
-	sources = distinct(sources)
-	needsRecoverID := isBareRecover || len(sources) > 0
+	readIDs = distinct(readIDs)
+	recoverIDs = distinct(recoverIDs)
+	sourcePaths = distinct(sourcePaths)
+	needsRecoverID := isBareRecover || len(sourcePaths) > 0
 	switch {
-	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
+	case len(readIDs) > 1 || len(recoverIDs) > 1 || len(sourcePaths) > 1:
 		return ref, engine.Invalidf("the request specifies several snapshots or source paths: " +
 			"specify at most one of each; the live data was not touched")
-	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
+	case len(readIDs) > 0 && !isRead(r.Method), len(recoverIDs) > 0 && !isWrite(r.Method):
 		return ref, engine.Invalidf("the snapshot parameter does not match the HTTP method, so the live data was not touched: " +
 			"use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
-	case needsRecoverID && len(recovers) == 0:
+	case needsRecoverID && len(recoverIDs) == 0:
 		return ref, engine.Invalidf("recover_snapshot_id is missing, so the live data was not touched: " +
 			"set recover_snapshot_id to the ID of a loaded snapshot")
 	}
 
 	// At most one ID and one source are left.
 	ref = gateway.SnapshotRef{
-		ID:         strings.Join(append(reads, recovers...), ""),
-		SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/"),
+		ID:         strings.Join(append(readIDs, recoverIDs...), ""),
+		SourcePath: strings.TrimPrefix(strings.Join(sourcePaths, ""), "/"),
 	}
 	if len(ref.ID) > 64 {
 		return ref, engine.Invalidf("the snapshot ID is too long: use the snapshot_id that was returned when the snapshot was loaded")
 	}
-	if len(sources) > 0 {
+	if len(sourcePaths) > 0 {
 		err = checkPath(ref.SourcePath)
 	}
 	return ref, err

@@ -10,21 +10,21 @@ import (
 
 // sealStandby seals this standby after the leader authorizes the caller. Vault's API can seal only the active node.
 func (h *Handler) sealStandby(x *exchange) {
-	ask := *x
-	ask.path = "sys/capabilities-self"
-	ask.body = []byte(`{"paths":["sys/seal"]}`)
-	ask.r = x.r.Clone(x.ctx)
-	ask.r.Header.Del(wrapHeader)
-	ask.r.Header.Del("X-Vault-No-Request-Forwarding") // the client would follow the redirect, and mistake its response for a seal
-	ask.r.Method = http.MethodPost
-	ask.r.URL.Path = "/v1/" + ask.path
-	ask.r.URL.RawPath = ""
-	ask.r.URL.RawQuery = ""
+	query := *x
+	query.path = "sys/capabilities-self"
+	query.body = []byte(`{"paths":["sys/seal"]}`)
+	query.r = x.r.Clone(x.ctx)
+	query.r.Header.Del(wrapHeader)
+	query.r.Header.Del("X-Vault-No-Request-Forwarding") // the client would follow the redirect, and mistake its response for a seal
+	query.r.Method = http.MethodPost
+	query.r.URL.Path = "/v1/" + query.path
+	query.r.URL.RawPath = ""
+	query.r.URL.RawQuery = ""
 
 	response := &recorder{header: http.Header{}}
-	ask.w = response
-	if handled := h.forward(&ask); !handled {
-		h.dispatch(&ask)
+	query.w = response
+	if handled := h.forward(&query); !handled {
+		h.dispatch(&query)
 	}
 	if response.code != http.StatusOK {
 		response.replay(x.w)

@@ -20,7 +20,7 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 		b.used = true
 
 		id := catalog.ID{Type: b.kind, Name: b.name}
-		plugin, err := p.declared(d, id, b.body, isBuiltin)
+		plugin, err := p.decodePlugin(d, id, b.body, isBuiltin)
 		earlier := catalog.Entry{Versions: c.Declared[id]}
 		if _, isDuplicate := earlier.Find(plugin.Version); isDuplicate && err == nil {
 			err = errors.New("an earlier block declares the same version of this plugin")
@@ -38,7 +38,7 @@ func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool)
 	return c
 }
 
-func (p *Settings) declared(
+func (p *Settings) decodePlugin(
 	d *settings.Decoder, id catalog.ID, body *settings.Block, isBuiltin func(catalog.ID) bool,
 ) (plugin catalog.Plugin, err error) {
 	c, err := p.Command(d, body)

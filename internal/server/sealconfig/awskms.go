@@ -36,11 +36,11 @@ const awsSharedVariables = "shared variables"
 
 // awsVariables keeps environment variables meant for the snapshot bucket from overriding the stanza. The seal
 // still reads them as a last resort, unless they describe a bucket outside AWS.
-func awsVariables(p map[string]string, restores bool, getenv func(string) string) func(string) string {
+func awsVariables(p map[string]string, hasRestoreBlock bool, getenv func(string) string) func(string) string {
 	if disallowed, _ := strconv.ParseBool(p["disallow_env_vars"]); disallowed {
 		return func(string) string { return "" }
 	}
-	if restores {
+	if hasRestoreBlock {
 		p[awsSharedVariables] = "true"
 	}
 
@@ -53,7 +53,7 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 	regions := []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
 	var hidden []string
 	switch {
-	case restores || awskms.BucketOwnsVariables(getenv, kmsEndpoint):
+	case hasRestoreBlock || awskms.BucketOwnsVariables(getenv, kmsEndpoint):
 		hidden = append(regions, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
 	case awskms.KeyRegion(kmsKey) != "":
 		hidden = regions

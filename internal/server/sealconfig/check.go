@@ -31,7 +31,7 @@ func (seals Stanzas) Check() error {
 			return fmt.Errorf("%s: more than %d seals are configured: remove some", s.at, maxSeals)
 		}
 	}
-	return errors.Join(checkSingletons(seals), checkPerNode(seals))
+	return errors.Join(checkSingleShamir(seals), checkPerNode(seals))
 }
 
 // uniqueKey returns a key that must be unique among the stanzas, and the advice for a conflict.
@@ -49,8 +49,8 @@ func (s Stanza) uniqueKey() (slot, problem string) {
 		"a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
 }
 
-// checkSingletons refuses a second Shamir seal: a cluster has one set of key shares.
-func checkSingletons(seals Stanzas) error {
+// checkSingleShamir refuses a second Shamir seal: a cluster has one set of key shares.
+func checkSingleShamir(seals Stanzas) error {
 	isShamir := func(s Stanza) bool { return s.Type == seal.Shamir }
 	if i := slices.IndexFunc(seals, isShamir); i >= 0 && slices.ContainsFunc(seals[i+1:], isShamir) {
 		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: remove one of the two stanzas",
@@ -69,8 +69,10 @@ func checkPerNode(seals Stanzas) error {
 		return nil
 	}
 
-	portable := slices.ContainsFunc(seals, func(s Stanza) bool { return !s.Disabled && s.Type != Peer && !sealKinds[s.Type].perNode })
-	if !seals[i].Multi || !portable {
+	hasPortableSeal := slices.ContainsFunc(seals, func(s Stanza) bool {
+		return !s.Disabled && s.Type != Peer && !sealKinds[s.Type].perNode
+	})
+	if !seals[i].Multi || !hasPortableSeal {
 		return fmt.Errorf("%s: %s needs a second seal, in case the data volume moves to another machine or the hardware fails: "+
 			"set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
 	}

@@ -84,7 +84,7 @@ func unwrapWithConfig(configPath, sealType string, unwrap func(seal.Auto) ([]byt
 // readOldSeals returns the seal stanzas of one type, and ignores the rest of the configuration.
 func readOldSeals(path, sealType string) (Stanzas, error) {
 	var seals Stanzas
-	var multiseal, restores bool
+	var multiseal, hasRestoreBlock bool
 	d := new(settings.Decoder)
 	known := settings.Setters{
 		"enable_multiseal": settings.Boolean(&multiseal),
@@ -95,7 +95,7 @@ func readOldSeals(path, sealType string) (Stanzas, error) {
 			return seals.Decode(d, kind, body)
 		}),
 		"restore": func(settings.Field) error {
-			restores = true // it changes which variables apply
+			hasRestoreBlock = true // it changes which variables apply
 			return nil
 		},
 	}
@@ -112,7 +112,7 @@ func readOldSeals(path, sealType string) (Stanzas, error) {
 	}
 
 	multisealErr := seals.ApplyMultiseal(d, multiseal)
-	environmentErr := seals.ApplyEnvironment(restores, oldSealVariable)
+	environmentErr := seals.ApplyEnvironment(hasRestoreBlock, oldSealVariable)
 	if err := errors.Join(multisealErr, environmentErr); err != nil {
 		return nil, err
 	}

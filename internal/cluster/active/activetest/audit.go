@@ -15,8 +15,8 @@ type Collector struct {
 	URL string
 
 	mu      sync.Mutex
-	refuses func(record string) bool // may be nil
-	kept    []string
+	rejects func(record string) bool // may be nil
+	records []string
 }
 
 // ServeHTTP implements http.Handler.
@@ -29,29 +29,29 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.Buffer(nil, 64<<20)
 	for s.Scan() {
 		lines = append(lines, s.Text())
-		if c.refuses != nil && c.refuses(s.Text()) {
+		if c.rejects != nil && c.rejects(s.Text()) {
 			w.WriteHeader(http.StatusInsufficientStorage)
 			return
 		}
 	}
 
-	c.kept = append(c.kept, lines...)
+	c.records = append(c.records, lines...)
 }
 
 // RejectRecords makes the device reject the records for which how returns true. With nil, it accepts all.
 func (c *Collector) RejectRecords(how func(record string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.refuses = how
+	c.rejects = how
 }
 
 // DrainRecords returns what was recorded since the last call.
 func (c *Collector) DrainRecords() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	kept := c.kept
-	c.kept = nil
-	return kept
+	records := c.records
+	c.records = nil
+	return records
 }
 
 // StartAudited is Start and SetUpFixtures, with a Collector as the only audit device.

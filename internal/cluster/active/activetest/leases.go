@@ -20,17 +20,19 @@ import (
 type Accounts struct {
 	Gate chan struct{} // if set, creating a user blocks until it is closed
 
-	mu      sync.Mutex
-	users   map[string]bool
-	made    int
-	ended   map[string]int // revocation attempts, successful or not
-	refuses bool
-	stalls  bool
-	delay   time.Duration
-	closed  int
+	mu             sync.Mutex
+	users          map[string]bool
+	created        int
+	revokeAttempts map[string]int // revocation attempts, successful or not
+	refuses        bool
+	stalls         bool
+	delay          time.Duration
+	closedEngines  int
 }
 
-func NewAccounts() *Accounts { return &Accounts{users: map[string]bool{}, ended: map[string]int{}} }
+func NewAccounts() *Accounts {
+	return &Accounts{users: map[string]bool{}, revokeAttempts: map[string]int{}}
+}
 
 // MountType returns a mount type whose engine leases users of a.
 func (a *Accounts) MountType() mount.Type {
@@ -62,14 +64,14 @@ func (a *Accounts) ExistingUsers() []string {
 func (a *Accounts) RevokeAttempts(user string) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.ended[user]
+	return a.revokeAttempts[user]
 }
 
 // ClosedEngines returns the number of engines that were closed.
 func (a *Accounts) ClosedEngines() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.closed
+	return a.closedEngines
 }
 
 func (a *Accounts) simulateCall(ctx context.Context, f func()) error {
@@ -109,8 +111,8 @@ func (l leasingEngine) Routes() []engine.Route {
 func (l leasingEngine) creds(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	a := l.accounts
 	a.mu.Lock()
-	a.made++
-	user := fmt.Sprintf("%s-%03d", req.Data.String("name"), a.made)
+	a.created++
+	user := fmt.Sprintf("%s-%03d", req.Data.String("name"), a.created)
 	a.mu.Unlock()
 
 	return &engine.Response{Data: map[string]any{"user": user}, Lease: &engine.Lease{
@@ -130,7 +132,7 @@ func (l leasingEngine) creds(_ context.Context, req *engine.Request) (*engine.Re
 // Revoke implements engine.Revoker.
 func (l leasingEngine) Revoke(ctx context.Context, req *engine.Request, revoke []byte) error {
 	l.accounts.mu.Lock()
-	l.accounts.ended[string(revoke)]++
+	l.accounts.revokeAttempts[string(revoke)]++
 	l.accounts.mu.Unlock()
 
 	req.Storage.Put("dropped-if-it-fails", nil)
@@ -140,7 +142,7 @@ func (l leasingEngine) Revoke(ctx context.Context, req *engine.Request, revoke [
 func (l leasingEngine) Close() {
 	l.accounts.mu.Lock()
 	defer l.accounts.mu.Unlock()
-	l.accounts.closed++
+	l.accounts.closedEngines++
 }
 
 // StartWithLeases is Start and SetUpFixtures, plus a leasingEngine at db/ and a policy "borrower" for it.

@@ -134,11 +134,11 @@ func (s *Server) Serve(ctx context.Context, req *gateway.Request) (*gateway.Resp
 		return resp, nil
 	}
 
-	answer := &resp.Response
+	response := &resp.Response
 	if resp.Empty {
-		answer = nil
+		response = nil
 	}
-	enginetest.CheckAnswer(s.T, resp.Route, req.Operation, answer)
+	enginetest.CheckAnswer(s.T, resp.Route, req.Operation, response)
 	return resp, nil
 }
 

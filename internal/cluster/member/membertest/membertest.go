@@ -58,14 +58,14 @@ func StartLeader(t *testing.T, kind string) (m *member.Member, files member.File
 	text, err := ca.Marshal()
 	check(err)
 
-	inside, outside := storage.Begin(m.Barrier), storage.Begin(m.Store)
-	inside.Put(barrier.RootKeyPath, root)
-	inside.Put(member.CAPath, text)
-	inside.Put(member.JoinKeyPath, key.JoinKey())
-	inside.Put(member.RecoveryKeyPath, key.Verifier())
-	outside.Put(barrier.KeyringPath, ring)
-	check(errors.Join(storage.PutJSON(outside, member.SealPath, c), member.RecordFounder(outside, ca, identity)))
-	check(inside.Commit(t.Context()))
-	check(outside.Commit(t.Context()))
+	barrierTx, rawTx := storage.Begin(m.Barrier), storage.Begin(m.Store)
+	barrierTx.Put(barrier.RootKeyPath, root)
+	barrierTx.Put(member.CAPath, text)
+	barrierTx.Put(member.JoinKeyPath, key.JoinKey())
+	barrierTx.Put(member.RecoveryKeyPath, key.Verifier())
+	rawTx.Put(barrier.KeyringPath, ring)
+	check(errors.Join(storage.PutJSON(rawTx, member.SealPath, c), member.RecordFounder(rawTx, ca, identity)))
+	check(barrierTx.Commit(t.Context()))
+	check(rawTx.Commit(t.Context()))
 	return m, files, key
 }
