@@ -60,15 +60,17 @@ func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 			continue
 		}
 
-		if g, ok := k.grant(h.compile(ps)); ok {
-			g.Holder, ok = h.describe()
-			if !ok {
+		if g, allowed := k.grant(h.compile(ps)); allowed {
+			described, canLogIn := h.describe()
+			if !canLogIn {
 				return nil
 			}
+			g.Holder = described
 			return []accessreport.Grant{g}
 		}
 
-		if h.Kind != accessreport.Entity && h.Kind != accessreport.Token && !h.variant {
+		hasFixedIdentity := h.Kind == accessreport.Entity || h.Kind == accessreport.Token || h.variant
+		if !hasFixedIdentity {
 			conditional = k.appendConditional(ctx, conditional, h, ps)
 		}
 	}
@@ -80,6 +82,7 @@ func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
 		return g, false
 	}
 
+	// Only the root policy allows a request without a deciding rule.
 	g.Rules = []accessreport.Rule{{Path: "*", Capabilities: []string{"root"}, Policy: "root"}}
 	if rule := set.acl.DecidingRule(k.target.Operation, k.path()); rule != nil {
 		g.Rules = set.sources(rule.Path)
@@ -126,7 +129,8 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 			tried[key] = true
 
 			subjects, possible := h.subjectsWith(bindings)
-			if !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
+			hasSameCondition := func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }
+			if !possible || slices.ContainsFunc(grants, hasSameCondition) {
 				continue
 			}
 
@@ -174,8 +178,8 @@ func (s ruleSet) sources(path string) []accessreport.Rule {
 		}
 		for _, r := range p.Rules {
 			source := describeRule(p.Name, r)
-			isSource := func(have accessreport.Rule) bool { return have.Policy == p.Name && have.Path == source.Path }
-			if r.Path == path && !r.Templated() && !slices.ContainsFunc(out, isSource) {
+			isDuplicate := func(listed accessreport.Rule) bool { return listed.Policy == p.Name && listed.Path == source.Path }
+			if r.Path == path && !r.Templated() && !slices.ContainsFunc(out, isDuplicate) {
 				out = append(out, source)
 			}
 		}

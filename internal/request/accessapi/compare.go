@@ -57,7 +57,10 @@ func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Ch
 	before, after := d.compileBoth(h, h.compile)
 	changes, err := d.compare(ctx, before, after, prefixesOf(rules))
 
-	if (len(d.known)+1)*d.perChange > maxNamed/4 {
+	// Bound the cache's memory, by an estimate of the secret names in it.
+	const maxCachedNames = maxNamed / 4
+	cachedNames := (len(d.known) + 1) * d.perChange
+	if cachedNames > maxCachedNames {
 		clear(d.known)
 	}
 	d.known[key] = changes
@@ -116,15 +119,16 @@ func changeKind(before, after []*policy.ACL, t call.Target) string {
 		return x == y || x.SameConstraints(y)
 	}
 
-	was, is := levelOf(before, t), levelOf(after, t)
+	oldLevel, newLevel := levelOf(before, t), levelOf(after, t)
 	switch {
-	case is > was:
+	case newLevel > oldLevel:
 		return "gains"
-	case is < was && is == denied:
-		return "loses"
-	case is < was:
+	case newLevel < oldLevel:
+		if newLevel == denied {
+			return "loses"
+		}
 		return "restricted"
-	case is == restricted && !slices.EqualFunc(before, after, sameConstraints):
+	case newLevel == restricted && !slices.EqualFunc(before, after, sameConstraints):
 		return "constraints"
 	}
 	return ""

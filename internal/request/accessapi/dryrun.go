@@ -138,11 +138,11 @@ func prefixesOf(rules []policy.Rule) prefixSet {
 func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.Policy) {
 	changes := []accessreport.RuleChange{}
 	changed := &policy.Policy{}
-	if old.DeniesAll {
+	if old.DeniesAll { // replacing it can change the access to any path
 		changed.Rules = append(changed.Rules, policy.Rule{Path: "*"})
 	}
 
-	removed := map[string]policy.Rule{}
+	removed := map[string]policy.Rule{} // starts with all old rules; the next loop takes out those that remain
 	for _, r := range old.Rules {
 		removed[r.Path] = r
 	}
@@ -167,6 +167,7 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 	return changes, changed
 }
 
+// check adds to the report what h gains and loses, if h has the changed policy.
 func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	d.omitLogins(h)
 	names := acl.WithIdentity(h.policies, h.caller)
@@ -200,7 +201,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if !ok {
 		return nil
 	}
-	if row, seen := d.tokens.rowOf(h, d.out.Total); seen {
+	if row, seen := d.tokens.rowOf(h, d.out.Total); seen { // similar tokens share one row
 		if row < d.limit {
 			d.out.Effects[row].Tokens++
 		}
@@ -217,7 +218,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	return nil
 }
 
-// heldRules yields the rules of the policies in held, before and after the change.
+// heldRules yields the rules of holderPolicies, before and after the change.
 func (d *dryRunner) heldRules(yield func(*policy.Rule) bool) {
 	names := slices.Collect(maps.Keys(d.held))
 	for _, p := range append(d.policies.pick(names), d.before.pick(names)...) {

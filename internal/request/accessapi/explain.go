@@ -159,13 +159,14 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 
 	if !e.seesAll { // report only what trying the request would show
 		e.out.Rules = e.describeRule(e.set.acl.DecidingRule(op, e.path()))
-		passes := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
+		allowedWithoutParams := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
+		sendsBody := !op.Reads() && op != engine.Recover && op != engine.Subscribe
 		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool {
 			return name == "parameters" || name == "list_filter"
 		})
-		if !passes {
+		if !allowedWithoutParams {
 			e.out.Restrictions = []string{"parameters"}
-		} else if !op.Reads() && op != engine.Recover && op != engine.Subscribe {
+		} else if sendsBody {
 			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts the request's parameters.")
 		}
 	}
@@ -237,7 +238,9 @@ func (e *explainer) suggest(path string) {
 	}
 
 	needed := fmt.Sprintf("%q", e.target.Operation)
-	if e.target.Operation == engine.Update && e.target.Route != nil && e.target.Route.Exists != nil && !e.target.Route.UpdateCreates() {
+	route := e.target.Route
+	distinguishesCreate := route != nil && route.Exists != nil && !route.UpdateCreates()
+	if e.target.Operation == engine.Update && distinguishesCreate {
 		needed = `"create", "update"` // the first write needs create, and the caller must not learn whether the path exists
 	}
 	if e.target.NeedsSudo() {

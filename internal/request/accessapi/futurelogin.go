@@ -28,7 +28,9 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 
 			templated.Rules = append(templated.Rules, r)
 			for key, bindings := range solutions {
-				if _, possible := role.subjectsWith(bindings); possible && role.loginSets(bindings) && !role.hasValues(bindings) {
+				_, someoneCanLogIn := role.subjectsWith(bindings)
+				isNewAtLogin := someoneCanLogIn && role.loginSets(bindings) && !role.hasValues(bindings)
+				if isNewAtLogin {
 					found[key] = bindings
 				}
 			}
@@ -39,17 +41,27 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 	}
 
 	found[""] = nil // for the role's likely values alone
+	return d.addLoginEffects(ctx, role, templated, found)
+}
+
+// addLoginEffects reports what role gains and loses through the templated rules, for each candidate set of template values.
+// It tries each set alone and with the role's likely values, and reports the second result only if it differs.
+func (d *dryRunner) addLoginEffects(
+	ctx context.Context, role *holder, templated *policy.Policy, candidates map[string]policy.Bindings,
+) error {
 	reported := map[string]bool{}
-	for _, key := range slices.Sorted(maps.Keys(found)) {
+	for _, key := range slices.Sorted(maps.Keys(candidates)) {
 		var previous []accessreport.Change
-		for _, bindings := range []policy.Bindings{found[key], mergeBindings(role.likely, found[key])} {
+		withLikely := mergeBindings(role.likely, candidates[key])
+		for _, bindings := range []policy.Bindings{candidates[key], withLikely} {
 			id := fmt.Sprintf("%q", bindings)
 			if len(bindings) == 0 || reported[id] {
 				continue
 			}
 
 			before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return role.compileWith(ps, bindings) })
-			changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(role.valuesWith(bindings)).Rules))
+			expanded := templated.Fill(role.valuesWith(bindings))
+			changes, err := d.compare(ctx, before, after, prefixesOf(expanded.Rules))
 			if err != nil {
 				return err
 			}
@@ -76,14 +88,13 @@ func mergeBindings(a, b policy.Bindings) policy.Bindings {
 
 // solve returns the distinct values with which a templated rule matches a secret that the change can affect.
 func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy.Bindings, error) {
-	rule := fmt.Sprint(r.Path, r.Options())
-	found, known := d.solutions[rule]
-	if known {
-		return found, nil
+	cacheKey := fmt.Sprint(r.Path, r.Options())
+	if cached, ok := d.solutions[cacheKey]; ok {
+		return cached, nil
 	}
 
-	found = map[string]policy.Bindings{}
-	d.solutions[rule] = found
+	found := map[string]policy.Bindings{}
+	d.solutions[cacheKey] = found // before it is filled, so that an incomplete result is cached too
 	for _, index := range d.indexes {
 		for _, a := range index.actions {
 			for _, target := range index.targets(a, prefixSet{r.Prefix()}) {

@@ -60,6 +60,7 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 func (e *explainer) hintAtKV(mount, path string) {
 	op := e.target.Operation
 	rest := strings.TrimPrefix(path, mount)
+	// misplacedAt returns a rule that would allow the request at the other path, but does not match the real one.
 	misplacedAt := func(other string) *policy.Rule {
 		if r := e.set.acl.DecidingRule(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
 			return r
@@ -99,35 +100,53 @@ func (e *explainer) hintAtOtherWrite() {
 		return
 	}
 
-	switch r := e.set.acl.DecidingRule(engine.Update, e.path()); {
-	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
-	case e.target.Route.UpdateCreates() && r.Allows(engine.Update): // it allows every write
+	r := e.set.acl.DecidingRule(engine.Update, e.path())
+	if r == nil {
+		return
+	}
+	mayCreate, mayUpdate := r.Allows(engine.Create), r.Allows(engine.Update)
+	updateCoversAllWrites := mayUpdate && e.target.Route.UpdateCreates()
+	if mayCreate == mayUpdate || updateCoversAllWrites {
+		return
+	}
+
+	switch {
 	case e.target.Route.Exists != nil:
 		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. "+
 			"The rule has only one of these capabilities.")
-	case r.Allows(engine.Create):
+	case mayCreate:
 		e.hint("create_and_update", nil, "Every write to this path needs update, even the first one.")
 	}
 }
 
-// hintAtNearest names the rule that shares the most characters with the start and end of path.
-func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
-	var nearest *policy.Rule
-	first, _, _ := strings.Cut(e.target.Path, "/")
-	best := 2 * (len(e.prefix+first) - 1)                         // a shorter match is coincidence
-	if first == "sys" || first == "auth" || first == "identity" { // the default policy has unrelated rules there
-		best += 2 * len("/abcd")
+// nearestRule returns the rule that shares the most characters with the start and end of path, or nil if none is near.
+func (e *explainer) nearestRule(rules []policy.Rule, path string) (nearest *policy.Rule) {
+	// A rule must share more characters than it would by coincidence.
+	firstSegment, _, _ := strings.Cut(e.target.Path, "/")
+	coincidental := len(e.prefix+firstSegment) - 1
+	if firstSegment == "sys" || firstSegment == "auth" || firstSegment == "identity" { // the default policy has unrelated rules there
+		coincidental += len("/abcd")
 	}
+	coincidental = max(coincidental, 2)
 
+	// A missing capability costs one point, so it only breaks ties.
+	const pointsPerCharacter = 2
+	bestScore := pointsPerCharacter * coincidental
 	for i, r := range rules {
-		score := 2 * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
+		score := pointsPerCharacter * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
 		if !e.suffices(&r) {
 			score--
 		}
-		if score > max(best, 4) && r.Capabilities.String() != "deny" {
-			nearest, best = &rules[i], score
+		if score > bestScore && r.Capabilities.String() != "deny" {
+			nearest, bestScore = &rules[i], score
 		}
 	}
+	return nearest
+}
+
+// hintAtNearest names the nearest rule, and the likely reason that it does not match path.
+func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
+	nearest := e.nearestRule(rules, path)
 	if nearest == nil {
 		return
 	}
@@ -201,10 +220,14 @@ func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Gr
 
 	for _, p := range e.set.policies {
 		for _, bindings := range e.solve(ctx, p) {
-			if _, possible := h.subjectsWith(bindings); !possible || !h.loginSets(bindings) || ctx.Err() != nil {
+			_, someoneCanLogIn := h.subjectsWith(bindings)
+			occursAtLogin := someoneCanLogIn && h.loginSets(bindings)
+			if !occursAtLogin || ctx.Err() != nil {
 				continue
 			}
-			if _, allowed := e.grant(h.compileWith(e.set.policies, mergeBindings(bindings, g.If))); !allowed {
+
+			set := h.compileWith(e.set.policies, mergeBindings(bindings, g.If))
+			if _, allowed := e.grant(set); !allowed {
 				e.hint("template", nil, "A templated rule of the policy %q denies the request %s.",
 					p.Name, strings.Join(accessreport.Conditions{If: bindings}.Phrases(), " and "))
 				break
@@ -213,6 +236,7 @@ func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Gr
 	}
 }
 
+// hintAtTemplate says why the templated rule r does not apply to path. It adds no hint if r does expand to a match.
 func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string) {
 	reason := "the token has no entity"
 	if caller := e.holder.caller; caller != nil {

@@ -51,10 +51,12 @@ func (h *holder) policySets() [][]string {
 
 // subjects returns who can log in through the role h and get the alias, or false if nobody can.
 func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
-	if h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias) {
+	roleFixesOtherName := h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias)
+	if roleFixesOtherName {
 		return nil, false
 	}
 
+	// Each metadata value must come from this role or from another role of the mount. Only the former narrow the subjects.
 	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
 		name := h.aliasTemplate() + "metadata." + key
@@ -99,7 +101,7 @@ func (g tokenGroups) rowOf(h *holder, next int) (int, bool) {
 
 	key := fmt.Sprintf("%q", append([]string{h.Namespace, h.Name, h.Path, h.Entity}, h.policies...))
 	row, ok := g[key]
-	if !ok && len(g) < 2*maxLimit {
+	if !ok && len(g) < 2*maxLimit { // bounds memory; no response has that many rows
 		g[key] = next
 	}
 	return row, ok

@@ -14,7 +14,7 @@ import (
 
 // login returns what a login by the role h adds to an identity.
 func (h *holder) login() engine.Login {
-	if h.role.Login == nil {
+	if h.role.Login == nil { // the auth method does not say, so assume any metadata and groups
 		return engine.Login{AnyKey: true, Groups: true}
 	}
 	return *h.role.Login
@@ -134,7 +134,8 @@ func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) rule
 func (h *holder) loginSets(bindings policy.Bindings) bool {
 	for name, value := range bindings {
 		field, _ := strings.CutPrefix(name, h.aliasTemplate())
-		if field == "name" || strings.HasPrefix(field, "metadata.") {
+		comesFromLogin := field == "name" || strings.HasPrefix(field, "metadata.")
+		if comesFromLogin {
 			continue
 		}
 		if !h.shared.canSet(name, value) && !h.hasValues(policy.Bindings{name: value}) {
@@ -163,7 +164,7 @@ func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
 		if key, ok := strings.CutPrefix(name, own+"metadata."); ok {
 			alias.Metadata[key] = value
 		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
-			return nil, false
+			return nil, false // the entity is known, and has another value
 		}
 	}
 	return h.subjects(alias)

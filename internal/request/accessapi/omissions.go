@@ -55,10 +55,11 @@ func (q *query) otherWrites() []string {
 	mountHidden := q.mount == nil && !q.privileged
 	var names []string
 	for _, op := range []engine.Operation{engine.Update, engine.Patch, engine.Recover} {
-		if op == q.Operation {
-			continue
+		sameWrite := op == q.Operation
+		if op == engine.Update { // create and update are the same request
+			sameWrite = q.Operation != engine.Patch
 		}
-		if op == engine.Update && q.Operation != engine.Patch {
+		if sameWrite {
 			continue
 		}
 

@@ -145,11 +145,14 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 		}
 	}
 
-	if q.mount != nil && rest == "" && req.Data.String("capability") == "" {
+	namesOnlyMount := q.mount != nil && rest == ""
+	if namesOnlyMount && req.Data.String("capability") == "" {
 		op, path = engine.List, m.Entry.Path
 	}
 	if pathType := req.Data.String("path_type"); isKV2(q.mount) && pathType != "api" {
-		if section, _ := cutSection(rest); section == "" || pathType == "kv" {
+		section, _ := cutSection(rest)
+		isSecretName := section == "" || pathType == "kv"
+		if isSecretName {
 			path = m.Entry.Path + sectionFor(op) + rest
 		} else if err := q.warnIfSecretName(ctx, c.Tx, rest); err != nil {
 			return nil, err
@@ -159,7 +162,7 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if q.Target, err = c.Places.Target(ctx, place, op, path); err != nil {
 		return nil, err
 	}
-	if q.mount == nil && !q.Open() {
+	if q.mount == nil && !q.Open() { // drop the route, which would reveal a hidden mount
 		q.Target = call.Target{Operation: op, Path: path, Canonical: path}
 	}
 
@@ -199,6 +202,7 @@ func (q *query) routeProblem() string {
 	case q.mount == nil && q.Route == nil:
 		return fmt.Sprintf("Nothing is mounted at %s. Check the path and the namespace.", q.report.Path)
 	case q.Operation == engine.Subscribe: // events have no route
+		return ""
 	case q.Route == nil || !serves(q.mount, q.Route, q.Operation):
 		return fmt.Sprintf("The mount does not support %s on %s.", q.Operation, q.report.Path)
 	case isKV2(q.mount):

@@ -105,8 +105,12 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 			continue
 		}
 
+		if !isKV2(m.Mounted) {
+			return ""
+		}
+
 		reachesSection := func(section string) bool { return rule.Reaches(m.path + section) }
-		if !isKV2(m.Mounted) || rule.Matches(engine.Read, m.path+"config") || slices.ContainsFunc(kvSections(), reachesSection) {
+		if rule.Matches(engine.Read, m.path+"config") || slices.ContainsFunc(kvSections(), reachesSection) {
 			return ""
 		}
 		problem = fmt.Sprintf("matches no secret. %s is KV version 2: add data/ or metadata/ after the mount.", m.path)

@@ -148,6 +148,7 @@ func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
 	}
 
 	for _, id := range ids {
+		// A member gets the policies of the group and of its ancestors, so look up the groups of an imaginary member.
 		groups, err := s.Identities.GroupsOf(ctx, s.begin(), &identity.Entity{Groups: []string{id}})
 		if err != nil {
 			return err
@@ -227,7 +228,7 @@ func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
-			roles := l[alias.Accessor][key]
+			roles := l[alias.Accessor][key] // they have the same policies and metadata, so the first represents all
 			callers := []*identity.Caller{roles[0].callerAfter(entity.caller, alias.Metadata)}
 			if roles[0].canRestore(alias.Metadata) {
 				callers = append(callers, entity.caller)

@@ -165,7 +165,7 @@ func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, ca
 				continue
 			}
 
-			start := prefix[min(len(prefix), len(base)):]
+			start := prefix[min(len(prefix), len(base)):] // the part of prefix after base; "" if it covers all of base
 			first, _ := slices.BinarySearch(names, start)
 			for i := first; i < len(names) && strings.HasPrefix(names[i], start); i++ {
 				path := base + names[i]

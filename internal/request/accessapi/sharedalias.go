@@ -26,7 +26,9 @@ type sharedAlias struct {
 func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister engine.RoleLister) (*sharedAlias, error) {
 	h := &holder{mountAccessor: m.Entry.Accessor}
 	names := slices.DeleteFunc(slices.Clone(s.templateNames()), func(name string) bool {
-		return !strings.HasPrefix(name, h.aliasTemplate()+"metadata.") && !strings.HasPrefix(name, h.aliasTemplate()+"custom_metadata.")
+		readsMetadata := strings.HasPrefix(name, h.aliasTemplate()+"metadata.") ||
+			strings.HasPrefix(name, h.aliasTemplate()+"custom_metadata.")
+		return !readsMetadata
 	})
 	if len(names) == 0 {
 		return nil, nil
@@ -38,26 +40,31 @@ func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister en
 		a.sources[name] = map[string]bool{}
 	}
 
-	return a, lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
+	err := lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
 		h.role = r
-		if r.Alias != "" {
-			return nil
-		}
-
-		a.roles++
-		for name, value := range h.firstLoginValues(names) {
-			a.fixed[name][value]++
-		}
-		for _, name := range names {
-			if key, ok := h.metadataKeyOf(name); ok && h.metadataVaries(key) {
-				a.variable[name]++
-				if source, chosen := h.login().Sources[key]; chosen {
-					a.sources[name][source] = true
-				}
-			}
+		if r.Alias == "" {
+			a.addRole(h, names)
 		}
 		return nil
 	})
+	return a, err
+}
+
+// addRole records the values that a login through role gives the templates.
+func (a *sharedAlias) addRole(role *holder, templates []string) {
+	a.roles++
+	for name, value := range role.firstLoginValues(templates) {
+		a.fixed[name][value]++
+	}
+
+	for _, name := range templates {
+		if key, ok := role.metadataKeyOf(name); ok && role.metadataVaries(key) {
+			a.variable[name]++
+			if source, ok := role.login().Sources[key]; ok {
+				a.sources[name][source] = true
+			}
+		}
+	}
 }
 
 // canSet reports whether a login by some role can give the template this value.

@@ -71,7 +71,7 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 // entitiesByAlias returns the enabled entities that have an alias in m.
 func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[string]*identity.Caller, error) {
 	entities := map[string]*identity.Caller{}
-	return entities, s.visitEntities(ctx, nil, func(h *holder) error {
+	err := s.visitEntities(ctx, nil, func(h *holder) error {
 		if h.caller != nil {
 			if alias, ok := h.caller.Entity.In(m.Entry.Accessor); ok {
 				entities[alias.Name] = h.caller
@@ -79,6 +79,7 @@ func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[stri
 		}
 		return nil
 	})
+	return entities, err
 }
 
 func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {

@@ -135,6 +135,7 @@ func authorizeNamespace(ctx context.Context, c *call.Call, req *engine.Request, 
 		return &c.Place, nil
 	}
 
+	// Start at the token's namespace, because n may be above that of the request.
 	atHome := *c
 	atHome.Place, atHome.Namespace = *c.Home, c.Home.Here.ID
 	place, err := atHome.Reach(ctx, n.ID)

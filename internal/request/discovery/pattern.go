@@ -12,7 +12,7 @@ func (p pattern) below(folder string) (_ pattern, ok bool) {
 	rest := string(p)
 	for want := range strings.SplitSeq(strings.TrimSuffix(folder, "/"), "/") {
 		segment, after, more := strings.Cut(rest, "/")
-		if !more {
+		if !more { // p ends before the folder does, so only a final "*" can match there
 			start, glob := strings.CutSuffix(segment, "*")
 			return "*", glob && strings.HasPrefix(want, start)
 		}
@@ -34,6 +34,7 @@ func (p pattern) asFolder() pattern {
 
 // literal returns the text before the first wildcard.
 func (p pattern) literal() string {
+	// The added slashes find a "+" at either end too. The first one shifts the index, so i is that of the "+" in p.
 	if i := strings.Index("/"+string(p)+"/", "/+/"); i >= 0 {
 		return string(p[:i])
 	}

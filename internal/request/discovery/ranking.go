@@ -44,7 +44,7 @@ func (r *ranking) collector(s source) func(name string) {
 			return
 		}
 
-		if rank < typoInName {
+		if rank < typoInName { // matches with typos are only suggestions
 			r.total++
 		}
 		if len(r.byRank[rank]) < r.limit {
@@ -57,7 +57,8 @@ func (r *ranking) collector(s source) func(name string) {
 func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 	rank = matchesElsewhere
 	for _, word := range r.words {
-		if !strings.Contains(path, word) && !strings.Contains(" "+kind+" ", " "+word+" ") {
+		inPathOrKind := strings.Contains(path, word) || strings.Contains(" "+kind+" ", " "+word+" ") // in kind, only as a whole word
+		if !inPathOrKind {
 			return r.rankWithTypos(path, kind)
 		}
 

@@ -90,14 +90,14 @@ func candidates(rules []policy.Rule, mountPath string, of collection) []pattern 
 		}
 
 		for _, name := range patterns {
-			if !of.nested {
+			if !of.nested { // a name is one segment, so "+" and "*" mean the same
 				first, _, _ := strings.Cut(string(name), "/")
 				name = pattern(first)
 				if name == "+" {
 					name = "*"
 				}
 			}
-			if name != "" || a.op == engine.List {
+			if name != "" || a.op == engine.List { // "" is the top folder, which can only be listed
 				names[name] = true
 			}
 		}
